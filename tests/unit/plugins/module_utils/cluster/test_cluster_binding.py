@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Claims are created before their pods, so that the scheduler finds them bound."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.binding import (
@@ -17,12 +16,8 @@ from .runs import context
 PVC = "PersistentVolumeClaim"
 
 
-def create_claims(clock, *, binds=True, fails=0, **requested):
-    """Create two claims, one of which exists already. Return the server, and how many seconds that took.
-
-    Args:
-        binds: Whether a controller binds the claims meanwhile.
-    """
+def create_claims(clock, *, gets_bound=True, fails=0, **requested):
+    """Create two claims, of which one exists. Return the server, and how many seconds that took."""
     client = Client(clock, {**claim(2), "status": {"phase": "Bound"}})
     if fails:
         client.fail["create", PVC] = KubeError(fails, "Failed", "no")
@@ -30,10 +25,10 @@ def create_claims(clock, *, binds=True, fails=0, **requested):
     def sleep_and_bind(seconds):
         clock.now += seconds
         for (kind, _name), item in client.objects.items():
-            if kind == PVC and binds:
+            if kind == PVC and gets_bound:
                 item["status"] = {"phase": "Bound"}
 
-    clock.sleep = sleep_and_bind  # type: ignore[method-assign]
+    clock.sleep = sleep_and_bind
     ctx, began = context(client, live(extra=[claim(2)]), spec(**requested)), clock.now
     create_and_bind_claims(ctx, manifests.build_statefulset(ctx.spec, ctx.profile, supports_sleep_action=True), (2, 3))
     return client, clock.now - began
@@ -48,7 +43,7 @@ def test_claim_is_created_before_its_pod_from_the_claim_template_of_the_stateful
 
 
 def test_wait_for_claims_to_bind_ends_after_half_a_second(clock):
-    assert 0.4 < create_claims(clock, binds=False)[1] < 0.6
+    assert 0.4 < create_claims(clock, gets_bound=False)[1] < 0.6
 
 
 @pytest.mark.parametrize("status", [403, 409])

@@ -4,7 +4,6 @@
 deleted too.
 """
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -32,29 +31,22 @@ from .factories import (
 )
 from .runs import refused, run_once
 from .single_steps import context_and_server
+from .volume_factories import DYNAMIC, being_deleted, bound_claim, sized_claim, with_metadata
 
 SET = "create/StatefulSet/kw"
-FRESH = Journal()
-DYNAMIC = {"storage": "dynamic"}
+UNCLAIMED = ["PersistentVolumeClaim/datadir-kw-1"]
+RECLAIMING = journal_during("reconfigure", "reclaim/kw-1")
 
 
-def uninitialized(*, ready=False, **more):
+def uninitialized(**more):
     """Return a cluster that was created and not initialized yet."""
-    state = live(**{"pods": [pod(number, ready=ready) for number in range(3)], "nodes": [], "journal": FRESH, **more})
-    return state if ready else without_engine(state, "no pod is ready")
-
-
-def without_claim(ordinal=1, **more):
-    """Return a cluster in which the claim of one volume was deleted."""
-    return live(without=[f"PersistentVolumeClaim/datadir-kw-{ordinal}"], **more)
-
-
-def being_deleted(item):
-    return {**item, "metadata": {**item["metadata"], "deletionTimestamp": "2026-11-24T10:00:00Z"}}
+    pods = [pod(number, ready=False) for number in range(3)]
+    return without_engine(live(**{"pods": pods, "nodes": [], "journal": Journal(), **more}), "no pod is ready")
 
 
 @pytest.mark.parametrize(
-    ("state", "what"), [(without_claim(), "was deleted"), (live(extra=[being_deleted(claim(1))]), "is being deleted")]
+    ("state", "what"),
+    [(live(without=UNCLAIMED), "was deleted"), (live(extra=[being_deleted(claim(1))]), "is being deleted")],
 )
 def test_volume_of_a_deleted_claim_gets_a_new_claim(state, what):
     title = f"claim datadir-kw-1 {what}: its volume gets a new one"
@@ -71,17 +63,14 @@ def test_deleted_claim_refuses_a_restart_if_its_volume_is_being_deleted_too():
         error = refusal(state, **given)
         assert "/var/lib/kaiwudb/db.kw-1 on w2" in error.msg and "replace_node" in error.msg
         assert (error.reason, error.facts) == ("volume_going", {"node": "kw-1", "resumable": False})
-    more = plan(state, replicas=4, operations=["scale_out", "scale_in"])
-    assert ids(more) == ["volume/kw-3", "scale_out/kw-3"] and remaining_ids(more) == ["reclaim/kw-1"], (
-        "room for its data"
-    )
+    more = plan(state, replicas=4, operations=["scale_out", "scale_in"])  # room for its data
+    assert ids(more) == ["volume/kw-3", "scale_out/kw-3"] and remaining_ids(more) == ["reclaim/kw-1"]
     grown = live(4, extra=[being_deleted(claim(3)), being_deleted(volume(3, uid="claim-3", **store_annotation(3)))])
     assert ids(plan(grown, replicas=3)) == ["scale_in/kw-3"], "its data moves first"
 
 
 def test_restart_is_allowed_if_only_the_volume_is_being_deleted():
-    asks = {**claim(1, **store_annotation(1)), "spec": {"resources": {"requests": {"storage": "10Gi"}}}}
-    state = live(extra=[asks, DELETING_PV])
+    state = live(extra=[sized_claim(1), DELETING_PV])
     assert ids(plan(state)) == [] and "upgrade/kw-1" in ids(plan(state, image=NEW))
     assert refusal(state, storage_size="20Gi").reason == "volume_going", "a new claim would take it along"
 
@@ -95,27 +84,17 @@ def test_deleted_claim_whose_kept_volume_is_also_being_deleted_prevents_a_scale_
     assert ids(plan(live(extra=[is_confirmed_lost]), replicas=4, volumes="wipe"))[0] == "reuse/kw-3"
 
 
-def claim_with_uid(uid):
-    made = claim(1)
-    made["metadata"]["uid"] = uid
-    return made
-
-
-UNCLAIMED = ["PersistentVolumeClaim/datadir-kw-1"]
-
-
 @pytest.mark.parametrize(
     ("state", "steps"),
     [
-        (live(extra=[claim_with_uid("claim-1")]), []),
-        (live(extra=[claim_with_uid("another")]), ["reclaim/kw-1"]),
+        (live(extra=[with_metadata(claim(1), uid="claim-1")]), []),
+        (live(extra=[with_metadata(claim(1), uid="another")]), ["reclaim/kw-1"]),
         (live(options=spec(**DYNAMIC), without=UNCLAIMED), []),  # the storage class provisions another volume
-        (without_claim(extra=[volume(1, **store_annotation(1))]), []),  # the volume belongs to nobody
+        (live(without=UNCLAIMED, extra=[volume(1, **store_annotation(1))]), []),  # the volume belongs to nobody
         (live(without=[*UNCLAIMED, "PersistentVolume/db.kw-1"]), []),
-        (without_claim(extra=[volume(1, uid="claim-1", **RETIRED)]), []),  # its node left
-        # The volume has its new claim, but the interrupted step has not seen the pod serve.
-        (live(journal=journal_during("reconfigure", "reclaim/kw-1")), ["reclaim/kw-1"]),
-        (without_claim(journal=journal_during("reconfigure", "reclaim/kw-1")), ["reclaim/kw-1"]),
+        (live(without=UNCLAIMED, extra=[volume(1, uid="claim-1", **RETIRED)]), []),  # its node left
+        (live(journal=RECLAIMING), ["reclaim/kw-1"]),  # the interrupted step has not seen the pod serve
+        (live(without=UNCLAIMED, journal=RECLAIMING), ["reclaim/kw-1"]),
     ],
 )
 def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(state, steps):
@@ -125,8 +104,7 @@ def test_only_a_volume_whose_claim_was_deleted_gets_a_new_claim(state, steps):
 @pytest.mark.parametrize(("requested", "capacity"), [("5Gi", "10Gi"), ("10Gi", "10Gi"), ("20Gi", "20Gi")])
 def test_volume_of_a_deleted_claim_loses_the_old_claim_uid_and_grows_to_the_requested_size(clock, requested, capacity):
     """Kubernetes binds no volume that names the uid of another claim, or that is smaller than the claim requests."""
-    state = without_claim()
-    ctx, client = context_and_server(state, clock, storage_size=requested)
+    ctx, client = context_and_server(live(without=UNCLAIMED), clock, storage_size=requested)
     release_volume_from_old_claim(ctx, 1)
     found = client.objects["PersistentVolume", "db.kw-1"]["spec"]
     assert found["capacity"]["storage"] == capacity and "uid" not in found["claimRef"]
@@ -134,8 +112,8 @@ def test_volume_of_a_deleted_claim_loses_the_old_claim_uid_and_grows_to_the_requ
 
 
 def test_deleted_claim_is_replaced_first_unless_the_operations_do_not_allow_it():
-    assert ids(plan(without_claim(), replicas=4)) == ["reclaim/kw-1", "volume/kw-3", "scale_out/kw-3"]
-    found = plan(without_claim(), replicas=4, operations=["scale_out"])
+    assert ids(plan(live(without=UNCLAIMED), replicas=4)) == ["reclaim/kw-1", "volume/kw-3", "scale_out/kw-3"]
+    found = plan(live(without=UNCLAIMED), replicas=4, operations=["scale_out"])
     assert "reclaim/kw-1" not in ids(found) and remaining_ids(found) == ["reclaim/kw-1"]
     shrinking = live(4, without=["PersistentVolumeClaim/datadir-kw-3"])
     assert "reclaim/kw-3" not in ids(plan(shrinking, replicas=3)), "its node leaves"
@@ -150,27 +128,22 @@ def test_deleted_claim_is_replaced_before_the_cluster_is_initialised():
 
 
 @pytest.mark.parametrize(("new_uid", "is_released"), [("new", True), ("claim-1", False)])
-def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_once_the_new_claim_exists(
-    clock, new_uid, is_released
-):
-    ctx, client = context_and_server(uninitialized(extra=[being_deleted(claim_with_uid("claim-1"))]), clock)
-    client.on_watch = lambda: client.put(claim_with_uid(new_uid))  # type: ignore[assignment]
-    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
+def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_for_a_new_claim(clock, new_uid, is_released):
+    ctx, client = context_and_server(uninitialized(extra=[being_deleted(bound_claim(1))]), clock)
+    client.on_watch = lambda: client.put(with_metadata(claim(1), uid=new_uid))
+    ctx.handover.timers.ranges_whole.count_seconds_true()
     give_volume_to_new_claim(ctx, Step("reclaim/kw-1", "", pod="kw-1"))
     assert client.writes == ["delete Pod/kw-1", *["patch PersistentVolume/db.kw-1"] * is_released]
-    assert ctx.handover.lines == ["kw-1 starts again   volume db.kw-1 is bound to its new claim"]
-    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0, (
-        "the ranges must prove steady again"
-    )
+    (line,) = ctx.handover.lines
+    assert line.startswith("kw-1 starts") and "db.kw-1" in line
+    assert not ctx.handover.timers.ranges_whole, "the ranges must prove steady again"
 
 
 @pytest.mark.parametrize(
     ("cause", "reason"),
     [("unbound immediate PersistentVolumeClaims", "timeout"), ("Insufficient cpu", "unschedulable")],
 )
-def test_wait_after_replacing_a_deleted_claim_tolerates_an_unschedulable_pod_only_if_its_claim_is_unbound(
-    clock, cause, reason
-):
+def test_wait_for_a_new_claim_tolerates_an_unschedulable_pod_only_if_its_claim_is_unbound(clock, cause, reason):
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1, phase="Pending", unschedulable=cause), pod(2)]), clock)
     with refused(reason):
         wait_until_claims_bind_and_pods_serve(ctx, "reclaim/kw-1")

@@ -31,6 +31,17 @@ def script_exit_code(*what, **how):
     return run_script(*what, **how)[0]
 
 
+def create_files(directory, *names):
+    """Create these files and their directories. Each file contains its name."""
+    for name in names:
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_text(name)
+
+
+def names_in(directory):
+    return {item.name for item in directory.iterdir()}
+
+
 def test_scripts_create_archive_and_remove_directories_without_losing_data(tmp_path):
     directory = tmp_path / "-odd name; touch x"
     assert script_exit_code("archive", directory) == 0 and script_exit_code("gone", directory) == 0
@@ -55,8 +66,7 @@ def test_scripts_create_archive_and_remove_directories_without_losing_data(tmp_p
 
 
 def test_make_script_prints_the_store_identity_even_after_many_file_names(tmp_path):
-    for number in range(40):
-        (tmp_path / f"{number:06}.sst").write_text("data")
+    create_files(tmp_path, *(f"{number:06}.sst" for number in range(40)))
     _reason, lines = find_crash_cause(run_script("make", tmp_path)[1])
     assert lines[:2] == ["not empty:", "000000.sst"] and store_identity.find_identity_in_output(lines) is None
     (tmp_path / IDENTITY_FILE).write_text(IDENTITY.to_json() + "\n")
@@ -67,46 +77,32 @@ def test_make_script_prints_the_store_identity_even_after_many_file_names(tmp_pa
 def test_wipe_script_erases_all_files_and_fails_if_one_is_left(tmp_path):
     """It also removes the directory on the Kubernetes node, if one is given and empty."""
     mount, host = tmp_path / "claim", tmp_path / "host dir"
-    mount.mkdir()
-    for name in ("plain", ".hidden", "..odd", "-rf", "with space"):
-        (mount / name).write_text("data")
-    (mount / "deep" / ".er").mkdir(parents=True)
+    create_files(mount, "plain", ".hidden", "..odd", "-rf", "with space", "deep/.er/file")
     for _again in range(2):
         assert script_exit_code("wipe", mount, "") == 0 and list(mount.iterdir()) == []
     host.mkdir()
     assert script_exit_code("wipe", mount, str(host)) == 0 and not host.exists() and mount.exists()
-    host.mkdir()
-    (host / "other").write_text("data")
-    assert script_exit_code("wipe", mount, str(host)) == 0
-    assert (host / "other").exists()
+    create_files(host, "other")
+    assert script_exit_code("wipe", mount, str(host)) == 0 and names_in(host) == {"other"}
     assert script_exit_code("wipe", tmp_path / "missing", "") == 4
     (mount / "stays").write_text("data")
     assert run_script("wipe", mount, "", "rm() { :; }; ") == (4, "not erased: stays")
 
 
-def test_erase_script_erases_only_its_directory_and_fails_if_a_file_is_left(tmp_path):
-    """It erases a directory that no claim uses any more.
-
-    The directory itself is removed only if a helper pod created it.
-    """
-    for prepare, stays in (("pod", False), ("ssh", True), ("none", True)):
-        directory, beside = tmp_path / "db.kw-1", tmp_path / "db.kw-2"
-        for place in (directory, beside):
-            place.mkdir(exist_ok=True)
-            (place / ".store").write_text("data")
-        made = directories.build_directory_pod(
-            spec(local_pv_prepare=prepare), 1, "w1", str(directory), "erase", "20261123-100000"
-        )
-        words = made["spec"]["containers"][0]["command"]
-        for _again in range(2):
-            assert subprocess.run(words, check=False, timeout=10).returncode == 0
-            assert directory.exists() is stays and list(tmp_path.glob("db.kw-1/*")) == []
-        assert (beside / ".store").read_text() == "data"
-        directory.mkdir(exist_ok=True)
-        (directory / ".store").write_text("data")
-        words[2] = f"rm() {{ :; }}; {words[2]}"
-        left = subprocess.run(words, capture_output=True, text=True, check=False)
-        assert (left.returncode, left.stdout) == (4, "not erased: .store\n")
+@pytest.mark.parametrize(("prepare", "stays"), [("pod", False), ("ssh", True), ("none", True)])
+def test_erase_script_erases_only_its_directory_and_fails_if_a_file_is_left(tmp_path, prepare, stays):
+    """The directory itself is removed only if a helper pod created it."""
+    create_files(tmp_path, "db.kw-1/.store", "db.kw-2/.store")
+    directory, options = tmp_path / "db.kw-1", spec(local_pv_prepare=prepare)
+    made = directories.build_directory_pod(options, 1, "w1", str(directory), "erase", "20261123-100000")
+    words = made["spec"]["containers"][0]["command"]
+    for _again in range(2):
+        subprocess.run(words, check=True, timeout=10)
+        assert directory.exists() is stays and list(tmp_path.glob("*/*")) == [tmp_path / "db.kw-2/.store"]
+    create_files(directory, ".store")
+    words[2] = f"rm() {{ :; }}; {words[2]}"
+    left = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert (left.returncode, left.stdout) == (4, "not erased: .store\n")
 
 
 def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_directory():
@@ -123,8 +119,7 @@ def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_director
 
 
 def test_wipe_empties_a_mount_point_but_keeps_it(tmp_path):
-    (tmp_path / "lost+found").mkdir()
-    (tmp_path / ".store").write_text("data")
+    create_files(tmp_path, "lost+found/file", ".store")
     busy = "rmdir() { return 1; }; "  # as for a directory on which something is mounted
     assert script_exit_code("wipe", tmp_path, str(tmp_path), busy) == 0 and list(tmp_path.iterdir()) == []
 
@@ -135,11 +130,8 @@ def test_directory_created_by_an_administrator_is_emptied_but_never_removed(tmp_
         made = directories.build_directory_pod(spec(local_pv_prepare=prepare), 0, "w1", "/data/x", action)
         assert made["spec"]["containers"][0]["command"][2] == directories.SCRIPTS[script]
     directory = tmp_path / "-odd name; touch x"
-    directory.mkdir(mode=0o710)
+    create_files(directory, ".store/data", "..odd/data", "-x/data", "a/data")
     directory.chmod(0o2710)
-    for name in (".store", "..odd", "-x", "a"):
-        (directory / name).mkdir()
-        (directory / name / "data").write_text("row")
     assert script_exit_code("archive_content", directory) == 0
     aside = tmp_path / f"{directory.name}.s"
     assert directory.stat().st_mode == aside.stat().st_mode
@@ -157,66 +149,53 @@ def test_directory_created_by_an_administrator_is_emptied_but_never_removed(tmp_
 
 @pytest.mark.parametrize("action", ["archive", "archive_content"])
 def test_archive_script_refuses_an_existing_archive(tmp_path, action):
-    directory, aside = tmp_path / "x", tmp_path / "x.s"
-    for place in (directory, aside):
-        place.mkdir()
-        (place / "data").write_text(place.name)
-    code, output = run_script(action, directory)
+    create_files(tmp_path, "x/data", "x.s/data")
+    code, output = run_script(action, tmp_path / "x")
     assert code and "is there already" in output
-    assert [(place / "data").read_text() for place in (directory, aside)] == ["x", "x.s"]
+    assert all((tmp_path / name).read_text() == name for name in ("x/data", "x.s/data"))
 
 
 @pytest.mark.parametrize("action", ["archive", "archive_content"])
 def test_archive_script_fails_and_keeps_the_data_if_it_cannot_be_moved(tmp_path, action):
     """For example, a mount point cannot be moved."""
-    directory = tmp_path / "x"
-    directory.mkdir()
-    (directory / "data").write_text("row")
-    assert script_exit_code(action, directory, before="mv() { return 1; }; ")
-    assert (directory / "data").read_text() == "row"
+    create_files(tmp_path / "x", "data")
+    assert script_exit_code(action, tmp_path / "x", before="mv() { return 1; }; ")
+    assert (tmp_path / "x/data").read_text() == "data"
 
 
 @pytest.mark.parametrize("action", ["archive", "archive_content"])
 def test_data_in_a_mount_point_is_archived_into_a_subdirectory(tmp_path, action):
     """A mount point cannot be renamed (EBUSY). Later stores do not use the archive, and it is not erased with them."""
-    directory = tmp_path / "db.kw-1"
-    for name in ("lost+found", ".store", "..odd", "-x", "a b"):
-        (directory / name).mkdir(parents=True)
-        (directory / name / "data").write_text("row")
+    directory, archive = tmp_path / "db.kw-1", tmp_path / "db.kw-1" / ARCHIVE_DIRECTORY
+    create_files(directory, "lost+found/data", ".store/data", "..odd/data", "-x/data", "a b/data")
     (directory / "dangling").symlink_to("nowhere")
-    inside = {".store", "..odd", "-x", "a b", "dangling"}
     for _again in range(2):
         assert script_exit_code(action, directory, "1", mounted=True) == 0
-        assert {item.name for item in directory.iterdir()} == {"lost+found", ARCHIVE_DIRECTORY}
-        assert [item.name for item in (directory / ARCHIVE_DIRECTORY).iterdir()] == ["1"]
-        assert {item.name for item in (directory / ARCHIVE_DIRECTORY / "1").iterdir()} == inside
+        assert names_in(directory) == {"lost+found", ARCHIVE_DIRECTORY} and names_in(archive) == {"1"}
+        assert names_in(archive / "1") == {".store", "..odd", "-x", "a b", "dangling"}
     assert script_exit_code("make", directory) == 0
     assert script_exit_code(action, directory, "2", mounted=True) == 0
-    (directory / "next").write_text("data")
+    create_files(directory, "next")
     code, output = run_script(action, directory, "1", mounted=True)
     assert code == 1 and "is there already" in output and (directory / "next").exists()
-    assert script_exit_code(action, directory, "3", mounted=True) == 0
-    assert sorted(item.name for item in (directory / ARCHIVE_DIRECTORY).iterdir()) == ["1", "3"]
-    (directory / "next").write_text("data")
+    assert script_exit_code(action, directory, "3", mounted=True) == 0 and names_in(archive) == {"1", "3"}
+    create_files(directory, "next")
     for erase, more in (("wipe", ""), ("erase", str(directory))):
         assert script_exit_code(erase, directory, more) == 0
-        assert [item.name for item in directory.iterdir()] == [ARCHIVE_DIRECTORY]
-        assert (directory / ARCHIVE_DIRECTORY / "1" / ".store" / "data").exists()
-    assert sorted(item.name for item in tmp_path.iterdir()) == ["db.kw-1", "mountinfo"]
+        assert names_in(directory) == {ARCHIVE_DIRECTORY} and (archive / "1/.store/data").exists()
+    assert names_in(tmp_path) == {"db.kw-1", "mountinfo"}
 
 
 def test_incomplete_archive_in_a_mount_point_is_completed_by_the_next_run(tmp_path):
     """The archive gets its final name only when all files have been moved."""
     directory = tmp_path / "x"
-    for name in ("a", "b", "c"):
-        (directory / name).mkdir(parents=True)
+    create_files(directory, "a/data", "b/data", "c/data")
     once = 'mv() { case "$2" in */b) return 1 ;; esac; command mv "$@"; }; '
     assert script_exit_code("archive", directory, "1", before=once, mounted=True) == 1
     archive = directory / ARCHIVE_DIRECTORY
     assert not (archive / "1").exists() and (directory / "b").exists() and (directory / "c").exists()
     assert script_exit_code("make", directory) == 3
-    assert script_exit_code("archive", directory, "1", mounted=True) == 0
-    assert sorted(item.name for item in (archive / "1").iterdir()) == ["a", "b", "c"]
+    assert script_exit_code("archive", directory, "1", mounted=True) == 0 and names_in(archive / "1") == {"a", "b", "c"}
     (archive / "1").rename(archive / ".2")  # all moved, but not named yet
     assert script_exit_code("archive", directory, "2", mounted=True) == 0 and (archive / "2" / "a").exists()
 
@@ -243,7 +222,7 @@ def test_look_script_reports_the_content_of_a_directory_and_changes_nothing(tmp_
     assert run_script("look", place) == (0, UNKNOWN)
     (place / IDENTITY_FILE).write_text(IDENTITY.to_json() + "\n")
     assert run_script("look", place) == (0, IDENTITY.to_json())
-    assert sorted(item.name for item in place.iterdir()) == [".hidden", IDENTITY_FILE]
+    assert names_in(place) == {".hidden", IDENTITY_FILE}
     (place / IDENTITY_FILE).unlink()
     (place / ".hidden").rename(place / "lost+found")
     assert run_script("look", place) == (0, EMPTY), "as mkfs leaves it"
@@ -261,14 +240,10 @@ def test_unreadable_directory_is_an_error_instead_of_counting_as_empty(tmp_path)
         assert run_script(action, place, before="ls() { return 2; }; ") == (1, "")
 
 
-@pytest.mark.parametrize(
-    ("retired_at", "suffix"), [("2026-11-23T09:30:00Z", "20261123-093000"), ("", "20261124-100000")]
-)
-def test_directory_script_names_an_archive_after_the_time_when_its_node_left_or_the_operation_began(
-    world, retired_at, suffix
-):
+@pytest.mark.parametrize(("left_at", "suffix"), [("2026-11-23T09:30:00Z", "20261123-093000"), ("", "20261124-100000")])
+def test_archive_is_named_after_the_time_when_its_node_left_or_the_operation_began(world, left_at, suffix):
     ctx = context(world, live(journal=journal_during("scale_in", since="2026-11-24T10:00:00Z")))
-    directory = directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0", retired_at)
+    directory = directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0", left_at)
     directories.run_script_in_directories(ctx, [directory], "archive", "x")
     assert world.archived == {("w1:/var/lib/kaiwudb/db.kw-0", suffix)}
 

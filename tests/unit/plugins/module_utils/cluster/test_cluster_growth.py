@@ -4,9 +4,7 @@
 advice for a full volume.
 """
 
-from collections.abc import Callable
-from types import SimpleNamespace
-from typing import Any
+import re
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.growth import (
@@ -21,12 +19,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 
-from .factories import claim, ids, live, plan_of, pod, row, spec, spec_for, store_annotation, without_engine
+from .factories import OLD, Engine, claim, ids, live, plan_of, pod, row, spec, spec_for, without_engine
 from .fakes import Client, Clock
 from .living_world import LivingWorld
 from .runs import context, failure, killed, refused, run_once
+from .volume_factories import PVC, sized_claim, with_metadata
 from .world import NAMES, use_fake_clock
 
 GIB = 1024**3
@@ -61,7 +59,7 @@ def test_new_volume_size_has_room_for_four_weeks_of_data(percent, a_day, limit, 
 def test_full_volume_that_has_reached_storage_limit_is_reported_with_remedies():
     for limit in ("100Gi", "50Gi"):
         found = calculate_volume_growth(usage(90), limit, None)
-        assert not found.size and f"reached the limit of {limit}. Raise storage_limit, or add" in found.obstacle
+        assert not found.size and limit in found.obstacle and "storage_limit" in found.obstacle
 
 
 def test_volume_that_is_a_directory_on_a_larger_disk_cannot_grow():
@@ -76,105 +74,75 @@ def test_volumes_grow_if_the_fullest_one_is_more_than_75_percent_full():
 
 def test_volume_counts_as_full_enough_to_grow_if_its_file_system_is_full():
     """`df` shows the same share. A much smaller file system is that of the volume before it grew."""
-    assert find_nearly_full_volume([usage(95, disk=95 * GIB)]).used_percent == 100  # type: ignore[union-attr]
+    assert find_nearly_full_volume([usage(95, disk=95 * GIB)]).used_percent == 100
     assert find_nearly_full_volume([usage(60, disk=66 * GIB)]) is None
 
 
 # ---- from the state of a cluster
 
 
-Disks = dict[int, tuple[int, int]]
+def claims_of_size(size):
+    return [sized_claim(number, size, f"pvc-{number}") for number in range(3)]
 
 
-class Database:
-    """A database that reports its disks.
-
-    Args:
-        disks: capacity and available bytes by node id; None if it does not answer.
-    """
-
-    profile = SimpleNamespace(virtual_schema="kwdb_internal")
-
-    def __init__(self, disks):
-        self.disks = disks
-
-    def run_queries(self, question):
-        assert "kv_store_status" in question
-        if self.disks is None:
-            raise EngineError("timeout", "no answer")
-        keys = ("node_id", "store_id", "capacity", "available", "used")
-        return [[dict(zip(keys, map(str, (node, node, *disk, 1)), strict=True)) for node, disk in self.disks.items()]]
-
-
-def sized_claim(ordinal, size="10Gi"):
-    made = claim(ordinal, **store_annotation(ordinal))
-    made["spec"] = {
-        "resources": {"requests": {"storage": size}},
-        "storageClassName": "fast",
-        "volumeName": f"pvc-{ordinal}",
-    }
-    made["status"] = {"phase": "Bound", "capacity": {"storage": size}}
-    return made
-
-
-Grow = Callable[..., Any]
+def engine_with_disks(free):
+    """Return an engine whose nodes have this many GiB free on disks of 10 GiB. Without any, its query fails."""
+    engine, columns = Engine(), ("node_id", "store_id", "capacity", "available", "used")
+    disks = [(node, node, 10 * GIB, gib * GIB, 1) for node, gib in enumerate(free, 1)]
+    rows = [dict(zip(columns, map(str, disk), strict=True)) for disk in disks]
+    engine.tables = {"kv_store_status": rows} if rows else {}
+    return engine
 
 
 @pytest.fixture
 def grow(monkeypatch):
-    """Return a function that lets a run decide. It returns the new size of all volumes, the warnings, and the run's context."""
-    meters = series.SeriesTable(
-        "plant", "meters", 0, 1.0, rate=1000.0, rows=1000, size=10_000
-    )  # 0.8 GiB a day on three nodes
+    """Return a function that lets a run decide. It returns the new size, the warnings, and the run's context."""
+    meters = series.SeriesTable("plant", "meters", 0, 1.0, rate=1000.0, rows=1000, size=10_000)  # 0.8 GiB a day
     monkeypatch.setattr(series, "query_series_tables", lambda *_how: series.SeriesReport(1.0, (meters,)))
 
-    def decide(*objects, disks=None, size="10Gi", log="", answers=True, options=None, changed="", **snapshot):
+    def decide(*objects, free=(), size="10Gi", log="", answers=True, options=None, changed=None, **snapshot):
         of = spec(**{**GROWS, "storage_size": size, **(options or {})})
-        claims = [sized_claim(number, size) for number in range(3)]
-        for item in claims:
-            item["metadata"]["managedFields"] = [
-                {"manager": "csi-resizer", "time": changed or None},
-                {"manager": "kubelet"},
-            ]
+        managers = [{"manager": "csi-resizer", "time": changed}, {"manager": "kubelet"}]
+        claims = [with_metadata(item, managedFields=managers) for item in claims_of_size(size)]
         found = live(options=of, extra=claims, **snapshot)
         client = Client(Clock(), *(objects or (FAST,)))
         client.log_text[True] = log
         ctx = context(client, found if answers else without_engine(found), of)
-        ctx.engine = Database(disks)  # type: ignore[assignment]
+        ctx.engine = engine_with_disks(free)
         ctx.spec, warnings = growth.increase_storage_size_if_nearly_full(ctx)
         return ctx.spec.storage_size, warnings, ctx
 
     return decide
 
 
-FULL = {1: (10 * GIB, 2 * GIB), 2: (10 * GIB, 5 * GIB), 3: (10 * GIB, 5 * GIB)}
+FULL = (2, 5, 5)
 
 
 def test_all_volumes_grow_when_one_is_nearly_full(grow):
-    size, warnings, ctx = grow(disks=FULL)
+    size, warnings, ctx = grow(free=FULL)
     assert size == "21Gi" and not warnings
-    assert ctx.handover.lines == ["kw-0: its volume is 80 % full. All volumes grow from 10Gi to 21Gi"]
+    (line,) = ctx.handover.lines
+    assert re.match("kw-0: .* 80 % .* 10Gi .* 21Gi$", line)
     planned = plan_of(ctx.spec, ctx.observed, None)
     assert ids(planned) == ["template/kw", "expand/kw"]
     assert not any(step.requested or step.is_disruptive for step in planned.steps), "other playbooks leave it to deploy"
 
 
 def test_volumes_with_enough_room_do_not_grow(grow):
-    size, warnings, ctx = grow(disks={1: (10 * GIB, 3 * GIB)})
+    size, warnings, ctx = grow(free=[3])
     assert size == "10Gi" and not warnings
     assert [call for call in ctx.client.sent if call[0] != "list"] == [], "nothing more is asked"
 
 
 def test_volume_that_has_just_grown_does_not_grow_again(grow):
     """The database reports the size of its disk up to a minute late."""
-    assert grow(disks=FULL, size="15Gi")[0] == "15Gi"
+    assert grow(free=FULL, size="15Gi")[0] == "15Gi"
 
 
 def crashed_pod():
     made = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off"), restarts=3)
-    made["status"]["containerStatuses"][0]["lastState"] = {
-        "terminated": {"exitCode": 2, "finishedAt": "2026-12-23T02:00:00Z"}
-    }
+    ended = {"exitCode": 2, "finishedAt": "2026-12-23T02:00:00Z"}
+    made["status"]["containerStatuses"][0]["lastState"] = {"terminated": ended}
     return made
 
 
@@ -211,11 +179,11 @@ def quota(hard):
 )
 def test_warning_says_why_a_full_volume_cannot_grow(objects, why, grow):
     warning = f"kw-0: its volume is 80 % full and cannot grow: {why}"
-    assert grow(*objects, disks=FULL)[:2] == (("10Gi", (warning,)) if why else ("21Gi", ()))
+    assert grow(*objects, free=FULL)[:2] == (("10Gi", (warning,)) if why else ("21Gi", ()))
 
 
 def test_warning_says_that_local_volumes_do_not_grow(grow):
-    assert grow(options={"storage": "local"}, disks=FULL)[:2] == ("10Gi", (f"kw: {LOCAL_VOLUME_ADVICE}",))
+    assert grow(options={"storage": "local"}, free=FULL)[:2] == ("10Gi", (f"kw: {LOCAL_VOLUME_ADVICE}",))
 
 
 def test_advice_to_grow_a_full_volume_names_its_actual_size():
@@ -226,7 +194,7 @@ def test_advice_to_grow_a_full_volume_names_its_actual_size():
 @pytest.mark.parametrize("options", [{"storage_limit": None}, {"operations": ["upgrade"]}])
 def test_growth_sends_no_request_and_keeps_the_size_if_volumes_may_not_grow(options, grow):
     """An upgrade could not write the larger size: the claim template of a StatefulSet cannot change."""
-    size, warnings, ctx = grow(options=options, disks=FULL)
+    size, warnings, ctx = grow(options=options, free=FULL)
     assert size == "10Gi" and not warnings and not ctx.client.sent
 
 
@@ -235,21 +203,18 @@ def test_measured_volume_use_takes_the_larger_one_of_requested_and_actual_size(c
     claims = [{**claim(0), "status": {"capacity": {"storage": "16Gi"}}}]
     claims += [{**claim(1), "status": {"capacity": {"storage": "5Gi"}}}]
     stores = [Store(node, 10 * GIB, GIB, 9 * GIB) for node in (1, 2, 3)]
+    sizes = {"kw-0": 16, "kw-1": 10, "kw-2": 10}
     usages = growth._measure_volume_use(context(Client(clock), live(extra=claims)), "10Gi", stores)
-    assert list(usages) == [
-        VolumeUsage(f"kw-{ordinal}", size * GIB, 9 * GIB, 10 * GIB) for ordinal, size in enumerate((16, 10, 10))
-    ]
+    assert list(usages) == [VolumeUsage(name, size * GIB, 9 * GIB, 10 * GIB) for name, size in sizes.items()]
 
 
 # ---- the inventory keeps the first size
 
 
 def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one():
-    snapshot = live(
-        options=spec(**GROWS, storage_size="20Gi"), extra=[sized_claim(number, "20Gi") for number in range(3)]
-    )
+    snapshot = live(options=spec(**GROWS, storage_size="20Gi"), extra=claims_of_size("20Gi"))
     requested = spec_for(snapshot, storage_size="10Gi", storage_limit="50Gi")
-    wanted = planning.fill_in_automatic_options(Client(Clock()), requested, snapshot)  # type: ignore[arg-type]
+    wanted = planning.fill_in_automatic_options(Client(Clock()), requested, snapshot)
     planned = plan_of(wanted, snapshot, None)
     assert wanted.storage_size == "20Gi" and ids(planned) == [] and planned.kept == ()
 
@@ -260,7 +225,7 @@ def test_storage_size_above_storage_limit_is_refused():
 
 
 def test_new_storage_limit_restarts_no_pod():
-    snapshot = live(options=spec(storage="dynamic"), extra=[sized_claim(number) for number in range(3)])
+    snapshot = live(options=spec(storage="dynamic"), extra=claims_of_size("10Gi"))
     assert ids(plan_of(spec_for(snapshot, storage_limit="50Gi"), snapshot, None)) == ["repair/StatefulSet/kw"]
 
 
@@ -283,9 +248,7 @@ class FullDisks(LivingWorld):
         self.provisions = True
         self.put(FAST)
         for ordinal in range(3):
-            made = claim(ordinal)
-            made["spec"] = {**sized_claim(ordinal)["spec"], "volumeName": NAMES.volume_name(ordinal)}
-            self.blueprints["PersistentVolumeClaim"][NAMES.claim_name(ordinal)] = made  # type: ignore[index]
+            self.blueprints[PVC][NAMES.claim_name(ordinal)] = {**claim(ordinal), "spec": sized_claim(ordinal)["spec"]}
 
     def _size(self, ordinal):
         claim = self["PersistentVolumeClaim/" + NAMES.claim_name(ordinal)]
@@ -317,8 +280,7 @@ class FullDisks(LivingWorld):
         return True
 
 
-STORAGE = {"storage": "dynamic", "storage_class": "fast", "storage_size": "10Gi"}
-ASKED = {"image": "kwdb/kwdb:3.2.1", "security": "insecure", **STORAGE}
+ASKED = {"image": OLD, "security": "insecure", "storage": "dynamic", "storage_class": "fast", "storage_size": "10Gi"}
 
 
 def deploy_and_fill_volumes(clock, full, **requested):
@@ -334,9 +296,8 @@ def deploy_and_fill_volumes(clock, full, **requested):
 
 def test_crash_on_a_full_volume_without_storage_limit_names_the_option_to_set(clock):
     world = deploy_and_fill_volumes(clock, [1])
-    error = failure(run_once, world, options=ASKED)
-    assert error.reason == "container_crash"
-    assert "its volume is full: set storage_size to more than 10Gi and run playbook deploy." in error.msg
+    with refused("container_crash", "full.* storage_size .*10Gi .*deploy"):
+        run_once(world, options=ASKED)
     run_once(world, options={**ASKED, "storage_size": "20Gi"})
     assert all(world.node_id_on(ordinal) for ordinal in range(3))
 

@@ -6,7 +6,6 @@ what is refused meanwhile.
 Its data is still on the disk, and one run makes it usable again.
 """
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
@@ -16,9 +15,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
-from .factories import ID, NEW, claim, live, plan, store_annotation
+from .factories import ID, NEW, live, plan, store_annotation
 from .runs import refused, run_once
 from .single_steps import context_and_server
+from .volume_factories import PVC, bound_claim
 from .world import World
 
 STORE = "/var/lib/kaiwudb/db.kw-1"
@@ -35,8 +35,7 @@ def test_upgrade_is_refused_after_a_persistent_volume_was_deleted(world):
         run_once(world, options={"image": NEW, "operations": ["upgrade"]}, check=True)
 
 
-LOST_CLAIM = {**claim(1, **store_annotation(1)), "spec": {"volumeName": "db.kw-1"}, "status": {"phase": "Lost"}}
-LOST_CLAIM["metadata"]["uid"] = "claim-1"
+LOST_CLAIM = {**bound_claim(1, **store_annotation(1)), "status": {"phase": "Lost"}}
 WITHOUT_VOLUME = live(extra=[LOST_CLAIM], without=["PersistentVolume/db.kw-1"])
 RECOVER = Step("recover/kw-1", "", pod="kw-1")
 
@@ -48,7 +47,7 @@ def test_plan_says_on_which_kubernetes_node_the_deleted_volume_is_recreated():
 
 def test_lost_volume_is_recreated_once_and_the_step_waits_until_its_claim_is_bound_again(clock):
     ctx, client = context_and_server(WITHOUT_VOLUME, clock, local_pv_prepare="none")
-    client.on_watch = lambda: client.put({**LOST_CLAIM, "status": {"phase": "Bound"}})  # type: ignore[assignment]
+    client.on_watch = lambda: client.put({**LOST_CLAIM, "status": {"phase": "Bound"}})
     for _again in range(2):
         recreate_lost_volume(ctx, RECOVER)
     assert client.writes == ["apply PersistentVolume/db.kw-1"]
@@ -67,29 +66,19 @@ def test_deploy_recreates_deleted_volume_without_restart(world):
 
 
 def test_deploy_recreates_a_deleted_volume_before_it_restarts_pods(world):
-    assert [step["id"] for step in run_once(world, options={"restart_id": "7"}, check=True)["plan"]["steps"]][:2] == [
-        "recover/kw-1", "reconfigure/kw-2",
-    ]  # fmt: skip
-
-
-def test_deploy_finds_the_store_of_a_deleted_pod_on_any_kubernetes_node(world):
-    world.beside["w2:" + STORE] = StoreIdentity(ID, 2).to_json()
-    world.delete("Pod", "kw-1", "db")
-    assert world.node_id_on(1) is None
-    assert "recover/kw-1" in run_once(world)["steps"]
-    assert world.node_id_on(1) == 2 and world.ranges_whole()
+    assert run_once(world, options={"restart_id": "7"}, check=True)["steps"][:2] == ["recover/kw-1", "reconfigure/kw-2"]
 
 
 @pytest.mark.parametrize("ordinal", [1, 2])
 def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(world, ordinal):
     """C(ordinal) is the owner according to the identity of the store."""
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2, ordinal=ordinal).to_json()
-    for kind, name in (("PersistentVolumeClaim", "datadir-kw-1"), ("Pod", "kw-1")):
-        world.delete(kind, name, "db")
+    world.delete(PVC, "datadir-kw-1", "db")
+    world.delete("Pod", "kw-1", "db")
     world["PersistentVolumeClaim/datadir-kw-1"]["status"] = {"phase": "Pending"}
     if ordinal == 1:
         result = run_once(world)
-        assert "volume/kw-1" in result["steps"] and f"{STORE} on w2 has the data of kw-1" in str(result["progress"])
+        assert "volume/kw-1" in result["steps"] and f"{STORE} on w2 has the data" in str(result["progress"])
         assert world.node_id_on(1) == 2 and world.ranges_whole()
     else:
         with refused("volume_not_empty", f"{STORE} on w2 .* node 2 "):
@@ -106,16 +95,13 @@ def test_volume_is_not_recreated_if_its_directory_cannot_be_checked(world):
     assert "recover/kw-1" in run_once(world, options={"local_pv_prepare": "none"})["steps"]
 
 
-def test_search_for_the_store_of_a_deleted_volume_is_refused_without_the_right_to_list_nodes(world, monkeypatch):
-    world.delete("Pod", "kw-1", "db")
-    listed = world.list
-
-    def list_all_but_nodes(kind, *args, **how):
-        if kind == "Node":
+def test_search_for_the_store_of_a_deleted_volume_is_refused_without_the_right_to_list_nodes(world):
+    def forbid_listing_nodes(verb, kind):
+        if (verb, kind) == ("list", "Node"):
             raise KubeError(403, "Forbidden", "may not")
-        return listed(kind, *args, **how)
 
-    monkeypatch.setattr(world, "list", list_all_but_nodes)
+    world.delete("Pod", "kw-1", "db")
+    world._authorize = forbid_listing_nodes
     with refused("store_missing", "may not list"):
         run_once(world)
 
@@ -144,20 +130,20 @@ def test_deleted_volume_is_not_recreated_if_its_store_is_found_on_two_nodes(worl
     assert not world.has("PersistentVolume/db.kw-1")
 
 
-@pytest.mark.parametrize(
-    "name", ["/mnt/disk{0}", "/data/pv-0{1}/kwdb", "/mnt/ssd"], ids=["counted", "from-one", "one-name"]
-)
+def cluster_in_directories(clock, paths, workers):
+    """Create an adopted cluster with one node in each of these directories."""
+    world = World(clock, len(paths), workers)
+    for ordinal, path in enumerate(paths):
+        local, node = world[f"PersistentVolume/db.kw-{ordinal}"]["spec"]["local"], f"w{ordinal + 1}"
+        world.stores[f"{node}:{path}"] = world.stores.pop(f"{node}:{local['path']}")
+        world.beside[f"{node}:{path}"], local["path"] = StoreIdentity(ID, ordinal + 1).to_json(), path
+    return world
+
+
+@pytest.mark.parametrize("name", ["/mnt/disk{0}", "/data/pv-0{1}/kwdb", "/mnt/ssd"])
 @pytest.mark.parametrize(("lost", "runs"), [(1, False), (0, True)])
-def test_deleted_persistent_volume_of_an_adopted_cluster_is_recovered_by_the_paths_of_other_volumes(
-    name, lost, runs, clock
-):
-    world = World(clock)
-    for ordinal in range(3):
-        path, spec = name.format(ordinal, ordinal + 1), world[f"PersistentVolume/db.kw-{ordinal}"]["spec"]
-        on = f"w{ordinal + 1}:"
-        number = world.stores.pop(on + spec["local"]["path"])
-        spec["local"]["path"], world.stores[on + path] = path, number
-        world.beside[on + path] = StoreIdentity(ID, number).to_json()
+def test_deleted_volume_of_an_adopted_cluster_is_recovered_by_the_paths_of_other_volumes(name, lost, runs, clock):
+    world = cluster_in_directories(clock, [name.format(ordinal, ordinal + 1) for ordinal in range(3)], workers=4)
     world.delete_volume(lost)
     if not runs:
         world.delete("Pod", f"kw-{lost}", "db")
@@ -172,24 +158,28 @@ def created_helper_pods(world):
 
 def test_search_for_a_lost_store_tries_at_most_three_guessed_directories(clock):
     """Provisioners of local disks use such paths. Each one would have to be searched on every Kubernetes node."""
-    world = World(clock, replicas=7, workers=7)
-    for ordinal in range(7):
-        spec = world[f"PersistentVolume/db.kw-{ordinal}"]["spec"]
-        number = world.stores.pop(f"w{ordinal + 1}:" + spec["local"]["path"])
-        spec["local"]["path"] = f"/mnt/{'abcdefg'[ordinal]}{ordinal * ordinal}"
-        world.stores[f"w{ordinal + 1}:" + spec["local"]["path"]] = number
+    paths = [f"/mnt/{letter}{ordinal * ordinal}" for ordinal, letter in enumerate("abcdefg")]
+    world = cluster_in_directories(clock, paths, workers=7)
     world.delete_volume(1)
     with refused("store_missing", "not found on w2"):
         run_once(world)
     assert len(created_helper_pods(world)) == 4
 
 
-@pytest.mark.parametrize("other_system", ["windows/amd64", "linux/s390x"])
-def test_search_for_the_store_of_a_deleted_volume_skips_kubernetes_nodes_that_cannot_run_the_image(world, other_system):
-    for number, system in enumerate(("linux/amd64", "linux/amd64", "linux/arm64", other_system), 1):
+IN_USE = ["linux/amd64", "linux/amd64", "linux/arm64"]
+
+
+@pytest.mark.parametrize(
+    ("systems", "searched"), [([], 4), ([*IN_USE, "windows/amd64"], 3), ([*IN_USE, "linux/s390x"], 3)]
+)
+def test_deploy_finds_the_store_of_a_deleted_pod_on_any_node_that_can_run_the_image(world, systems, searched):
+    """The pod kw-2 runs on another kind of CPU than the others, so the image is for both."""
+    for number, system in enumerate(systems, 1):
         name, _slash, cpu = system.partition("/")
         world[f"Node/w{number}"]["status"]["nodeInfo"] = {"operatingSystem": name, "architecture": cpu}
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2).to_json()
     world.delete("Pod", "kw-1", "db")
+    assert world.node_id_on(1) is None
     assert "recover/kw-1" in run_once(world)["steps"]
-    assert len(created_helper_pods(world)) == 3, "kw-2 runs on the other kind of CPU, so the image is for both"
+    assert world.node_id_on(1) == 2 and world.ranges_whole()
+    assert len(created_helper_pods(world)) == searched

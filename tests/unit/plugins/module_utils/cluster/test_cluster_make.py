@@ -23,6 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 
 from .factories import (
     ID,
+    OLD,
     claim,
     ids,
     kube_node,
@@ -40,33 +41,26 @@ from .factories import (
 from .fakes import Clock, finished_status
 from .runs import context, refused
 from .single_steps import Server, context_and_server
+from .volume_factories import being_deleted, bound_claim, with_metadata
 
 MINE = StoreIdentity(ID, 4, 4, 3, "db/kw", "2026-11-23T09:00:00Z")
-
-
-def kept_volume():
-    """Return the volume that node 4 had before a scale in with kubectl."""
-    return volume(3, "w4", uid="old", **{STORE_IDENTITY: MINE.to_json()})
+KEPT = volume(3, "w4", uid="old", **{STORE_IDENTITY: MINE.to_json()})  # of node 4, before a scale-in with kubectl
 
 
 def test_scale_out_reuses_a_kept_volume_of_the_same_cluster():
-    found = plan(live(extra=[kept_volume()]), replicas=4)
+    found = plan(live(extra=[KEPT]), replicas=4)
     assert ids(found) == ["free/kw-3", "scale_out/kw-3"]
     assert str(MINE) in found.steps[0].title and found.steps[0].operation == "scale_out"
 
 
 def deleted_claim_in_use(ordinal):
     """Return a claim that was deleted, but is still in use by its pod."""
-    made = claim(ordinal, **store_annotation(ordinal))
-    return {**made, "metadata": {**made["metadata"], "uid": "old", "deletionTimestamp": "2026-11-23T10:00:00Z"}}
+    return being_deleted(with_metadata(claim(ordinal, **store_annotation(ordinal)), uid="old"))
 
 
 def test_scale_out_reuses_the_volume_of_a_claim_that_is_being_deleted():
-    """After `kubectl scale` and `kubectl delete pvc`, the old claim exists until its pod has ended.
-
-    The new pod gets a new claim.
-    """
-    found = plan(live(extra=[deleted_claim_in_use(3), kept_volume()]), replicas=4)
+    """After `kubectl scale` and `kubectl delete pvc`, the old claim exists until its pod has ended."""
+    found = plan(live(extra=[deleted_claim_in_use(3), KEPT]), replicas=4)
     assert ids(found) == ["free/kw-3", "scale_out/kw-3"] and found.steps[1].title == "replicas 3 → 4"
     dynamic = live(options=spec(storage="dynamic"), extra=[deleted_claim_in_use(3)])
     assert plan(dynamic, replicas=4).steps[0].title == "replicas 3 → 4"
@@ -78,9 +72,7 @@ def test_kept_volume_is_not_bound_to_a_new_claim_while_an_orphaned_pod_uses_the_
     podless = live(extra=[deleted_claim_in_use(1), kept], without=["StatefulSet/kw", "Pod/kw-1"])
     assert find_reusable_claim(podless, 1) is None and find_reusable_claim(state, 1)
     assert find_reusable_claim(live(extra=[deleted_claim_in_use(1)]), 1) is None
-    assert "free/kw-1" not in ids(plan(state, replicas=3, image="kwdb/kwdb:3.2.1", security="insecure")), (
-        "the run after it reclaims"
-    )
+    assert "free/kw-1" not in ids(plan(state, replicas=3, image=OLD, security="insecure")), "the run after it reclaims"
 
 
 def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not_ready():
@@ -94,7 +86,7 @@ def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not
 
 def context_with_kept_volume(pod_output, *others, **more):
     """Return a context and a server on which helper pods succeed with this output."""
-    objects = [kept_volume(), *others]
+    objects = [KEPT, *others]
     client = Server(Clock(), *objects)
     client.on_create = lambda made: {**made, "status": finished_status(0, pod_output)}
     return context(client, live(extra=objects, **more), more.get("options")), client
@@ -175,7 +167,7 @@ def test_kept_volume_that_is_too_small_is_enlarged_for_its_new_claim():
 
 def test_new_local_volumes_are_refused_if_kept_claims_of_a_storage_class_exist():
     """Otherwise, the next removal would delete these claims."""
-    claims = [{**claim(0), "spec": {"volumeName": "pvc-0"}}]
+    claims = [bound_claim(0, "pvc-0")]
     with pytest.raises(InputError, match=r"^storage: .*datadir-kw-0.*'dynamic'"):
         refuse_switch_to_local_storage(spec(), observed(*claims))
     refuse_switch_to_local_storage(spec(storage="dynamic"), observed(*claims))
@@ -186,7 +178,7 @@ def test_new_local_volumes_are_refused_if_kept_claims_of_a_storage_class_exist()
 @pytest.mark.parametrize(("operation", "waits"), [("reconfigure", True), ("scale_out", False)])
 def test_creation_of_volumes_waits_for_pods_only_if_a_new_volume_belongs_to_an_existing_pod(clock, operation, waits):
     ctx, client = context_and_server(live(pods=[pod(0), pod(1), pod(2, ready=False)]), clock, local_pv_prepare="none")
-    client.on_watch = lambda: client.put(pod(2))  # type: ignore[assignment]
+    client.on_watch = lambda: client.put(pod(2))
     step = plan(replicas=4).steps[0]
     make.create_volumes(ctx, [replace(step, id="volume/kw-2", operation=operation), step])
     assert ("kw-2" in ctx.observed.ready_pods) is waits

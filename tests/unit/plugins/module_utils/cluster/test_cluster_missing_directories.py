@@ -2,15 +2,13 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Directories of local volumes that the user must create."""
 
-from dataclasses import replace
-
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes import missing_directories
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID
 
 from .factories import ID, RETIRED, live, observed, plan, pod, row, spec, store_annotation, volume, without_engine
-
-DYNAMIC = {"storage": "dynamic"}
-STAMP = {CLUSTER_ID: ID}
+from .single_steps import THREE_ROWS
+from .volume_factories import DYNAMIC
 
 
 def test_plan_lists_new_directories_that_the_user_must_create():
@@ -23,45 +21,38 @@ def test_plan_lists_new_directories_that_the_user_must_create():
     assert moved.directories_of_new_volumes() == [{"node": "w4", "directory": "/data/db/db.kw-3"}]
 
 
-def state_with_missing_directory(**how):
+def state_with_missing_directory(*rows, **annotations):
     """Return a cluster with a volume whose directory does not exist, so that its pod cannot mount it."""
-    pods, rows = (
-        [pod(number, ready=number != 3) for number in range(4)],
-        [row(number + 1, number) for number in range(3)],
-    )
-    return live(4, **{"pods": pods, "nodes": rows, "extra": [volume(3, "w4", uid="claim-3")], **how})
+    pods = [pod(number, ready=number != 3) for number in range(4)]
+    return live(4, pods=pods, nodes=[*THREE_ROWS, *rows], extra=[volume(3, "w4", uid="claim-3", **annotations)])
 
 
-def test_plan_lists_missing_directories_of_existing_volumes():
-    wanted = [{"node": "w4", "directory": "/var/lib/kaiwudb/db.kw-3"}]
-    found = plan(state_with_missing_directory(), local_pv_prepare="ssh").to_module_result()
-    assert (found["new_volumes"], found["waiting_volumes"]) == ([], wanted)
-    known = [volume(3, "w4", uid="claim-3", **STAMP)]
-    assert plan(state_with_missing_directory(extra=known)).to_module_result()["waiting_volumes"] == wanted, (
-        "of this cluster, of no node"
-    )
-    joined = [*(row(number + 1, number) for number in range(3)), row(4, 3, is_live=False)]
-    left = replace(joined[-1], is_decommissioning=True)
-    assert plan(state_with_missing_directory(nodes=joined)).waiting == (), (
-        "it has joined: an empty one would hide what is lost"
-    )
-    another = plan(state_with_missing_directory(nodes=[*joined[:-1], left]), replicas=4)
-    assert len(another.waiting) == 1, "that node was another volume's"
-    held = [
-        state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **notes)])
-        for notes in (store_annotation(3), RETIRED)
-    ]
-    for state in (
-        *held,
-        without_engine(state_with_missing_directory()),
-    ):  # the engine does not answer, so it is unknown who has joined
-        assert missing_directories.list_possibly_missing_directories(spec(replicas=4), state) == []
+@pytest.mark.parametrize("annotations", [{}, {CLUSTER_ID: ID}])
+def test_plan_lists_the_directory_of_an_existing_volume_that_never_had_a_node(annotations):
+    found = plan(state_with_missing_directory(**annotations), local_pv_prepare="ssh").to_module_result()
+    assert found["new_volumes"] == []
+    assert found["waiting_volumes"] == [{"node": "w4", "directory": "/var/lib/kaiwudb/db.kw-3"}]
+
+
+@pytest.mark.parametrize(
+    ("state", "nodes"),
+    [
+        (state_with_missing_directory(row(4, 3, is_live=False)), []),  # an empty directory would hide the loss
+        (state_with_missing_directory(row(4, 3, is_live=False, is_decommissioning=True)), ["w4"]),  # of another volume
+        (state_with_missing_directory(**store_annotation(3)), []),
+        (state_with_missing_directory(**RETIRED), []),
+        (without_engine(state_with_missing_directory()), []),  # it is unknown who has joined
+    ],
+)
+def test_directory_is_not_listed_as_missing_if_it_may_have_had_data(state, nodes):
+    found = missing_directories.list_possibly_missing_directories(spec(replicas=4), state)
+    assert [item["node"] for item in found] == nodes
+
+
+def test_new_cluster_lists_the_directories_of_local_volumes_that_were_created_in_advance():
     beforehand = observed(volume(0, "w1"), volume(1, "w2"))
-    assert [row["node"] for row in plan(beforehand).waiting] == ["w1", "w2"]
-    assert (
-        plan().waiting == ()
-        and missing_directories.list_possibly_missing_directories(spec(**DYNAMIC), beforehand) == []
-    )
+    assert [item["node"] for item in plan(beforehand).waiting] == ["w1", "w2"] and plan().waiting == ()
+    assert missing_directories.list_possibly_missing_directories(spec(**DYNAMIC), beforehand) == []
 
 
 def test_remedy_for_a_missing_directory_depends_on_whether_it_had_data():
@@ -70,7 +61,7 @@ def test_remedy_for_a_missing_directory_depends_on_whether_it_had_data():
         wanted = spec(replicas=4, local_pv_prepare=prepare)
         advice = missing_directories.describe_missing_directory_remedy(wanted, state_with_missing_directory(), "kw-3")
         assert where in advice and ("prepare_nodes" in advice) is (prepare == "ssh")
-    lost = state_with_missing_directory(extra=[volume(3, "w4", uid="claim-3", **store_annotation(3))])
+    lost = state_with_missing_directory(**store_annotation(3))
     advice = missing_directories.describe_missing_directory_remedy(wanted, lost, "kw-3")
     assert advice.startswith(where) and "node 4" in advice and "replace_node, kaiwudb_node=kw-3" in advice
     for other in ("kw.volume-3", "kw-9", "x"):

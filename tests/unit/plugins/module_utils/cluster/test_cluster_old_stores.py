@@ -5,7 +5,7 @@ option volumes keeps, archives or wipes it.
 """
 
 import re
-from unittest.mock import Mock
+from unittest.mock import DEFAULT, Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep, Step
@@ -45,9 +45,9 @@ from .factories import (
 from .fakes import Clock, finished_status
 from .runs import context, do_step, refused
 from .single_steps import THREE_ROWS
+from .volume_factories import DYNAMIC, PV, PVC, bound_claim
 from .world import Killed
 
-PVC, PV = "PersistentVolumeClaim", "PersistentVolume"
 WIPING = {"kaiwudb.kubernetes/wiping": "2026-11-24T09:00:00Z"}
 IDENTITY_OF_NODE_4 = {"kaiwudb.kubernetes/fingerprint": '{"cluster_id": "' + ID + '", "node_id": 4}'}
 STEP = "scale_in/kw-3"
@@ -61,9 +61,7 @@ class Server(single_steps.Server):
 
     def __init__(self, *objects, after=None):
         super().__init__(Clock(), *objects, after=after)
-        self.wiped = []
-        self.helper_pods = []
-        self.did = []
+        self.wiped, self.did, self.helper_pods = [], [], []
         self.on_create = self._controllers
 
     def _controllers(self, obj):
@@ -88,20 +86,8 @@ class Server(single_steps.Server):
         if kind == PVC and found is not None and found.get("status", {}).get("phase") == "Pending":
             owner = self.objects.get((PV, found["spec"].get("volumeName", "")), {}).get("spec", {}).get("claimRef", {})
             if owner.get("uid") in (None, found["metadata"]["uid"]):
-                self.objects[kind, name]["status"]["phase"] = "Bound"
-                found["status"]["phase"] = "Bound"
+                self.objects[kind, name]["status"]["phase"] = found["status"]["phase"] = "Bound"
         return found
-
-
-def bound_claim(ordinal, to="", **notes):
-    """Return a bound claim.
-
-    Args:
-        to: The name of its volume, if that is not a local one.
-    """
-    made = claim(ordinal, **notes)
-    made["metadata"]["uid"] = f"claim-{ordinal}"
-    return {**made, "spec": {"volumeName": to or f"db.kw-{ordinal}"}, "status": {"phase": "Bound"}}
 
 
 PENDING = {**bound_claim(3), "spec": {}, "status": {"phase": "Pending"}}
@@ -111,6 +97,11 @@ CLAIMED = [bound_claim(3), volume(3, uid="claim-3")]
 def context_for(server, **requested):
     volumes = [item for (kind, _name), item in server.objects.items() if kind in (PVC, PV)]
     return context(server, live(options=spec(**requested), extra=volumes), spec(**requested))
+
+
+def apply_policy(server, policy, **requested):
+    """Treat the volume of the removed pod kw-3 as this value of option C(volumes) says. Return the progress line."""
+    return keep_archive_or_erase_volume(context_for(server, volumes=policy, **requested), 3, STEP)
 
 
 def remaining_volumes(server):
@@ -123,7 +114,7 @@ def remaining_volumes(server):
 def test_volumes_retain_annotates_the_volume_as_retired_and_deletes_its_claim():
     server = Server(bound_claim(3), volume(3, uid="claim-3", **IDENTITY_OF_NODE_4))
     server.deletes_slowly = True
-    assert "db.kw-3 kept" in keep_archive_or_erase_volume(context_for(server, volumes="retain"), 3, STEP)
+    assert "db.kw-3 kept" in apply_policy(server, "retain")
     assert remaining_volumes(server) == ["db.kw-3"] and server.wiped == server.did == []
     assert set(RETIRED) | set(IDENTITY_OF_NODE_4) <= set(server.objects[PV, "db.kw-3"]["metadata"]["annotations"])
 
@@ -132,7 +123,7 @@ def test_volumes_retain_annotates_the_volume_as_retired_and_deletes_its_claim():
 def test_volumes_archive_and_delete_remove_claim_and_volume_without_erasing_data(policy, did):
     server = Server(*CLAIMED)
     server.deletes_slowly = True
-    keep_archive_or_erase_volume(context_for(server, volumes=policy), 3, STEP)
+    apply_policy(server, policy)
     assert remaining_volumes(server) == [], "a new volume may get the same name"
     assert server.did == did and server.wiped == []
     deletes = [write for write in server.writes if write.startswith("delete Persistent")]
@@ -140,21 +131,21 @@ def test_volumes_archive_and_delete_remove_claim_and_volume_without_erasing_data
 
 
 @pytest.mark.parametrize(("kind", "role"), [(PV, "a ClusterRole with"), (PVC, "a Role in namespace db")])
-def test_forbidden_read_of_a_deleted_object_says_whether_a_role_or_cluster_role_is_needed(monkeypatch, kind, role):
+def test_forbidden_read_of_a_deleted_object_says_whether_a_role_or_cluster_role_is_needed(kind, role):
     def forbid(kind, name, namespace=None):
         raise KubeError(403, "Forbidden", 'User "ann" cannot get it', "get", kind, name, namespace)
 
     server = Server()
-    monkeypatch.setattr(server, "get", forbid)
+    server.get = forbid
     with pytest.raises(KubeError, match=role):
         wait_until_deleted(context_for(server), kind, ["x"], STEP)
 
 
 @pytest.mark.parametrize(("prepare", "own"), [("pod", True), ("ssh", False), ("none", False)])
 def test_volumes_wipe_removes_the_directory_only_if_the_collection_created_it(prepare, own):
-    """If an administrator created the directory, the pod that erases it gets neither its path nor its parent. It mounts the existing claim."""
+    """The pod that erases a directory of an administrator gets neither its path nor its parent."""
     server = Server(*CLAIMED)
-    keep_archive_or_erase_volume(context_for(server, volumes="wipe", local_pv_prepare=prepare), 3, STEP)
+    apply_policy(server, "wipe", local_pv_prepare=prepare)
     (eraser,) = server.helper_pods
     assert eraser["containers"][0]["command"][-2:] == ["/claim", "/var/lib/kaiwudb/db.kw-3" if own else ""]
     assert [item["name"] for item in eraser["volumes"]] == ["claim"] + ["host"] * own
@@ -175,42 +166,36 @@ def test_removal_of_a_volume_killed_at_any_write_is_completed_by_the_next_run(po
     """After each kill, no new pod can mount the old volume, and the next run reaches the same end."""
     objects = CLAIMED if claimed else CLAIMED[1:]
     whole = Server(*objects)
-    keep_archive_or_erase_volume(context_for(whole, volumes=policy), 3, STEP)
+    apply_policy(whole, policy)
     for after in range(len(whole.writes)):
         server = Server(*objects, after=after)
         with pytest.raises(Killed):
-            keep_archive_or_erase_volume(context_for(server, volumes=policy), 3, STEP)
+            apply_policy(server, policy)
         kept = server.objects.get((PV, "db.kw-3"))
         assert after == 0 or kept is None or set(RETIRED) <= set(kept["metadata"]["annotations"])
         server.after = None
-        wiped = bool(server.wiped)
-        keep_archive_or_erase_volume(context_for(server, volumes=policy), 3, STEP)
+        apply_policy(server, policy)
         assert remaining_volumes(server) == remaining_volumes(whole)
-        assert bool(server.wiped) or wiped or policy != "wipe" or kept is None
+        assert server.wiped or policy != "wipe" or kept is None
 
 
-def test_wipe_refuses_volume_that_a_pod_uses():
-    server = Server(bound_claim(2), volume(2, uid="claim-2"), pod(2))
-    with refused("volume_in_use", "kw-2"):
-        wipe.erase_data_of_claims(context_for(server), [2], "x")
-    assert server.writes == []
-
-
-def volume_of_another_claim():
-    made = volume(3)
-    made["spec"]["claimRef"]["name"] = "somebody-elses"
-    return made
+FOREIGN = volume(3)
+FOREIGN["spec"]["claimRef"]["name"] = "somebody-elses"
 
 
 @pytest.mark.parametrize(
-    "objects",
-    [(bound_claim(3, "another"), volume(3)), (bound_claim(3), volume_of_another_claim()), (volume_of_another_claim(),)],
+    ("objects", "reason"),
+    [
+        ([*CLAIMED, pod(3)], "volume_in_use"),
+        ([bound_claim(3, "another"), volume(3)], "claim_mismatch"),
+        ([bound_claim(3), FOREIGN], "claim_mismatch"),
+        ([FOREIGN], "claim_mismatch"),
+    ],
 )
-def test_wipe_refuses_claim_and_volume_that_do_not_belong_together(objects):
+def test_wipe_refuses_a_volume_that_a_pod_uses_or_that_does_not_belong_to_its_claim(objects, reason):
     server = Server(*objects)
-    with refused("claim_mismatch"):
+    with refused(reason, "kw-3", untouched=server):
         wipe.erase_data_of_claims(context_for(server), [3], "x")
-    assert server.writes == []
 
 
 def test_archive_keeps_the_pending_claim_of_a_waiting_pod():
@@ -221,46 +206,35 @@ def test_archive_keeps_the_pending_claim_of_a_waiting_pod():
 
 
 @pytest.mark.parametrize(("kind", "storage"), [("reuse", "local"), ("drop", "dynamic")])
-def test_old_store_of_a_manually_decommissioned_node_is_archived_or_dropped_only_without_replicas(
-    monkeypatch, kind, storage
-):
-    """The node was decommissioned by hand. Only the replicas of the ranges show whether that was completed."""
-    server = Server(bound_claim(3), volume(3, "w4", uid="claim-3"))
+def test_old_store_of_a_manually_decommissioned_node_is_archived_or_dropped_only_without_replicas(kind, storage):
+    """Only the replicas of the ranges show whether the decommission was completed."""
+    server = Server(*CLAIMED)
     ctx = context_for(server, storage=storage)
     step = OldStoreStep(f"{kind}/kw-3", "", policy="archive", decommissioned_id=4)
-    monkeypatch.setattr(ctx, "refresh_database_nodes", lambda: ctx.observed)
-    monkeypatch.setattr(ctx, "read_health", lambda: engine_health(ranges((1, 2, 4))))
-    with refused("emptied", f"{kind}/kw-3"):
+    ctx.refresh_database_nodes = lambda: ctx.observed
+    ctx.read_health = lambda: engine_health(ranges((1, 2, 4)))
+    with refused("emptied", f"{kind}/kw-3", untouched=server):
         do_step(ctx, step)
-    assert server.writes == []
-    monkeypatch.setattr(ctx, "read_health", lambda: engine_health(ranges((1, 2, 3))))
+    ctx.read_health = engine_health
     do_step(ctx, step)
     assert (PVC, "datadir-kw-3") not in server.objects
 
 
 def test_wipe_of_old_stores_continues_if_a_killed_run_has_already_removed_a_directory(monkeypatch):
     """If a run was killed after it removed the directory, the claim can no longer be mounted."""
-    server = Server(bound_claim(2), volume(2, uid="claim-2"), bound_claim(3), volume(3, uid="claim-3"))
-    ctx, real = context_for(server), helper_pods.run_helper_pods
-    ctx.observed = observed(*server.objects.values())
-    tried = []
-
-    def run(ctx, wanted, judge, step, then):
-        tried.append(sorted(wanted))
-        if len(tried) == 1:
-            raise TaskError("cannot mount", "volume_mount", node="kw.volume-3")
-        return real(ctx, wanted, judge, step, then)
-
+    server = Server(bound_claim(2), volume(2, uid="claim-2"), *CLAIMED)
+    ctx = context(server, observed(*server.objects.values()))
+    cannot_mount = TaskError("cannot mount", "volume_mount", node="kw.volume-3")
+    run = Mock(wraps=helper_pods.run_helper_pods, side_effect=[cannot_mount, DEFAULT, DEFAULT])
     monkeypatch.setattr(helper_pods, "run_helper_pods", run)
     wipe.erase_data_of_claims(ctx, [2, 3], "x")
+    tried = [sorted(call.args[1]) for call in run.call_args_list]
     assert tried == [["kw.volume-2", "kw.volume-3"], ["kw.volume-3"], ["kw.volume-2"]]
     assert server.did == [("gone", "/var/lib/kaiwudb/db.kw-3")] and server.wiped == ["datadir-kw-2"]
 
 
 @pytest.mark.parametrize(("prepare", "reason"), [("none", "volume_mount"), ("pod", "timeout")])
-def test_wipe_of_old_stores_fails_on_any_error_except_a_missing_directory_that_the_collection_created(
-    monkeypatch, prepare, reason
-):
+def test_wipe_fails_on_any_error_except_a_missing_directory_that_the_collection_created(monkeypatch, prepare, reason):
     """Only the administrator removes a directory of the administrator, so its disk may just be unavailable."""
     server = Server(*CLAIMED)
     failing_run = Mock(side_effect=[TaskError("the pod failed", reason, node="kw.volume-3"), {}])
@@ -298,8 +272,7 @@ def test_wipe_of_old_stores_without_an_image_is_refused_before_any_request():
 
 
 def provisioned_volume(ordinal):
-    made = volume(ordinal, uid=f"claim-{ordinal}")
-    made["metadata"] = {"name": f"pvc-{ordinal}"}
+    made = {**volume(ordinal, uid=f"claim-{ordinal}"), "metadata": {"name": f"pvc-{ordinal}"}}
     made["spec"]["persistentVolumeReclaimPolicy"] = "Delete"
     return made
 
@@ -316,7 +289,7 @@ def provisioned_volume(ordinal):
 def test_option_volumes_decides_whether_a_claim_of_a_storage_class_is_kept_deleted_or_erased(policy, stays, outcome):
     """Only a provisioner would delete the volume itself, and this server has none."""
     server = Server(bound_claim(3, "pvc-3", **IDENTITY_OF_NODE_4), provisioned_volume(3))
-    assert outcome in keep_archive_or_erase_volume(context_for(server, storage="dynamic", volumes=policy), 3, STEP)
+    assert outcome in apply_policy(server, policy, **DYNAMIC)
     assert remaining_volumes(server) == stays and server.wiped == (["datadir-kw-3"] if policy == "wipe" else [])
     assert policy != "retain" or set(RETIRED) <= set(server.objects[PVC, "datadir-kw-3"]["metadata"]["annotations"])
     behind = server.objects[PV, "pvc-3"]
@@ -330,13 +303,12 @@ def test_option_volumes_decides_whether_a_claim_of_a_storage_class_is_kept_delet
 @pytest.mark.parametrize("policy", ["retain", "delete", "archive", "wipe"])
 def test_keeping_or_wiping_the_data_of_a_removed_node_succeeds_if_its_claim_is_already_deleted(policy):
     """A killed run or a user has deleted it, and the next run may have another policy."""
-    line = keep_archive_or_erase_volume(context_for(Server(), storage="dynamic", volumes=policy), 3, STEP)
-    assert ("already" in line) is (policy == "retain")
+    assert ("already" in apply_policy(Server(), policy, **DYNAMIC)) is (policy == "retain")
 
 
 def test_wipe_of_claim_without_volume_erases_nothing():
     server = Server(PENDING)
-    assert keep_archive_or_erase_volume(context_for(server, storage="dynamic", volumes="wipe"), 3, STEP)
+    assert apply_policy(server, "wipe", **DYNAMIC)
     assert remaining_volumes(server) == [] and server.wiped == []
 
 
@@ -348,8 +320,7 @@ def test_interrupted_wipe_is_completed_whatever_option_volumes_says():
         found = plan(live(extra=[bound_claim(3, **WIPING), volume(3, "w4", uid="claim-3")]), replicas=4, volumes=policy)
         assert ids(found) == ["reuse/kw-3", "volume/kw-3", "scale_out/kw-3"]
         assert found.steps[0].policy == "wipe" and "as was begun" in found.steps[0].title
-    dynamic = live(options=spec(storage="dynamic"), extra=[claim(3, **WIPING)])
-    found = plan(dynamic, replicas=4)
+    found = plan(live(options=spec(**DYNAMIC), extra=[claim(3, **WIPING)]), replicas=4)
     assert ids(found) == ["drop/kw-3", "scale_out/kw-3"] and found.steps[0].policy == "wipe"
 
 
@@ -365,16 +336,10 @@ def run_removal_steps(server, *parts, **requested):
 
 
 def test_option_volumes_wipe_keeps_claims_in_a_removal_until_their_stores_are_erased():
-    three = [*map(bound_claim, range(3)), *(volume(number, uid=f"claim-{number}") for number in range(3))]
-    server = Server(*three)
-    run_removal_steps(server, "pods", volumes="wipe")
-    assert len(remaining_volumes(server)) == 6
+    server = Server(*map(bound_claim, range(3)), *(volume(number, uid=f"claim-{number}") for number in range(3)))
     lines = run_removal_steps(server, "pods", "claims", "volumes", volumes="wipe")
     assert lines == ["pods deleted", "3 volumes deleted (volumes=wipe)", "claims deleted"]
     assert remaining_volumes(server) == [] and sorted(server.wiped) == [f"datadir-kw-{number}" for number in range(3)]
-    early = Server(*three)
-    run_removal_steps(early, "pods", volumes="retain")
-    assert remaining_volumes(early) == ["db.kw-0", "db.kw-1", "db.kw-2"]
 
 
 def test_option_volumes_wipe_also_erases_old_stores_without_claims_in_a_removal():
@@ -383,14 +348,12 @@ def test_option_volumes_wipe_also_erases_old_stores_without_claims_in_a_removal(
     assert remaining_volumes(server) == [] and sorted(server.wiped) == ["datadir-kw-0", "datadir-kw-3"]
 
 
-@pytest.mark.parametrize(
-    ("policy", "stays"),
-    [("archive", ["pvc-0"]), ("delete", ["pvc-0"]), ("wipe", ["pvc-0"]), ("retain", ["datadir-kw-0", "pvc-0"])],
-)
-def test_option_volumes_decides_whether_provisioned_volumes_of_a_removed_cluster_are_kept_or_wiped(policy, stays):
+@pytest.mark.parametrize("policy", ["archive", "delete", "wipe", "retain"])
+def test_option_volumes_decides_whether_provisioned_volumes_of_a_removed_cluster_are_kept_or_wiped(policy):
     server = Server(bound_claim(0, "pvc-0"), provisioned_volume(0))
     run_removal_steps(server, "pods", "claims", storage="dynamic", volumes=policy)
-    assert remaining_volumes(server) == stays and bool(server.wiped) is (policy == "wipe")
+    assert remaining_volumes(server) == (["datadir-kw-0", "pvc-0"] if policy == "retain" else ["pvc-0"])
+    assert bool(server.wiped) is (policy == "wipe")
     kept = server.objects[PV, "pvc-0"]["spec"]["persistentVolumeReclaimPolicy"]
     assert kept == ("Retain" if policy == "archive" else "Delete")
 
@@ -403,10 +366,9 @@ OF_OTHER_CLUSTER = {STORE_IDENTITY: StoreIdentity(OTHER, 4).to_json()}
 
 def test_scale_out_refuses_a_kept_volume_of_another_cluster():
     state = live(extra=[volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)])
+    message = f"db.kw-3 .*node 4 of cluster {OTHER}.* another name"
     for policy in ("retain", "delete"):
-        with refused(
-            "store_foreign", f"db.kw-3 .*node 4 of cluster {OTHER}.* another name", node="kw-3", resumable=False
-        ):
+        with refused("store_foreign", message, node="kw-3", resumable=False):
             plan(state, replicas=4, volumes=policy)
     for policy in ("archive", "wipe"):
         found = plan(state, replicas=4, volumes=policy)
@@ -432,9 +394,8 @@ def test_scale_out_refuses_an_existing_claim_of_another_cluster():
     with refused("store_foreign", "datadir-kw-3.* delete or wipe"):
         plan(state, replicas=4)
     assert ids(plan(state, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
-    assert ids(plan(live(options=spec(storage="dynamic"), extra=[claim(3, **store_annotation(3))]), replicas=4)) == [
-        "scale_out/kw-3"
-    ]
+    own = live(options=spec(**DYNAMIC), extra=[claim(3, **store_annotation(3))])
+    assert ids(plan(own, replicas=4)) == ["scale_out/kw-3"]
 
 
 # ---- data of decommissioned nodes

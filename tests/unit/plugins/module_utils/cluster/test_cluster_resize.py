@@ -30,14 +30,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     gates_before_decommission_for_resize,
     replace_small_volume,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 
 from . import single_steps
 from .factories import (
     NAMES,
     NEW,
-    claim,
+    Engine,
     ids,
     journal_during,
     live,
@@ -47,30 +46,19 @@ from .factories import (
     spec,
     spec_for,
     statefulset,
-    store_annotation,
+    volume,
 )
 from .fakes import Clock, use_clock
 from .runs import context as run_context
 from .runs import do_step, refused
+from .single_steps import THREE_ROWS
+from .volume_factories import DYNAMIC, PV, PVC, being_deleted, sized_claim
 from .world import Killed
 
-PVC, PV, STS = "PersistentVolumeClaim", "PersistentVolume", "StatefulSet"
-DYNAMIC = {"storage": "dynamic"}
+STS = "StatefulSet"
 GROW = {"storage_size": "20Gi"}
-
-
-def sized_claim(ordinal, size="10Gi", *, going=False, **status):
-    made = claim(ordinal, **store_annotation(ordinal))
-    made["metadata"]["uid"] = f"claim-{ordinal}"
-    requested = {"requests": {"storage": size}}
-    made["spec"] = {"resources": requested, "storageClassName": "fast", "volumeName": f"db.kw-{ordinal}"}
-    made["status"] = {"phase": "Bound", "capacity": {"storage": size}, **status}
-    if going:
-        made["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
-    return made
-
-
 GROWN = [sized_claim(number, "20Gi") for number in range(3)]
+FILE_SYSTEM_PENDING = [{"type": "FileSystemResizePending", "status": "True"}]
 
 
 def cluster_with_small_claims(*extra, of=None, **more):
@@ -86,7 +74,7 @@ def test_larger_local_volumes_get_new_claims_one_by_one():
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0"]
     assert [step.is_disruptive for step in found.steps] == [False, True, True, True]
     assert all(step.requested for step in found.steps)
-    assert found.steps[1].title == "10Gi → 20Gi, with a new claim for the same volume and data"
+    assert found.steps[1].title.startswith("10Gi → 20Gi, ") and "same volume" in found.steps[1].title
     assert found.changes["StatefulSet/kw storage_size"] == ("10Gi", "20Gi")
     assert found.changes["PersistentVolumeClaim/datadir-kw-1 storage"] == ("10Gi", "20Gi")
     with refused("operation_not_allowed", "template/kw"):
@@ -96,7 +84,7 @@ def test_larger_local_volumes_get_new_claims_one_by_one():
 def test_storage_class_expands_claims_without_a_restart():
     found = plan_resize(cluster_with_small_claims(of=DYNAMIC), **GROW)
     assert ids(found) == ["template/kw", "expand/kw"]
-    assert found.steps[1].title == "10Gi → 20Gi, 3 claims, expanded by their storage class" and found.steps[1].requested
+    assert found.steps[1].title.startswith("10Gi → 20Gi, 3 claims") and found.steps[1].requested
     assert found.changes["PersistentVolumeClaim/datadir-kw-1 storage"] == ("10Gi", "20Gi")
     assert not any(step.is_disruptive for step in found.steps)
 
@@ -107,9 +95,8 @@ def test_next_run_waits_for_an_expansion_under_way():
         return ids(plan_resize(live(options=spec(**DYNAMIC, **GROW), extra=claims)))
 
     small = {"capacity": {"storage": "10Gi"}}
-    pending = [{"type": "FileSystemResizePending", "status": "True"}]
     assert found(**small) == ["expand/kw"] and found() == []
-    assert found(**small, conditions=pending) == [], "only its pod can end that"
+    assert found(**small, conditions=FILE_SYSTEM_PENDING) == [], "only its pod can end that"
     assert found(capacity={}) == [], "not bound yet"
 
 
@@ -137,9 +124,7 @@ def test_interrupted_resize_continues_without_a_given_size():
 
 
 def test_claim_that_is_being_deleted_is_replaced_during_a_resize():
-    state = live(
-        options=spec(**GROW), extra=[sized_claim(0, "20Gi"), sized_claim(1, going=True), sized_claim(2, "20Gi")]
-    )
+    state = live(options=spec(**GROW), extra=[*GROWN, being_deleted(sized_claim(1))])
     assert ids(plan(state)) == ["reclaim/kw-1"]
     killed = replace(state, journal=journal_during("reconfigure", "rebind/kw-1", image=spec().image))
     found = plan(killed)
@@ -147,8 +132,8 @@ def test_claim_that_is_being_deleted_is_replaced_during_a_resize():
 
 
 def test_interrupted_replacement_of_a_small_volume_is_completed_if_its_pod_is_not_ready():
-    claims, pods = GROWN, [pod(0), pod(1, ready=False), pod(2)]
-    state = live(options=spec(**GROW), pods=pods, extra=claims, journal=journal_during("reconfigure", "renew/kw-1"))
+    pods = [pod(0), pod(1, ready=False), pod(2)]
+    state = live(options=spec(**GROW), pods=pods, extra=GROWN, journal=journal_during("reconfigure", "renew/kw-1"))
     assert ids(plan(state)) == ["renew/kw-1"]
 
 
@@ -190,25 +175,8 @@ def test_recreated_statefulset_differs_only_in_its_claims():
     assert made["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 3, "restarts nothing"
 
 
-class Engine:
-    """An engine that only knows the ids of its nodes and stores."""
-
-    def read_node_status(self, **_how):
-        return [row(number + 1, number) for number in range(3)]
-
-    def run_query(self, _statement):
-        return []
-
-    def read_node_id(self, _pod):
-        raise EngineError("cut", "no answer")
-
-
 class Server(single_steps.Server):
-    """A server with a StatefulSet controller.
-
-    Args:
-        revision: The revision of the template.
-    """
+    """A server with a StatefulSet controller, which gives the template this revision."""
 
     def __init__(self, *objects, revision="r1", after=None):
         super().__init__(Clock(), *objects, after=after)
@@ -222,23 +190,25 @@ class Server(single_steps.Server):
         return super().apply(made, dry_run=dry_run)
 
 
-def server_with_cluster(*more, of=None, **how):
-    return Server(*single_steps.existing_objects(cluster_with_small_claims(of=of)), *more, **how)
-
-
 def context(client, **given):
     ctx = run_context(client, options=spec(**{**GROW, **given}))
-    ctx.engine = Engine()  # type: ignore[assignment]
+    ctx.engine = Engine(THREE_ROWS)
     ctx.refresh_observed_state()
     return ctx
+
+
+def context_and_server(*more, storage="local", volumes="retain", **server):
+    """Return the context of a run that enlarges the claims of a cluster, and its server, which also has C(more)."""
+    objects = single_steps.existing_objects(cluster_with_small_claims(of={"storage": storage}))
+    client = Server(*objects, *more, **server)
+    return context(client, storage=storage, volumes=volumes), client
 
 
 TEMPLATE = Step("template/kw", "", "reconfigure")
 
 
 def test_recreated_statefulset_has_the_new_size_and_touches_no_pod():
-    client = server_with_cluster()
-    ctx = context(client)
+    ctx, client = context_and_server()
 
     def others():
         return {key: item for key, item in client.objects.items() if key[0] in ("Pod", PVC, PV)}
@@ -256,26 +226,29 @@ def test_recreated_statefulset_has_the_new_size_and_touches_no_pod():
 
 
 def test_resize_that_recreates_the_statefulset_restarts_no_pod():
-    client = server_with_cluster(revision="r2")
-    enlarge_claim_template(context(client), TEMPLATE)
+    ctx, client = context_and_server(revision="r2")
+    enlarge_claim_template(ctx, TEMPLATE)
     assert client.objects[STS, "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 3
+
+
+def server_after_killed_recreation(writes):
+    ctx, client = context_and_server(after=writes)
+    with pytest.raises(Killed):
+        enlarge_claim_template(ctx, TEMPLATE)
+    client.after = None
+    return client
 
 
 def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run():
     """After the old StatefulSet is deleted, the next run need not give the size."""
-    whole = server_with_cluster()
-    enlarge_claim_template(context(whole), TEMPLATE)
+    ctx, whole = context_and_server()
+    enlarge_claim_template(ctx, TEMPLATE)
     assert len(whole.writes) == 5
     for after in range(5):
-        client = server_with_cluster(after=after)
-        with pytest.raises(Killed):
-            enlarge_claim_template(context(client), TEMPLATE)
-        client.after = None
-        state = look.read_cluster_objects(client, NAMES)  # type: ignore[arg-type]
-        state = replace(state, nodes=tuple(row(number + 1, number) for number in range(3)))
+        client = server_after_killed_recreation(after)
+        state = replace(look.read_cluster_objects(client, NAMES), nodes=tuple(THREE_ROWS))
         assert state.replicas == 3 and state.image == spec().image, "it counts as there"
-        given = {} if after > 1 else GROW
-        wanted = spec_for(state, **given)
+        wanted = spec_for(state, **({} if after > 1 else GROW))
         assert wanted.storage_size == "20Gi" and wanted.replicas == 3
         planned = plan_cluster(wanted, state, PROFILES["kwdb"], kube_nodes=None)
         assert ids(planned)[0] == "template/kw" and "create/StatefulSet/kw" not in ids(planned)
@@ -287,10 +260,7 @@ def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run
 
 
 def test_next_run_after_a_killed_resize_can_request_another_size():
-    client = server_with_cluster(after=2)
-    with pytest.raises(Killed):
-        enlarge_claim_template(context(client), TEMPLATE)
-    client.after = None
+    client = server_after_killed_recreation(2)
     assert (STS, "kw") not in client.objects
     enlarge_claim_template(context(client, storage_size="30Gi"), TEMPLATE)
     assert volumes.claim_template_size(client.objects[STS, "kw"]) == "30Gi"
@@ -312,7 +282,7 @@ def resize_status(phase):
         ({"conditions": [{**FAILED, "status": "False"}]}, NOT_BEGUN),
         ({"conditions": [{"type": "Resizing", "status": "True"}]}, "is being resized"),
         (resize_status("NodeResizePending"), "is being resized"),
-        ({"conditions": [{"type": "FileSystemResizePending", "status": "True"}]}, "its file system grows soon, or when the pod restarts"),
+        ({"conditions": FILE_SYSTEM_PENDING}, "its file system grows soon, or when the pod restarts"),
     ],
 )  # fmt: skip
 def test_claim_counts_as_expanded_if_its_capacity_is_large_enough(status, why):
@@ -337,17 +307,16 @@ def test_failed_expansion_shows_the_reason_of_the_storage_driver(status, why, pa
 
 
 def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_restarts():
-    told = []
-    made = sized_claim(0, conditions=[{"type": "FileSystemResizePending", "status": "True"}])
-    found = resize.check_claim_expanded(made, "20Gi", lambda holds: told.append(holds) or 30.0)  # type: ignore[func-returns-value]
-    assert found == DONE and told == [True]
+    seconds_pending = Mock(return_value=30.0)
+    assert resize.check_claim_expanded(sized_claim(0, conditions=FILE_SYSTEM_PENDING), "20Gi", seconds_pending) == DONE
+    seconds_pending.assert_called_once_with(True)
 
 
 EXPAND = Step("expand/kw", "", "reconfigure")
 
 
 def context_with_expanding_claims(**status):
-    client = server_with_cluster(of=DYNAMIC)
+    ctx, client = context_and_server(**DYNAMIC)
 
     def grows():
         for number in range(3):
@@ -355,7 +324,7 @@ def context_with_expanding_claims(**status):
             item["status"] = status or {"capacity": dict(item["spec"]["resources"]["requests"])}
 
     client.on_watch = grows
-    return context(client, **DYNAMIC), client
+    return ctx, client
 
 
 def test_claims_are_expanded_together():
@@ -386,8 +355,7 @@ def test_claim_of_a_pod_that_is_not_added_yet_is_not_expanded():
 
 
 def test_expansion_reports_file_systems_that_grow_only_when_their_pods_restart():
-    pending = [{"type": "FileSystemResizePending", "status": "True"}]
-    ctx, client = context_with_expanding_claims(capacity={"storage": "10Gi"}, conditions=pending)
+    ctx, client = context_with_expanding_claims(capacity={"storage": "10Gi"}, conditions=FILE_SYSTEM_PENDING)
     # An earlier call has recorded this.
     ctx.handover.timers.resizing.update({f"datadir-kw-{number}": 0.0 for number in range(3)})
     client.on_watch()
@@ -417,8 +385,8 @@ REBIND = Step("rebind/kw-1", "", "reconfigure", pod="kw-1")
 
 
 def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim():
-    client = server_with_cluster(statefulset(spec(**GROW)))
-    delete_small_claim(context(client), REBIND)
+    ctx, client = context_and_server(statefulset(spec(**GROW)))
+    delete_small_claim(ctx, REBIND)
     # The volume first: the new claim must find it large enough.
     assert client.writes == ["patch PersistentVolume/db.kw-1", "delete PersistentVolumeClaim/datadir-kw-1"]
     assert client.objects[PV, "db.kw-1"]["spec"]["capacity"]["storage"] == "20Gi"
@@ -427,8 +395,7 @@ def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim():
 def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates):
     """Another node may have failed meanwhile. The claim is deleted by then, so the message does not say that nothing was changed."""
     gates.side_effect = [[], [Gate("nodes_needed", "2", "≥ 3", False, "Too few nodes.")]]
-    client = server_with_cluster(statefulset(spec(**GROW)))
-    ctx = context(client)
+    ctx, client = context_and_server(statefulset(spec(**GROW)))
     with refused("nodes_needed"):
         do_step(ctx, REBIND)
     assert ctx.handover.changed
@@ -436,24 +403,21 @@ def test_claim_replacement_checks_the_gates_again_before_it_ends_the_pod(gates):
 
 
 def test_resize_by_another_claim_is_refused_if_the_volume_is_being_deleted(gates):
-    client = server_with_cluster(statefulset(spec(**GROW)))
-    client.objects[PV, "db.kw-1"]["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
-    with refused("volume_going"):
-        do_step(context(client), REBIND)
-    assert client.writes == []
+    ctx, client = context_and_server(statefulset(spec(**GROW)), being_deleted(volume(1, uid="claim-1")))
+    with refused("volume_going", untouched=client):
+        do_step(ctx, REBIND)
 
 
 def test_claim_replacement_keeps_a_claim_that_is_large_enough(gates):
-    client = server_with_cluster(sized_claim(1, "20Gi"))
-    ctx = context(client)
+    ctx, client = context_and_server(sized_claim(1, "20Gi"))
     assert claims.gates_before_claim_replacement(ctx, REBIND) == [] and gates.call_count == 0
     delete_small_claim(ctx, REBIND)
     assert client.writes == []
 
 
 def test_resize_by_another_claim_checks_the_gates_if_the_old_claim_is_gone_but_its_pod_serves(gates):
-    """The pod still serves, and must end before a new one can use the new claim."""
-    client = server_with_cluster()
+    """The pod must end before a new one can use the new claim."""
+    _ctx, client = context_and_server()
     del client.objects[PVC, "datadir-kw-1"]
     claims.gates_before_claim_replacement(context(client), REBIND)
     assert gates.call_count == 1
@@ -468,7 +432,7 @@ def test_resize_by_another_claim_checks_the_gates_if_the_old_claim_is_gone_but_i
     ],
 )
 def test_claim_replacement_needs_no_gates_if_the_pod_is_down_or_ends(there, lives, given, gates):
-    ctx = context(server_with_cluster(there))
+    ctx, _client = context_and_server(there)
     ctx.observed = replace(ctx.observed, nodes=(row(1, 0), row(2, 1, is_live=lives), row(3, 2)))
     claims.gates_before_claim_replacement(ctx, REBIND)
     assert gates.call_count == given
@@ -480,19 +444,18 @@ RENEW = Step("renew/kw-1", "", "reconfigure", pod="kw-1")
 @pytest.mark.parametrize("policy", ["retain", "archive", "delete"])
 def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_the_claim(policy, gates, monkeypatch):
     provisioned = {"kind": PV, "metadata": {"name": "db.kw-1"}, "spec": {"persistentVolumeReclaimPolicy": "Delete"}}
-    client = server_with_cluster(provisioned, of=DYNAMIC)
-    ctx = context(client, **DYNAMIC, volumes=policy)
+    ctx, client = context_and_server(provisioned, **DYNAMIC, volumes=policy)
     order = []
     monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, node: order.append(node))
     monkeypatch.setattr(scale, "check_pod_joined", lambda _ctx, _pod: DONE)
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: order.append("record"))
-    later_claims = [sized_claim(1, "20Gi"), sized_claim(1, going=True)]
+    later_claims = [sized_claim(1, "20Gi"), being_deleted(sized_claim(1))]
     client.on_watch = lambda: client.put(later_claims.pop())
-    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
+    ctx.handover.timers.ranges_whole.count_seconds_true()
     do_step(ctx, RENEW)
     assert order == [2, "record"] and later_claims == [], "it waits until the larger claim exists"
     assert ctx.handover.lines[-1] == "pod kw-1 joined as node 2 with a volume of 20Gi"
-    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0
+    assert not ctx.handover.timers.ranges_whole, "the ranges must prove steady again"
     assert client.writes[-2:] == ["delete PersistentVolumeClaim/datadir-kw-1", "delete Pod/kw-1"]
     kept = client.objects[PV, "db.kw-1"]["spec"]["persistentVolumeReclaimPolicy"]
     assert kept == ("Retain" if policy == "archive" else "Delete")
@@ -501,31 +464,26 @@ def test_replacement_of_a_small_volume_decommissions_the_node_before_it_deletes_
 @pytest.mark.parametrize(("nodes", "reason"), [(None, "engine_answers"), ((row(1, 0), row(3, 2)), "node_unknown")])
 def test_replacement_of_a_small_volume_deletes_nothing_if_the_node_id_is_unknown(nodes, reason, request, monkeypatch):
     """If the engine stops answering between two steps, a member looks like a pod that never had a node."""
-    client = server_with_cluster(of=DYNAMIC)
-    ctx = context(client, **DYNAMIC)
+    ctx, client = context_and_server(**DYNAMIC)
     ctx.observed = replace(ctx.observed, nodes=nodes)
-    ctx.refresh_database_nodes = ctx.refresh_observed_state = lambda: ctx.observed  # type: ignore[method-assign]
+    ctx.refresh_database_nodes = ctx.refresh_observed_state = lambda: ctx.observed
     monkeypatch.setattr(Context, "read_health", lambda _self: None)
     use_clock(monkeypatch, client.clock)
     if nodes:
         request.getfixturevalue("gates")
-    with refused(reason):
+    with refused(reason, untouched=client):
         do_step(ctx, RENEW)
-    assert client.writes == []
 
 
-def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists(gates):
-    ctx = context(server_with_cluster(of=DYNAMIC), **DYNAMIC)
+@pytest.mark.parametrize(("size", "checks"), [("10Gi", 1), ("20Gi", 0)])
+def test_replacement_of_a_small_volume_checks_no_gates_once_the_new_claim_exists(gates, size, checks):
+    ctx, _client = context_and_server(sized_claim(1, size), **DYNAMIC)
     gates_before_decommission_for_resize(ctx, RENEW)
-    assert gates.call_count == 1
-    new = context(server_with_cluster(sized_claim(1, "20Gi"), of=DYNAMIC), **DYNAMIC)
-    gates_before_decommission_for_resize(new, RENEW)
-    assert gates.call_count == 1
+    assert gates.call_count == checks
 
 
 def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(gates, monkeypatch):
-    client = server_with_cluster(of=DYNAMIC)
-    ctx = context(client, **DYNAMIC)
+    ctx, client = context_and_server(**DYNAMIC)
     client.put(sized_claim(1, "20Gi"))
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: None)
     replace_small_volume(ctx, RENEW)

@@ -14,6 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from .factories import REQUIRED, claim, kube_node, live, observed, spec
 from .fakes import Client, Clock
 from .runs import context, failure, refused, run_once
+from .volume_factories import PV
 
 DEFAULT = {"storageclass.kubernetes.io/is-default-class": "true"}
 OUT, REPLACE, RESTART = "scale_out/kw-3", "release_volume/kw-1", "upgrade/kw-1"
@@ -21,11 +22,6 @@ OUT, REPLACE, RESTART = "scale_out/kw-3", "release_volume/kw-1", "upgrade/kw-1"
 
 def storage_class_named(name, **notes):
     return {"kind": "StorageClass", "metadata": {"name": name, "annotations": notes}, "provisioner": "csi.test"}
-
-
-def manual_volume(name):
-    volume = {"spec": {"storageClassName": name, "capacity": {"storage": "1Gi"}}, "status": {"phase": "Available"}}
-    return {"kind": "PersistentVolume", "metadata": {"name": "by-hand"}, **volume}
 
 
 def check_storage_class(step, *there, name="fast", denied=False, storage="dynamic", kept=None, before=()):
@@ -51,9 +47,8 @@ def test_default_storage_class_is_required_if_none_is_named():
     with pytest.raises(TaskError, match=r"default.*none"):
         check_storage_class(OUT, name=None)
     check_storage_class(OUT, storage_class_named("slow", **DEFAULT), name=None)
-    check_storage_class(
-        OUT, storage_class_named("slow", **{"storageclass.beta.kubernetes.io/is-default-class": "true"}), name=None
-    )
+    beta = {"storageclass.beta.kubernetes.io/is-default-class": "true"}
+    check_storage_class(OUT, storage_class_named("slow", **beta), name=None)
 
 
 def test_scale_out_to_a_kept_volume_needs_no_storage_class():
@@ -66,15 +61,13 @@ def test_scale_out_to_a_kept_volume_needs_no_storage_class():
         check_storage_class(OUT, kept=kept, before=("drop/kw-3",))
 
 
-def test_check_that_the_storage_class_exists_accepts_an_empty_name_for_manual_volumes():
-    check_storage_class(OUT, name="")
-
-
 def test_missing_storage_class_is_accepted_if_none_is_needed_or_it_cannot_be_checked():
     check_storage_class(RESTART)
     check_storage_class(OUT, storage="local")
+    check_storage_class(OUT, name="")  # for volumes that were created by hand
     check_storage_class(OUT, denied=True)
-    check_storage_class(OUT, manual_volume("fast"))
+    available = {"spec": {"storageClassName": "fast", "capacity": {"storage": "1Gi"}}, "status": {"phase": "Available"}}
+    check_storage_class(OUT, {"kind": PV, "metadata": {"name": "by-hand"}, **available})
 
 
 def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write():
