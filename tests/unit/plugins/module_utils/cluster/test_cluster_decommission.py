@@ -49,26 +49,19 @@ def test_recommissioned_node_is_not_removed_by_the_next_run(clock, marked, step)
 
 @pytest.mark.parametrize("replaced", [False, True])
 def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock, replaced):
-    """A marked store of an active node could be given up when its pod restarts.
-
-    A replacement that is under way removes the mark itself.
-    """
+    """A marked store could be given up when its pod restarts. A replacement under way removes the mark itself."""
     journal = replace(JOURNAL, replacing={"kw-3": {"who": "ann"}} if replaced else {})
     kept = [claim(3, **RETIRED), volume(3, uid="claim-3", **RETIRED)]
     ctx, client = context_and_server(live(4, extra=kept, journal=journal), clock)
-    ctx.engine = engine = Engine()  # type: ignore[assignment]
+    ctx.engine = engine = Engine()
     decommission.recommission_node(ctx, NodeStep("recommission/4", "", "recommission", True, "kw-3", node_id=4))
     for key in (("PersistentVolumeClaim", "datadir-kw-3"), ("PersistentVolume", "db.kw-3")):
         assert bool(client.objects[key]["metadata"]["annotations"]) is replaced
     assert engine.recommissioned == [4] and ctx.handover.lines == ["node 4 (kw-3) is active again"]
-    decommission.recommission_node(
-        ctx, NodeStep("recommission/4", "", "recommission", True, node_id=4)
-    )  # one without a pod
+    decommission.recommission_node(ctx, NodeStep("recommission/4", "", node_id=4))  # a node without a pod
 
 
 FIVE = live(5, nodes=[*THREE_ROWS, row(4, 3), row(5, 4, is_decommissioning=True)], journal=FIVE_TO_THREE)
-
-
 LAST = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
 
 
@@ -91,7 +84,7 @@ class DrainingEngine(Engine):
 
 def draining_context(clock, replicas_by_second, **requested):
     ctx, _client = context_and_server(FIVE, clock, **requested)
-    ctx.engine, ctx.fixed_health = DrainingEngine(clock, replicas_by_second), engine_health()  # type: ignore[assignment]
+    ctx.engine, ctx.fixed_health = DrainingEngine(clock, replicas_by_second), engine_health()
     return ctx
 
 
@@ -125,14 +118,10 @@ def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock
 
 
 @pytest.mark.parametrize(("requested", "seconds"), [({}, 384), ({"stall_timeout": 20}, 20)])
-def test_decommission_stalls_after_option_stall_timeout_or_a_time_from_range_size_and_snapshot_rate(
-    clock, requested, seconds
-):
+def test_decommission_stalls_after_stall_timeout_or_a_time_from_range_size_and_snapshot_rate(clock, requested, seconds):
     ctx = draining_context(clock, {0: 7}, **requested)
-    ctx.fixed_health, ctx.engine.run_query = (
-        engine_health(max_range_size=128 * 2**20),
-        lambda _statement: [{"value": "1 MiB"}],
-    )
+    ctx.fixed_health = engine_health(max_range_size=128 * 2**20)
+    ctx.engine.run_query = lambda _statement: [{"value": "1 MiB"}]
     with refused("stalled", waited=seconds):
         decommission.decommission_node(ctx, LAST, 5)
     assert ctx.engine.reads[-1] == seconds + 2
@@ -167,20 +156,12 @@ def test_only_a_stalled_scale_in_advises_to_set_replicas_back(clock, operation, 
     assert ("replicas" in error.remedy) is offered and error.reason == "stalled"
 
 
-@pytest.mark.parametrize("cut", [None, 5.0])
-def test_decommission_completes_over_a_slow_connection(clock, cut):
-    """A read takes longer than the interval between two reads, and a call may end after each.
-
-    The node is still found to be empty.
-    """
+@pytest.mark.parametrize("seconds", [None, 5.0])
+def test_decommission_completes_over_a_slow_connection(clock, seconds):
+    """A read takes longer than the interval between two reads, and a call may end after each."""
     world = World(clock, 4)
     world.latency = 0.4
-    how = {"node": "kw-3", "state": "decommissioned"}
-    done = (
-        run_in_calls(world, DecommissionTask, seconds=cut, **how)[0]
-        if cut
-        else run_once(world, DecommissionTask, **how)
-    )
+    done, _calls = run_in_calls(world, DecommissionTask, seconds=seconds, node="kw-3", state="decommissioned")
     assert done["steps"][0] == "decommission/4" and world.engine[4]["leaving"]
     assert not [item for item in world.ranges.values() if 4 in item]
 
@@ -216,26 +197,17 @@ def test_completed_decommission_succeeds_if_the_database_does_not_answer_afterwa
 
 def test_decommission_reports_a_stall_even_if_each_run_is_shorter_than_the_limit(clock):
     """The journal keeps the time without progress. After the report, a new run has the whole limit again."""
-    snapshot = FIVE
-
-    def run_for_90_seconds(number, snapshot):
-        ctx, _client = context_and_server(snapshot, clock)
-        ctx.call.run_id, ctx.deadline = f"r{number}", clock.now + 90
-        ctx.engine, ctx.fixed_health = Engine(), engine_health()  # type: ignore[assignment]
-        try:
-            decommission.decommission_node(ctx, LAST, 5)
-        except CallTimeOver:
-            return "paused", ctx.observed
-        except TaskError as error:
-            return error.reason, ctx.observed
-        raise AssertionError("it ended")
-
-    told = []
+    state, outcomes = FIVE, []
     for number in range(6):
-        reason, snapshot = run_for_90_seconds(number, snapshot)
-        told.append(reason)
+        ctx, _client = context_and_server(state, clock)
+        ctx.call.run_id, ctx.deadline = f"r{number}", clock.now + 90
+        ctx.engine, ctx.fixed_health = Engine(), engine_health()
+        with pytest.raises((CallTimeOver, TaskError)) as ended:
+            decommission.decommission_node(ctx, LAST, 5)
+        outcomes.append("paused" if ended.type is CallTimeOver else ended.value.reason)
+        state = ctx.observed
         clock.now += 1e5  # no run is active meanwhile
-    assert told == ["paused", "paused", "paused", "stalled", "paused", "paused"]
+    assert outcomes == ["paused", "paused", "paused", "stalled", "paused", "paused"]
 
 
 @pytest.mark.parametrize("node", ["kw-9-3", "id=x", "-1", "other-1"])
@@ -264,13 +236,10 @@ EMPTY = {"is_decommissioning": True, "gossiped_replicas": 0}
         ("active", {}, (1, 2, 3), "", []),
     ],
 )
-def test_decommission_and_recommission_plan_only_what_is_left_to_do_for_their_node(
-    state, fields, holders, last_step, steps
-):
+def test_decommission_and_recommission_plan_only_what_is_left_to_do(state, fields, holders, last_step, steps):
     journal = journal_during("decommission", last_step) if last_step else JOURNAL
-    ctx = context_with_settings(
-        live(4, nodes=[*THREE_ROWS, row(4, 3, **fields)], journal=journal), health=engine_health(ranges(holders))
-    )
+    cluster = live(4, nodes=[*THREE_ROWS, row(4, 3, **fields)], journal=journal)
+    ctx = context_with_settings(cluster, health=engine_health(ranges(holders)))
     found = DecommissionTask(KW, node="3", state=state)._plan_decommission_or_recommission(ctx, row(4, 3, **fields))
     assert [(step.id, step.requested) for step in found.steps] == [(name, name != "close") for name in steps]
 

@@ -20,9 +20,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
-from .factories import claim, live, pod, without_engine
+from .factories import live, pod, without_engine
 from .fakes import Client
 from .runs import KW, context, refused, run_once
+from .volume_factories import PV, bound_claim
 from .world import World
 
 
@@ -30,8 +31,8 @@ class WorldThatNeedsMajority(World):
     """A world in which no pod is ready while the database lacks a majority of its nodes."""
 
     def _cannot_serve(self, pod, directory):
-        up = [number for number in range(1, 4) if self._is_node_ready(f"w{number}")]
-        return len(up) < 2 or super()._cannot_serve(pod, directory)
+        up = sum(map(self._is_node_ready, ("w1", "w2", "w3")))
+        return up < 2 or super()._cannot_serve(pod, directory)
 
 
 def cluster_with_dead_nodes(clock, *nodes, gone):
@@ -42,9 +43,9 @@ def cluster_with_dead_nodes(clock, *nodes, gone):
     return world
 
 
-@pytest.mark.parametrize("free", [0, 1])
-def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock, free):
-    world = cluster_with_dead_nodes(clock, "w2", "w3", *(["w4"] if not free else []), gone=True)
+@pytest.mark.parametrize("lost", [("w2", "w3"), ("w2", "w3", "w4")], ids=["a-node-is-free", "no-node-is-free"])
+def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock, lost):
+    world = cluster_with_dead_nodes(clock, *lost, gone=True)
     began = clock.now
     with refused("engine_answers", "restore a backup", untouched=world):
         run_once(world, ReplaceTask, node="2")
@@ -99,8 +100,6 @@ class UninitializedHealthEndpoint(BaseHTTPRequestHandler):
 class WorldWithEmptyDisks(World):
     """A world in which the disks of two pods were replaced: all pods run, but none is ready."""
 
-    address = ("", 0)
-
     def _cannot_serve(self, _pod, _place):
         return True
 
@@ -122,25 +121,25 @@ def test_error_names_pods_that_run_without_their_data(clock):
         server.shutdown()
 
 
-def test_majority_is_lost_if_two_of_three_pods_got_new_empty_volumes():
-    new = [{**claim(number), "spec": {"volumeName": f"pvc-{number}"}} for number in range(3)]
-    pods = [pod(number, ready=False) for number in range(3)]
-    local_volumes = [f"PersistentVolume/db.kw-{number}" for number in range(3)]
-    assert (
-        check_majority(without_engine(live(pods=pods, extra=new[:2], without=local_volumes))).never == "majority_lost"
-    )
-    assert check_majority(without_engine(live(pods=pods, extra=new[1:2], without=local_volumes))).done
-    assert check_majority(without_engine(live(pods=pods, extra=new[:2]))).done, "local volumes still have their data"
-    assert check_majority(without_engine(live(pods=pods, extra=new, without=local_volumes))).done, (
-        "no claim has an identity"
-    )
+@pytest.mark.parametrize(
+    ("new_claims", "has_local_volumes", "reason"),
+    [
+        pytest.param((0, 1), False, "majority_lost", id="two-of-three"),
+        pytest.param((1,), False, "", id="one-of-three"),
+        pytest.param((0, 1), True, "", id="local-volumes-still-have-their-data"),
+        pytest.param((0, 1, 2), False, "", id="no-claim-has-an-identity"),
+    ],
+)
+def test_majority_is_lost_if_most_pods_got_new_empty_volumes(new_claims, has_local_volumes, reason):
+    claims = [bound_claim(number, f"pvc-{number}") for number in new_claims]
+    without = [] if has_local_volumes else [f"{PV}/db.kw-{number}" for number in range(3)]
+    state = live(pods=[pod(number, ready=False) for number in range(3)], extra=claims, without=without)
+    found = check_majority(without_engine(state))
+    assert (found.done, found.never) == (not reason, reason)
 
 
 def test_advice_for_two_pods_without_disks_is_to_restore_a_backup():
-    """Kubernetes only reports that the pods wait for their volumes.
-
-    Status shows the causes separately, so the advice only names the pods.
-    """
+    """Status shows the causes separately, so the advice only names the pods."""
     pods = [pod(0, ready=False), *(pod(number, ready=False, waiting=("ContainerCreating", "")) for number in (1, 2))]
     text = explain_lost_majority(without_engine(live(pods=pods)), causes_known=True)
     assert text.startswith("2 of 3 ") and "(kw-1, kw-2)" in text and "restore a backup" in text
@@ -163,11 +162,9 @@ def test_majority_is_lost_for_good_only_if_most_pods_have_lost_their_data(stoppe
     assert ("restore a backup" in explain_lost_majority(state)) is advises_restore
 
 
-@pytest.mark.parametrize(
-    "state", [live(), without_engine(live(journal=Journal()))], ids=["answers", "never-initialised"]
-)
+@pytest.mark.parametrize("state", [live(), without_engine(live(journal=Journal()))], ids=["answers", "is-new"])
 def test_pods_are_not_asked_for_their_data_if_the_database_answers_or_is_new(clock, state):
     client = Client(clock)
-    client.port_forward = lambda *_where, **_how: pytest.fail("a pod was asked")  # type: ignore[method-assign]
+    client.port_forward = lambda *_where, **_how: pytest.fail("a pod was asked")
     unready = state.with_replaced_objects(Pod={"kw-0": pod(0, ready=False)})
     assert list_pods_without_data(context(client, unready)) == frozenset()

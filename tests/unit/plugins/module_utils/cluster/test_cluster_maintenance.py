@@ -5,6 +5,8 @@
 import contextlib
 import re
 from dataclasses import replace
+from functools import partial
+from unittest.mock import Mock, call
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import maintenance
@@ -39,35 +41,33 @@ from .factories import (
 )
 from .runs import KW, failure, kill_at_each_write, killed, refused, run_in_calls, run_once
 from .single_steps import THREE_ROWS, Settings, context_and_server
+from .volume_factories import DYNAMIC, being_deleted, unscheduled_pod, with_metadata
 from .world import STORE_DEAD, World
 
 DRAIN_STEPS = ["extend/w3", "cordon/w3", "evict/kw-2"]
 READY_STEPS = ["uncordon/w3", "return/w3", "restore/w3", "whole/w3"]
 WINDOW = {"node": "w3", "was": "00:30:00", "raised": "10800s", "since": "09:00", "who": "ann", "set": True}
 IN_MAINTENANCE = replace(JOURNAL, window=WINDOW)
-PENDING = pod(2, phase="Pending", unschedulable="somebody else cordoned w3")
-del PENDING["spec"]["nodeName"]
+INTERRUPTED = replace(IN_MAINTENANCE, operation=journal_during("maintain_node").operation)
+PENDING = unscheduled_pod(2, "somebody else cordoned w3")
+ONE_ENDING = [pod(0), pod(1), pod(2, deleting=True)]
+CORDON_ANNOTATION = {CORDONED: "2026-11-23T09:00:00Z by ann"}
 
 
-def state_with_evicted_pod(journal=IN_MAINTENANCE, **more):
+def state_with_evicted_pod(journal=IN_MAINTENANCE):
     """Return a state in which the third pod waits for the Kubernetes node w3."""
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False, is_available=False)]
-    return live(pods=[pod(0), pod(1), PENDING], nodes=rows, journal=journal, **more)
+    return live(pods=[pod(0), pod(1), PENDING], nodes=rows, journal=journal)
 
 
 def plan_drain(snapshot, *, cordoned=False, name="w3", seconds=10800):
-    return maintenance.plan_kube_node_drain(
-        spec_for(snapshot), snapshot, name, kube_node(name, cordoned=cordoned), seconds
-    )
-
-
-CORDON_ANNOTATION = {CORDONED: "2026-11-23T09:00:00Z by ann"}
+    node = kube_node(name, cordoned=cordoned)
+    return maintenance.plan_kube_node_drain(spec_for(snapshot), snapshot, name, node, seconds)
 
 
 def plan_end(snapshot, *, cordoned=True, name="w3", ours=True):
     node = kube_node(name, cordoned=cordoned)
-    if cordoned and ours:
-        node["metadata"]["annotations"] = CORDON_ANNOTATION
+    node = with_metadata(node, annotations=CORDON_ANNOTATION) if cordoned and ours else node
     return maintenance.plan_end_of_maintenance(spec_for(snapshot), snapshot, name, node)
 
 
@@ -81,9 +81,7 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts():
     assert (extend.kube_node, extend.seconds, extend.pods) == ("w3", 10800, ("kw-2",))
     assert evict.is_disruptive and (evict.kube_node, evict.uid) == ("w3", "pod-2")
     assert found.changes == {"Node/w3 spec.unschedulable": (None, True), "Pod/kw-2 on w3": ("runs", None)}
-    assert "stays Pending" in evict.title
-    dynamic = plan_drain(live(options=spec(storage="dynamic")))
-    assert "moves" in dynamic.steps[2].title
+    assert "stays Pending" in evict.title and "moves" in plan_drain(live(options=spec(**DYNAMIC))).steps[2].title
 
 
 @pytest.mark.parametrize(
@@ -91,24 +89,16 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts():
     [
         (live(), {"cordoned": True}, ["extend/w3", "evict/kw-2"]),
         (live(journal=IN_MAINTENANCE), {"cordoned": True}, ["evict/kw-2"]),
-        # The timeout may not have been raised.
-        (live(journal=replace(JOURNAL, window={**WINDOW, "set": False})), {}, DRAIN_STEPS),
+        (live(journal=replace(JOURNAL, window={**WINDOW, "set": False})), {}, DRAIN_STEPS),  # perhaps not raised yet
         (state_with_evicted_pod(), {"cordoned": True}, []),
         pytest.param(state_with_evicted_pod(JOURNAL), {"cordoned": True}, ["extend/w3"], id="evicted-by-others"),
-        pytest.param(
-            state_with_evicted_pod(IN_MAINTENANCE), {"cordoned": True, "seconds": 5400}, [], id="shorter-window"
-        ),
-        (state_with_evicted_pod(IN_MAINTENANCE), {"cordoned": True, "seconds": 21600}, ["extend/w3"]),
-        # The run was killed before it had checked that the other nodes serve.
-        (
-            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=journal_during("maintain_node").operation)),
-            {"cordoned": True},
-            ["kept/w3"],
-        ),
+        pytest.param(state_with_evicted_pod(), {"cordoned": True, "seconds": 5400}, [], id="shorter-window"),
+        (state_with_evicted_pod(), {"cordoned": True, "seconds": 21600}, ["extend/w3"]),
+        pytest.param(state_with_evicted_pod(INTERRUPTED), {"cordoned": True}, ["kept/w3"], id="ranges-not-checked-yet"),
         pytest.param(live(), {"name": "w5"}, ["cordon/w5"], id="node-without-pod"),
-        (live(pods=[pod(0), pod(1), pod(2, deleting=True)]), {"cordoned": True}, ["extend/w3", "evict/kw-2"]),
-        # A single node needs no window.
-        (live(1, options=spec(single_node=True)), {"name": "w1"}, ["cordon/w1", "evict/kw-0"]),
+        (live(pods=ONE_ENDING), {"cordoned": True}, ["extend/w3", "evict/kw-2"]),
+        (live(pods=ONE_ENDING, journal=IN_MAINTENANCE), {"cordoned": True}, ["evict/kw-2"]),
+        (live(1, options=spec(single_node=True)), {"name": "w1"}, ["cordon/w1", "evict/kw-0"]),  # it needs no window
     ],
 )
 def test_drain_plans_only_missing_steps(snapshot, how, steps):
@@ -116,9 +106,7 @@ def test_drain_plans_only_missing_steps(snapshot, how, steps):
 
 
 def test_drain_refuses_pod_whose_volume_and_claim_are_being_deleted():
-    items = [claim(2), volume(2, uid="claim-2")]
-    for item in items:
-        item["metadata"]["deletionTimestamp"] = "2026-11-24T10:00:00Z"
+    items = [being_deleted(claim(2)), being_deleted(volume(2, uid="claim-2"))]
     with refused("volume_going", "PersistentVolume db.kw-2 "):
         plan_drain(live(extra=items))
     assert ids(plan_drain(live(extra=items[1:]))) == DRAIN_STEPS
@@ -129,14 +117,11 @@ def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local():
     both["spec"]["nodeName"] = "w3"
     with refused("several_pods", "kw-1 and kw-2 .*w3", node="kw-1"):
         plan_drain(live(pods=[pod(0), both, pod(2)]))
-    dynamic = live(pods=[pod(0), both, pod(2)], options=spec(storage="dynamic"))
-    found = plan_drain(dynamic)
+    found = plan_drain(live(pods=[pod(0), both, pod(2)], options=spec(**DYNAMIC)))
     assert ids(found) == ["extend/w3", "cordon/w3", "evict/kw-1", "return/w3", "evict/kw-2"]
     assert found.steps[3].ignored_pods == ("kw-2",)
     moving = live(pods=[pod(0), pod(1, ready=False), pod(2)], options=spec(storage="dynamic"), journal=IN_MAINTENANCE)
     assert ids(plan_drain(moving, cordoned=True)) == ["return/w3", "evict/kw-2"]
-    leaving = live(pods=[pod(0), pod(1), pod(2, deleting=True)], journal=IN_MAINTENANCE)
-    assert ids(plan_drain(leaving, cordoned=True)) == ["evict/kw-2"]
 
 
 @pytest.mark.parametrize(
@@ -151,22 +136,15 @@ def test_node_with_two_pods_is_drained_only_if_their_volumes_are_not_local():
 def test_drain_refuses_pod_that_tolerates_cordon(toleration, stays):
     third = pod(2)
     third["spec"]["tolerations"] = [toleration]
-    snapshot = live(pods=[pod(0), pod(1), third])
-    if not stays:
-        assert ids(plan_drain(snapshot)) == DRAIN_STEPS
-        return
-    with refused("tolerates_cordon", resumable=False):
-        plan_drain(snapshot)
+    with refused("tolerates_cordon", resumable=False) if stays else contextlib.nullcontext():
+        assert ids(plan_drain(live(pods=[pod(0), pod(1), third]))) == DRAIN_STEPS
 
 
 def test_missing_node_cannot_be_drained_but_its_dead_node_timeout_is_restored():
-    snapshot = live()
+    snapshot = state_with_evicted_pod()
     with refused("unknown_node", "w9"):
         maintenance.plan_kube_node_drain(spec_for(snapshot), snapshot, "w9", None, 10800)
-    gone = maintenance.plan_end_of_maintenance(
-        spec_for(state_with_evicted_pod()), state_with_evicted_pod(), "w3", None
-    )
-    assert ids(gone) == READY_STEPS[1:]
+    assert ids(maintenance.plan_end_of_maintenance(spec_for(snapshot), snapshot, "w3", None)) == READY_STEPS[1:]
 
 
 def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout():
@@ -184,11 +162,7 @@ def test_end_of_maintenance_uncordons_node_and_restores_dead_node_timeout():
         pytest.param(live(journal=IN_MAINTENANCE), {"ours": False}, READY_STEPS[2:], id="no-pod-waits"),
         # The maintenance belongs to another node, so its window stays open.
         (state_with_evicted_pod(), {"name": "w5"}, ["uncordon/w5"]),
-        (
-            state_with_evicted_pod(replace(IN_MAINTENANCE, operation=journal_during("maintain_node").operation)),
-            {"name": "w1", "cordoned": False},
-            [],
-        ),
+        (state_with_evicted_pod(INTERRUPTED), {"name": "w1", "cordoned": False}, []),
     ],
 )
 def test_end_of_maintenance_plans_only_missing_steps(snapshot, how, steps):
@@ -198,15 +172,12 @@ def test_end_of_maintenance_plans_only_missing_steps(snapshot, how, steps):
 def test_end_of_maintenance_refuses_node_cordoned_by_others():
     with refused("cordoned_by_others", "kubectl uncordon w3"):
         plan_end(state_with_evicted_pod(), ours=False)
-    emptied = live(
-        pods=[pod(0), pod(1), PENDING], options=spec(storage="dynamic"), without=["PersistentVolume/db.kw-2"]
-    )
+    emptied = live(pods=[pod(0), pod(1), PENDING], options=spec(**DYNAMIC), without=["PersistentVolume/db.kw-2"])
     assert "uncordon/w3" not in ids(plan_end(emptied, ours=False))
 
 
 def test_end_of_maintenance_removes_annotation_left_by_manual_uncordon():
-    snapshot, node = live(), kube_node("w3")
-    node["metadata"]["annotations"] = CORDON_ANNOTATION
+    snapshot, node = live(), with_metadata(kube_node("w3"), annotations=CORDON_ANNOTATION)
     found = maintenance.plan_end_of_maintenance(spec_for(snapshot), snapshot, "w3", node)
     assert ids(found)[0] == "uncordon/w3" and found.changes == {}
 
@@ -261,6 +232,7 @@ def check_restored(world):
 
 
 def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world):
+    assert maintain(world, "drained", check=True)["steps"] == DRAIN_STEPS and world.writes == []
     result = maintain(world, "drained")
     assert result["steps"] == DRAIN_STEPS and result["kubernetes_node"] == "w3"
     assert world.settings[STORE_DEAD] == "03:00:00" and world["Node/w3"]["spec"]["unschedulable"]
@@ -291,18 +263,11 @@ def test_deploy_restores_dead_node_timeout_after_drained_node_is_replaced(world)
     assert run_once(world)["steps"] == []
 
 
-def test_check_mode_of_a_drain_writes_nothing(world):
-    assert maintain(world, "drained", check=True)["steps"] == DRAIN_STEPS and world.writes == []
-
-
-def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(world, monkeypatch):
+def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(world):
     """kw-0 is down. kw-2 is not Ready, but its database serves, so its eviction would stop a second node."""
     world.disk_dies(0)
-
-    def silent_kubelet(_verb, _kind):
-        world["Pod/kw-2"]["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
-
-    monkeypatch.setattr(world, "_authorize", silent_kubelet)
+    unready = [{"type": "Ready", "status": "False"}]
+    world._authorize = lambda *_request: world["Pod/kw-2"]["status"].update(conditions=unready)
     with refused("nodes_live"):
         maintain(world, "drained")
     assert world.node_id_on(2) == 3 and "evict" not in str(world.writes)
@@ -408,13 +373,13 @@ def test_drain_that_would_lose_the_majority_is_refused_even_with_waived_gates(wo
     assert "evict" not in str(world.writes)
 
 
-def test_dead_node_timeout_stays_raised_if_uncordon_fails(world, monkeypatch):
+def test_dead_node_timeout_stays_raised_if_uncordon_fails(world):
     def denied(verb, kind):
         if (verb, kind) == ("patch", "Node"):
             raise KubeError(403, "Forbidden", "may not patch nodes")
 
     maintain(world, "drained")
-    monkeypatch.setattr(world, "_authorize", denied)
+    world._authorize = denied
     assert "stays raised" in failure(maintain, world, "ready").msg
     assert world.settings[STORE_DEAD] == "03:00:00" and world.journal.window
 
@@ -422,11 +387,9 @@ def test_dead_node_timeout_stays_raised_if_uncordon_fails(world, monkeypatch):
 @pytest.mark.parametrize(
     ("state", "name", "restores"), [("ready", "w3", True), ("ready", "w4", False), ("drained", "w3", False)]
 )
-def test_failed_run_keeps_the_longer_dead_node_timeout_while_an_evicted_pod_must_stay_away(
-    clock, state, name, restores
-):
+def test_failed_run_keeps_the_longer_timeout_while_an_evicted_pod_must_stay_away(clock, state, name, restores):
     ctx, _client = context_and_server(state_with_evicted_pod(), clock)
-    ctx.engine = Settings({STORE_DEAD: "03:00:00"})  # type: ignore[assignment]
+    ctx.engine = Settings({STORE_DEAD: "03:00:00"})
     error = TaskError("the wait takes too long", "timeout")
     MaintenanceTask(KW, state=state, kubernetes_node=name, window=10800).on_failure(ctx, Step("whole/w4", ""), error)
     assert (ctx.observed.journal.window == {}) is restores and ("stays raised" not in error.msg) is restores
@@ -440,8 +403,7 @@ def test_maintenance_of_a_missing_cluster_is_refused(clock):
 
 def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clock):
     ctx, _client = context_and_server(live(), clock)
-    ctx.engine = engine = Settings({STORE_DEAD: "00:30:00"})  # type: ignore[assignment]
-    engine.past = "broken"
+    ctx.engine = Settings({STORE_DEAD: "00:30:00"}, past="broken")
     with pytest.raises(EngineError):
         steps.extend_dead_node_timeout(ctx, MaintenanceStep("extend/w3", "", kube_node="w3", seconds=10800))
     expected = {"node": "w3", "was": "00:30:00", "raised": "10800s", "told": "0s", "set": False}
@@ -476,9 +438,8 @@ def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clo
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
 @pytest.mark.parametrize("window", [None, 3600, 32400])
 def test_dead_node_timeout_is_restored_after_killed_extension_of_window(clock, before, window):
-    for _at, world in kill_at_each_write(
-        lambda: drained_world(clock), lambda world: maintain(world, "drained", window=21600), before=before
-    ):
+    make, extend = partial(drained_world, clock), partial(maintain, state="drained", window=21600)
+    for _at, world in kill_at_each_write(make, extend, before=before):
         if window:
             maintain(world, "drained", window=window)
         maintain(world, "ready")
@@ -490,10 +451,7 @@ def test_dead_node_timeout_is_restored_after_killed_extension_of_window(clock, b
 @pytest.mark.parametrize("state", ["drained", "ready"])
 def test_maintenance_killed_at_any_write_can_be_finished(clock, state, before, between):
     """The same run continues. A deploy in between restores the timeout if nobody needs it, or refuses because of the maintenance."""
-
-    def make():
-        return drained_world(clock) if state == "ready" else World(clock)
-
+    make = partial(drained_world if state == "ready" else World, clock)
     for at, world in kill_at_each_write(make, lambda world: maintain(world, state), before=before):
         if between:
             try:
@@ -521,19 +479,12 @@ def test_maintenance_killed_at_any_write_can_be_finished(clock, state, before, b
 )
 def test_unfinished_eviction_reports_why_the_pod_is_still_there(clock, third, status, sent, why):
     ctx, client = context_and_server(live(pods=[pod(0, ready=False), pod(1), pod(2, **third)]), clock)
-    requested = []
-
-    def evict(name, _namespace, *, uid):
-        requested.append((name, uid))
-        if status:
-            raise KubeError(status, "Refused", "no")
-
-    client.evict = evict  # type: ignore[attr-defined]
+    client.evict = Mock(side_effect=KubeError(status, "Refused", "no") if status else None)
     step = MaintenanceStep("evict/kw-2", "", pod="kw-2", uid="pod-2")
     with pytest.raises(KubeError) if why is None else contextlib.nullcontext():
         found = steps._evict_and_check_pod_gone(ctx, step)
         assert (found.done, found.pod) == (False, "kw-2") and why in found.why
-    assert requested == ([("kw-2", "pod-2")] if sent else [])
+    assert client.evict.call_args_list == ([call("kw-2", "db", uid="pod-2")] if sent else [])
     assert steps._evict_and_check_pod_gone(ctx, replace(step, uid="the one before")).done
 
 
@@ -562,12 +513,10 @@ def test_eviction_ends_only_when_the_database_shows_a_live_majority_for_every_ra
     ctx, client = context_and_server(live(), clock)
     ctx.rows, ctx.fixed_health = nodes, health
     client.on_watch = lambda: vars(ctx).update(rows=THREE_ROWS[:2], fixed_health=engine_health())
-    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
+    ctx.handover.timers.ranges_whole.count_seconds_true()
     steps.evict_pod(ctx, EVICT)
     assert ctx.observed.nodes == THREE_ROWS[:2]
-    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0, (
-        "the ranges must prove steady again"
-    )
+    assert not ctx.handover.timers.ranges_whole, "the ranges must prove steady again"
 
 
 def test_end_of_maintenance_gives_up_waiting_for_an_unschedulable_pod_after_a_minute(clock):

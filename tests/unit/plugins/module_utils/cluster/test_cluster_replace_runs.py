@@ -3,6 +3,7 @@
 """Whole runs and single steps that replace a lost node, also killed at any write."""
 
 import re
+from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReplaceStep
@@ -26,10 +27,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
-from .factories import ID, JOURNAL, RETIRED, claim, engine_health, kube_node, live, pod, row, spec, volume
+from .factories import ID, JOURNAL, RETIRED, claim, engine_health, gate, kube_node, live, pod, row, spec, volume
 from .fakes import Client, Clock
 from .runs import context, failure, kill_at_each_write, killed, refused, run_in_calls, run_once
 from .single_steps import context_and_server
+from .volume_factories import bound_claim, unscheduled_pod, with_metadata
 from .world import World
 
 ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
@@ -38,6 +40,13 @@ STORE = "w4:/var/lib/kaiwudb/db.kw-2"  # the directory of the new volume
 
 def replace_node(world, node="2", **how):
     return run_once(world, ReplaceTask, node=node, **how)
+
+
+def world_without_w3(clock, **size):
+    """Create a cluster, and delete the Kubernetes node of kw-2."""
+    world = World(clock, **size)
+    world.node_dies("w3", gone=True)
+    return world
 
 
 def node_returns(world, node):
@@ -63,8 +72,9 @@ def build_step(kind, lost, **fields):
     return ReplaceStep(f"{kind}/kw-2", "", pod="kw-2", lost_node=lost, loss=PodDiagnosis("store", "x", "w3"), **fields)
 
 
-def test_lost_node_is_replaced_on_another_kubernetes_node(world):
-    world.node_dies("w3", gone=True)
+def test_lost_node_is_replaced_on_another_kubernetes_node(clock):
+    world = world_without_w3(clock)
+    assert replace_node(world, check=True)["steps"] == ALL_STEPS and world.writes == []
     result = replace_node(world)
     assert (result["steps"], result["pod"]) == (ALL_STEPS, "kw-2")
     assert (result["loss"]["kind"], result["loss"]["kubernetes_node"]) == ("node_gone", "w3")
@@ -78,11 +88,6 @@ def test_lost_node_is_replaced_on_another_kubernetes_node(world):
     check_replaced(world)
 
 
-def test_check_mode_of_a_replacement_writes_nothing(world):
-    world.node_dies("w3", gone=True)
-    assert replace_node(world, check=True)["steps"] == ALL_STEPS and world.writes == []
-
-
 def test_two_dead_nodes_are_replaced_one_after_the_other(clock):
     """The first replacement does not wait for ranges that only the second one repairs."""
     world = World(clock, replicas=5, workers=8)
@@ -94,12 +99,6 @@ def test_two_dead_nodes_are_replaced_one_after_the_other(clock):
     assert replace_node(world, node="4")["steps"] == [step.replace("kw-2", "kw-4") for step in ALL_STEPS]
     assert world.ranges_whole() and (world.node_id_on(2), world.node_id_on(4)) == (6, 7)
     assert replace_node(world, node="2")["steps"] == replace_node(world, node="4")["steps"] == []
-
-
-def replace_in_short_calls(world, seconds=5.0, **how):
-    """Run the replacement in several short calls. Return its steps and the number of calls."""
-    result, calls = run_in_calls(world, ReplaceTask, seconds=seconds, node="2", **how)
-    return result["steps"], calls
 
 
 @pytest.mark.parametrize("claim_too", [False, True])
@@ -133,27 +132,26 @@ def test_replacement_onto_data_of_a_decommissioned_node_is_refused_before_its_cl
     assert "delete Persistent" not in str(world.writes) and "patch Persistent" not in str(world.writes)
 
 
-@pytest.mark.parametrize("cut", [False, True])
-def test_replacement_run_deletes_a_pod_that_does_not_end_only_if_it_is_confirmed_as_lost(world, cut):
-    """When a disk hangs, the Kubernetes node is ready, but its pod never ends.
-
-    Args:
-        cut: Whether the run is divided into short calls.
-    """
+@pytest.mark.parametrize("seconds", [None, 5.0], ids=["one-call", "short-calls"])
+def test_replacement_run_deletes_a_pod_that_does_not_end_only_if_it_is_confirmed_as_lost(world, seconds):
+    """When a disk hangs, the Kubernetes node is ready, but its pod never ends."""
     world.disk_dies(2)
     world.stuck.add("kw-2")
     with refused("pod_stays", "disk"):
-        (replace_in_short_calls if cut else replace_node)(world)
+        run_in_calls(world, ReplaceTask, seconds=seconds, node="2")
     assert world.has("PersistentVolumeClaim/datadir-kw-2")
-    steps = replace_in_short_calls(world, lost=True)[0] if cut else replace_node(world, lost=True)["steps"]
-    assert steps[-3:] == ALL_STEPS[-3:] and "delete Pod/kw-2 by force" in world.writes
+    result, _calls = run_in_calls(world, ReplaceTask, seconds=seconds, node="2", lost=True)
+    assert result["steps"][-3:] == ALL_STEPS[-3:] and "delete Pod/kw-2 by force" in world.writes
     check_replaced(world)
 
 
-def test_replacement_on_the_same_kubernetes_node_succeeds_with_volumes_wipe(world):
+@pytest.mark.parametrize("policy", ["retain", "delete"])
+def test_replacement_on_the_same_kubernetes_node_refuses_its_old_data_until_volumes_is_wipe(world, policy):
     world.disk_dies(2)
-    with refused("volume_not_empty"):
-        replace_node(world, kubernetes_node="w3")  # the old store lies there still
+    with refused("volume_not_empty", "w3 .* archive"):
+        replace_node(world, kubernetes_node="w3", options={"volumes": policy})
+    assert [write for write in world.writes if write.startswith(("delete Persistent", "node decommission"))] == []
+    assert world.journal.replacing == {}, "so deploy asks nobody to complete it"
     result = replace_node(world, kubernetes_node="w3", options={"volumes": "wipe"})
     assert result["steps"] == [*ALL_STEPS[:2], "clean_directory/kw-2", *ALL_STEPS[2:]]
     assert world["PersistentVolume/db.kw-2"]["spec"]["nodeAffinity"] and world["Pod/kw-2"]["spec"]["nodeName"] == "w3"
@@ -162,8 +160,7 @@ def test_replacement_on_the_same_kubernetes_node_succeeds_with_volumes_wipe(worl
 
 @pytest.mark.parametrize(("target", "policy"), [("", "retain"), ("w4", "wipe")])
 def test_new_disk_that_fails_during_a_replacement_is_replaced(clock, target, policy):
-    world = World(clock, workers=5)
-    world.node_dies("w3", gone=True)
+    world = world_without_w3(clock, workers=5)
     start_and_kill_replacement(world)
     assert world.node_id_on(2) == 4
     world.disk_dies(2)
@@ -180,15 +177,6 @@ def test_replacement_run_is_refused_if_the_data_is_on_a_cordoned_node(clock):
     world.settle()
     with refused("process_ended", "uncordon", untouched=world):
         replace_node(world)
-
-
-@pytest.mark.parametrize("policy", ["retain", "delete"])
-def test_replacement_on_the_same_node_refuses_old_data_before_any_deletion(world, policy):
-    world.disk_dies(2)
-    with refused("volume_not_empty", "w3 .* archive"):
-        replace_node(world, kubernetes_node="w3", options={"volumes": policy})
-    assert [write for write in world.writes if write.startswith(("delete Persistent", "node decommission"))] == []
-    assert world.journal.replacing == {}, "so deploy asks nobody to complete it"
 
 
 def test_new_store_that_is_emptied_during_a_replacement_is_replaced(world):
@@ -219,8 +207,7 @@ def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissio
 
 
 def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock):
-    world = World(clock, workers=5)
-    world.node_dies("w3", gone=True)
+    world = world_without_w3(clock, workers=5)
 
     def break_new_disk():  # as soon as the volume exists
         if any(write.startswith("apply PersistentVolume/db.kw-2") for write in world.writes):
@@ -271,7 +258,7 @@ def test_replacement_of_a_lost_node_continues_a_wipe_that_outlasts_a_module_call
     world.stores[STORE], world.beside[STORE] = 98, store_identity.StoreIdentity(ID, 98).to_json()
     world.node_dies("w3", gone=True)
     world.helper_seconds = 7.0
-    _steps, calls = replace_in_short_calls(world, 2.0, options={"volumes": "wipe"})
+    _result, calls = run_in_calls(world, ReplaceTask, {"volumes": "wipe"}, seconds=2.0, node="2")
     assert calls > 3
     assert world.writes.count("create Pod/kw.volume-2") == 4, "two look, one erases, one makes the directory"
     assert store_identity.parse_identity(world.beside[STORE]).node_id == 4
@@ -288,16 +275,15 @@ def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_n
         world = World(clock)
         world.disk_dies(2)
         world.stores[STORE], world.beside[STORE] = 98, store_identity.StoreIdentity(ID, 98).to_json()
-        create = world.create
         names.clear()
 
         def create_and_record_archive_name(obj):
             command = obj["spec"]["containers"][0]["command"] if obj["kind"] == "Pod" else []
             if command and command[2] in (directories.SCRIPTS["archive"], directories.SCRIPTS["archive_content"]):
                 names.append((obj["spec"]["nodeName"], command[5]))
-            return create(obj)
+            return World.create(world, obj)
 
-        world.create = create_and_record_archive_name  # type: ignore[method-assign]
+        world.create = create_and_record_archive_name
         return world
 
     for at, world in kill_at_each_write(make, lambda world: replace_node(world, options=requested)):
@@ -351,9 +337,7 @@ def test_interrupted_replacement_continues_if_another_node_dies_after_the_old_vo
     start_and_kill_replacement(world, "delete PersistentVolume/db.kw-2")
     assert not world.has("PersistentVolume/db.kw-2")
     world.node_dies("w1")
-    with pytest.raises(TaskError) as error:
-        replace_node(world)
-    assert error.value.reason in ("stalled", "timeout", "emptied") and world.node_id_on(2) == 4
+    assert failure(replace_node, world).reason in ("stalled", "timeout", "emptied") and world.node_id_on(2) == 4
     node_returns(world, "w1")
     replace_node(world)
     check_replaced(world)
@@ -419,9 +403,7 @@ def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock):
         world.disk_dies(2)
         return world
 
-    def wipe(world):
-        replace_node(world, options={"volumes": "wipe"})
-
+    wipe = partial(replace_node, options={"volumes": "wipe"})
     for _at, world in kill_at_each_write(make, wipe):
         wipe(world)
         check_replaced(world)
@@ -444,12 +426,8 @@ def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_opera
     start_and_kill_replacement(world)
     kept = world.journal.replacing
     assert list(kept) == ["kw-2"] and kept["kw-2"]["ids"] == [3]
-    between = (
-        world.journal.end_operation("now", "interrupted")
-        .begin_operation("scale_out", "eve", "now")
-        .end_operation("now", "done")
-    )
-    world["ConfigMap/kw-journal"]["data"] = between.to_configmap_data()
+    between = world.journal.end_operation("now", "interrupted").begin_operation("scale_out", "eve", "now")
+    world["ConfigMap/kw-journal"]["data"] = between.end_operation("now", "done").to_configmap_data()
     assert world.journal.replacing == kept
     assert replace_node(world)["steps"] == ["drained/kw-2"] and world.journal.replacing == {}
     check_replaced(world)
@@ -457,12 +435,7 @@ def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_opera
 
 @pytest.mark.parametrize("before", [True, False])
 def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock, before):
-    def make():
-        world = World(clock)
-        world.node_dies("w3", gone=True)
-        return world
-
-    for at, world in kill_at_each_write(make, replace_node, before=before):
+    for at, world in kill_at_each_write(lambda: world_without_w3(clock), replace_node, before=before):
         try:  # a deploy in between refuses, or has nothing to do
             assert run_once(world)["steps"] in ([], ["settle"]), at
         except TaskError as error:
@@ -473,8 +446,7 @@ def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock, bef
 
 def test_replacement_run_leaves_no_open_operation_after_a_killed_drain_interrupted_it(clock):
     """Otherwise, each of the two operations would keep the other one in the journal."""
-    world = World(clock, workers=5)
-    world.node_dies("w3", gone=True)
+    world = world_without_w3(clock, workers=5)
     start_and_kill_replacement(world, "node decommission 3")
     with killed(world, 3):
         run_once(world, MaintenanceTask, state="drained", kubernetes_node="w5", window=10800)
@@ -499,11 +471,8 @@ def test_replacement_run_leaves_no_open_operation_after_a_killed_drain_interrupt
         pytest.param("unknown, lost", "none", None, None, "", id="it-was-never-scheduled"),
     ],
 )
-def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
-    clock, monkeypatch, loss, node, ending, grace, reason
-):
-    old = pod(2, deleting=ending is not None)
-    old["metadata"]["deletionGracePeriodSeconds"] = 60
+def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(clock, loss, node, ending, grace, reason):
+    old = with_metadata(pod(2, deleting=ending is not None), deletionGracePeriodSeconds=60)
     if node == "none":
         del old["spec"]["nodeName"]
     ctx, client = context_and_server(live(pods=[pod(0), pod(1), old]), clock)
@@ -511,7 +480,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
     client.fail = {("get", "Node"): KubeError(403, "Forbidden", "no")} if node in ("hidden", "none") else {}
     ctx.handover.timers.ending["pod-2"] = clock.time() - (ending or 0.0)
     graces = []
-    monkeypatch.setattr(client, "delete", lambda *_what, grace, uid: graces.append(grace))
+    client.delete = lambda *_what, grace, uid: graces.append(grace)
     kind, _comma, lost = loss.partition(", ")
     diagnosis = PodDiagnosis(kind, "x", "w3", is_confirmed_lost=bool(lost))
     step = ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=Replacement("kw-2"), loss=diagnosis)
@@ -523,39 +492,31 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(
 
 def test_replacement_step_deletes_a_pod_that_waits_for_the_deleted_claim(clock):
     """Its successor is scheduled at once, with a new claim."""
-    waiting = pod(2, phase="Pending", unschedulable="its claim is being deleted")
-    del waiting["spec"]["nodeName"]
+    waiting = unscheduled_pod(2, "its claim is being deleted")
     ctx, client = context_and_server(live(pods=[pod(0), pod(1), waiting]), clock)
     replace.delete_lost_volume(ctx, build_step("release_volume", Replacement("kw-2", claim="claim-2")))
     assert client.writes[-1] == "delete Pod/kw-2"
 
 
 def test_deletion_of_the_lost_volume_is_journaled_and_ends_only_when_the_volume_is_gone(clock):
-    old_claim, old_volume = claim(2), volume(2)
-    old_claim["metadata"]["uid"], old_claim["spec"]["volumeName"], old_volume["metadata"]["uid"] = "c1", "db.kw-2", "v1"
-    ctx, client = context_and_server(
-        live(pods=[pod(0), pod(1)], extra=[old_claim, old_volume]), clock, volumes="archive"
-    )
+    state = live(pods=[pod(0), pod(1)], extra=[bound_claim(2), with_metadata(volume(2), uid="v1")])
+    ctx, client = context_and_server(state, clock, volumes="archive")
     client.deletes_slowly = True
-    ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True)
-    replace.delete_lost_volume(
-        ctx, build_step("release_volume", Replacement("kw-2", claim="c1", volume="v1"), local=True)
-    )
+    ctx.handover.timers.ranges_whole.count_seconds_true()
+    lost = Replacement("kw-2", claim="claim-2", volume="v1")
+    replace.delete_lost_volume(ctx, build_step("release_volume", lost, local=True))
     assert client.writes == [
         *("apply ConfigMap/kw-journal", "patch PersistentVolume/db.kw-2"),
         *("delete PersistentVolumeClaim/datadir-kw-2", "delete PersistentVolume/db.kw-2"),
     ]
     assert not client.ending and ctx.observed.journal.replacing == {"kw-2": {"detaching": True}}
-    assert ctx.handover.timers.ranges_whole.count_seconds_true(is_true_now=True) == 0, (
-        "the ranges must prove steady again"
-    )
+    assert not ctx.handover.timers.ranges_whole, "the ranges must prove steady again"
 
 
 def test_timeout_names_the_finalizers_that_keep_the_lost_claim(clock):
-    kept = claim(2)
-    kept["metadata"].update(uid="c1", finalizers=["example.com/keep"])
+    kept = with_metadata(claim(2), uid="c1", finalizers=["example.com/keep"])
     ctx, client = context_and_server(live(pods=[pod(0), pod(1)], extra=[kept]), clock)
-    client.delete = lambda *_what, **_how: True  # type: ignore[method-assign]
+    client.delete = lambda *_what, **_how: True
     with refused("timeout", "example.com/keep"):
         replace.delete_lost_volume(ctx, build_step("release_volume", Replacement("kw-2", claim="c1")))
 
@@ -568,10 +529,8 @@ def test_failed_join_suggests_another_kubernetes_node_only_for_local_volumes(clo
 
 
 @pytest.mark.parametrize(("kind", "holds"), [("decommission_lost", True), ("release_volume", False)])
-def test_replacement_does_not_delete_a_volume_on_which_a_new_node_serves(kind, holds, monkeypatch):
+def test_replacement_does_not_delete_a_volume_on_which_a_new_node_serves(kind, holds):
     """The lost node 3 can still be decommissioned."""
     ctx = context(Client(Clock()), live(nodes=[row(1, 0), row(2, 1), row(9, 2)]))
-    monkeypatch.setattr(ctx, "read_health", engine_health)
-    step = build_step(kind, Replacement("kw-2", (3,), (3,)))
-    judged = {gate.name: gate.holds for gate in evaluate_step_gates(ctx, step)}
-    assert judged["node_dead"] is holds
+    ctx.read_health = engine_health
+    assert gate(evaluate_step_gates(ctx, build_step(kind, Replacement("kw-2", (3,), (3,)))), "node_dead")[2] is holds
