@@ -29,29 +29,26 @@ from .factories import (
     store,
     without_engine,
 )
+from .single_steps import THREE_ROWS
 
 FOUR = [store(number) for number in range(1, 5)]
 DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False)])
 
 
 def scale_in_gates(state, known, ordinal, later=()):
-    """Return the gates before the node with this ordinal leaves.
-
-    Args:
-        later: The ids of the nodes that leave after it.
-    """
+    """Return the gates before the node with this ordinal leaves. C(later) has the ids of those that leave after it."""
     return scale.check_before_scale_in(state, known, ordinal + 1, f"kw-{ordinal}", later)
 
 
-def cluster_with_localities(*localities):
-    """Return a cluster with one node in each locality."""
-    count = len(localities)
-    return live(count, nodes=[row(number + 1, number, locality=text) for number, text in enumerate(localities)])
+def cluster_in_regions(*regions):
+    """Return a cluster with one node in each region."""
+    localities = [f"region={name}" for name in regions]
+    return live(len(localities), nodes=[row(index + 1, index, locality=text) for index, text in enumerate(localities)])
 
 
 def health_with_constraints(config, wanted=3, **more):
     """Return the engine's health with a zone that has these constraints."""
-    known = parse_constraints("TABLE bank.accounts", f"ALTER …\n\tconstraints = {config},\n\tx = 1", wanted)
+    known = parse_constraints("TABLE bank.accounts", f"ALTER …\n\tconstraints = '{config}',\n\tx = 1", wanted)
     return engine_health(ranges(wanted=wanted), constraints=tuple(known), **more)
 
 
@@ -62,11 +59,7 @@ def test_node_of_a_healthy_cluster_can_leave():
     assert gate(found, "nodes_live") == ("3 of 3 others", "all", True)
 
 
-@pytest.mark.parametrize(
-    ("state", "known"),
-    [(without_engine(live()), engine_health()), (live(), None)],
-    ids=["node-status-unknown", "health-unknown"],
-)
+@pytest.mark.parametrize(("state", "known"), [(without_engine(live()), engine_health()), (live(), None)])
 def test_scale_in_checks_no_other_gate_if_no_database_node_answers(state, known):
     assert gate_names(scale_in_gates(state, known, 3)) == ["engine_answers"]
 
@@ -90,18 +83,14 @@ def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(replic
 def test_scale_in_does_not_count_a_leaving_node_as_remaining(replicas, value, holds):
     leaving = replicas - 1
     rows = [row(number, number - 1, is_decommissioning=number == leaving) for number in range(1, replicas + 1)]
-    assert gate(scale_in_gates(live(replicas, nodes=rows), engine_health(), leaving), "nodes_needed") == (
-        value,
-        "≥ 3",
-        holds,
-    )
+    found = scale_in_gates(live(replicas, nodes=rows), engine_health(), leaving)
+    assert gate(found, "nodes_needed") == (value, "≥ 3", holds)
 
 
 def test_gate_one_node_fails_if_two_live_nodes_have_the_same_address():
-    rows = [row(number, number - 1) for number in range(1, 4)]
-    found = scale_in_gates(live(4, nodes=[*rows, row(4, 3), row(9, 3)]), engine_health(), 3)
+    found = scale_in_gates(live(4, nodes=[*THREE_ROWS, row(4, 3), row(9, 3)]), engine_health(), 3)
     assert gate(found, "one_node") == ("2", "≤ 1", False) and "Nodes 4, 9" in gate_sentence(found, "one_node")
-    left = scale_in_gates(live(4, nodes=[*rows, removed_row(4, 3), row(9, 3)]), engine_health(), 3)
+    left = scale_in_gates(live(4, nodes=[*THREE_ROWS, removed_row(4, 3), row(9, 3)]), engine_health(), 3)
     assert gate(left, "one_node") == ("1", "≤ 1", True)
     assert gate(scale_in_gates(live(11), engine_health(), 1), "one_node") == ("1", "≤ 1", True), "kw-1 is not kw-10"
 
@@ -122,11 +111,9 @@ def test_scale_in_fills_disks_to_at_most_85_percent(available, room):
     """All data on the disks counts. The database itself uses only ten bytes of each."""
     assert f" {MAX_FILL_PERCENT} % " in gate_catalog.BY_NAME["space"].text
     stores = [store(number, available=free) for number, free in enumerate(available, 1)]
-    for used, holds in ((room, True), (room + 1, False)):
-        if not used:  # not reported yet
-            continue
+    for used in filter(None, (room, room + 1)):  # 0 means not reported yet
         found = scale_in_gates(live(4), engine_health(stores=[*stores, store(4, used=used)]), 3)
-        assert gate(found, "space") == (f"{used} B", f"≤ {room} B", holds)
+        assert gate(found, "space") == (f"{used} B", f"≤ {room} B", used == room)
         assert re.findall(r"\d+ [B%]", gate_sentence(found, "space")) == [f"{used} B", f"{room} B", "85 %"]
 
 
@@ -153,8 +140,8 @@ def test_scale_in_waits_until_the_free_space_is_known(stores):
 def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove():
     """Node 5 alone could leave, but the run would then have to stop at node 4."""
     stores = [*(store(number, available=30) for number in range(1, 4)), store(4, 40, 60), store(5, 20, 80)]
-    known = health_with_constraints("'{+region=d: 1}'", stores=stores)
-    state = cluster_with_localities("region=a", "region=b", "region=c", "region=d", "region=e")
+    known = health_with_constraints("{+region=d: 1}", stores=stores)
+    state = cluster_in_regions(*"abcde")
     alone = scale_in_gates(state, known, 4)
     assert gate(alone, "space") == ("20 B", "≤ 90 B", True)
     assert gate(alone, "nodes_needed")[2] and gate(alone, "zone_constraints")[2]
@@ -168,60 +155,53 @@ def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove():
 
 
 def test_gates_before_scale_in_of_a_pod_that_never_joined_check_the_nodes_that_leave_next():
-    rows = [row(number, number - 1) for number in range(1, 5)]
     known = engine_health(stores=[*FOUR[:3], store(4, used=226)])
-    found = scale.check_before_scale_in(live(5, nodes=rows), known, None, "kw-4", {4})
+    found = scale.check_before_scale_in(live(5, nodes=[*THREE_ROWS, row(4, 3)]), known, None, "kw-4", {4})
     assert gate(found, "space") == ("226 B", "≤ 225 B", False)
     assert gate(found, "nodes_needed") == ("3", "≥ 3", True)
     alone = scale.check_before_scale_in(live(4), engine_health(), None, "kw-3")
     assert "space" not in gate_names(alone), "it has no data"
 
 
-EU4 = ("region=eu",) * 4
-
-
 @pytest.mark.parametrize(
-    ("localities", "config", "wanted", "leaves", "figures"),
+    ("regions", "config", "wanted", "leaves", "figures"),
     [
         # a constraint for all replicas
-        (("region=a", "region=a", "region=a", "region=b"), "'[+region=b]'", 3, 4, "3 on +region=b, but 0 "),
-        (("region=a", "region=a", "region=a", "region=b"), "'[+region=a]'", 3, 1, "3 on +region=a, but 2 "),
-        (("region=a", "region=a", "region=a", "region=b"), "'[+region=a]'", 3, 4, ""),
-        (("region=a", "region=a", "region=a", "region=a"), "'[+region=a]'", 3, 4, ""),
-        (("region=n1", "region=n2", "region=n3", "region=n4"), "'[-region=n1]'", 3, 4, "3 on -region=n1, but 2 "),
-        (("region=n1", "region=n2", "region=n3", "region=n4"), "'[-region=n1]'", 3, 1, ""),
+        ("a a a b", "[+region=b]", 3, 4, "3 on +region=b, but 0 "),
+        ("a a a b", "[+region=a]", 3, 1, "3 on +region=a, but 2 "),
+        ("a a a b", "[+region=a]", 3, 4, ""),
+        ("a a a a", "[+region=a]", 3, 4, ""),
+        ("a b c d", "[-region=a]", 3, 4, "3 on -region=a, but 2 "),
+        ("a b c d", "[-region=a]", 3, 1, ""),
         # counts the replicas that the allocator would then keep, not the configured number
-        (EU4, "'[+region=eu]'", 5, 4, ""), (EU4, "'[+region=eu]'", 3, 4, ""), ((*EU4, "region=eu"), "'[+region=eu]'", 5, 5, ""),
-        ((*EU4, "region=eu", "region=us"), "'[+region=eu]'", 5, 5, "5 on +region=eu, but 4 "),
+        ("a a a a", "[+region=a]", 5, 4, ""),
+        ("a a a a a", "[+region=a]", 5, 5, ""),
+        ("a a a a a b", "[+region=a]", 5, 5, "5 on +region=a, but 4 "),
         # a constraint for some of the replicas
-        (("region=a", "region=a", "region=b", "region=b"), "'{+region=a: 1}'", 3, 1, ""),
-        (("region=a", "region=b", "region=b", "region=b"), "'{+region=a: 1}'", 3, 1, "1 on +region=a, but 0 "),
-        (("region=a", "region=a", "region=b", "region=b"), "'{+region=a: 2, +region=b: 1}'", 3, 2, "2 on +region=a, but 1 "),
-        (("region=a", "region=a", "region=b", "region=b"), "'{+region=a: 2, +region=b: 1}'", 3, 4, ""),
+        ("a a b b", "{+region=a: 1}", 3, 1, ""),
+        ("a b b b", "{+region=a: 1}", 3, 1, "1 on +region=a, but 0 "),
+        ("a a b b", "{+region=a: 2, +region=b: 1}", 3, 2, "2 on +region=a, but 1 "),
+        ("a a b b", "{+region=a: 2, +region=b: 1}", 3, 4, ""),
         # not satisfied even now, but with one node less a replica could never move
-        (("region=a", "region=a", "region=b", "region=b"), "'{+region=a: 3}'", 3, 1, "3 on +region=a, but 1 "),
+        ("a a b b", "{+region=a: 3}", 3, 1, "3 on +region=a, but 1 "),
         # every tier must fit
-        (("region=a,rack=1", "region=a,rack=2", "region=a", "region=b"), "'[+region=a, +rack=1]'", 3, 1, "but 0 "),
-        (("region=a,rack=1", "region=a,rack=2", "region=a", "region=b"), "'[+region=a, +rack=1]'", 3, 2, ""),
-        (("region=ab", "region=ab", "region=ab", "region=a"), "'[+region=a]'", 3, 1, ""),
-        (EU4, "'[]'", 3, 4, ""),
+        ("a,rack=1 a,rack=2 a b", "[+region=a, +rack=1]", 3, 1, "but 0 "),
+        ("a,rack=1 a,rack=2 a b", "[+region=a, +rack=1]", 3, 2, ""),
+        ("ab ab ab a", "[+region=a]", 3, 1, ""),
+        ("a a a a", "[]", 3, 4, ""),
     ],
-)  # fmt: skip
-def test_node_that_a_zone_constraint_needs_cannot_leave(localities, config, wanted, leaves, figures):
-    known = health_with_constraints(config, wanted)
-    found = scale.check_before_scale_in(cluster_with_localities(*localities), known, leaves, f"kw-{leaves - 1}")
+)
+def test_node_that_a_zone_constraint_needs_cannot_leave(regions, config, wanted, leaves, figures):
+    found = scale_in_gates(cluster_in_regions(*regions.split()), health_with_constraints(config, wanted), leaves - 1)
     assert gate(found, "zone_constraints") == ("1" if figures else "0", "≤ 0", not figures)
     text = gate_sentence(found, "zone_constraints")
     assert not figures or (text.startswith("TABLE bank.accounts ") and figures in text)
 
 
 def test_gate_zone_constraints_names_every_constraint_that_needs_the_node():
-    known = (
-        *parse_constraints("TABLE a", "constraints = '[+region=d]'", 3),
-        *parse_constraints("TABLE b", "constraints = '{+region=d: 1}'", 3),
-    )
-    state = cluster_with_localities("region=a", "region=b", "region=c", "region=d")
-    found = scale_in_gates(state, engine_health(constraints=known), 3)
+    first = parse_constraints("TABLE a", "constraints = '[+region=d]'", 3)
+    second = parse_constraints("TABLE b", "constraints = '{+region=d: 1}'", 3)
+    found = scale_in_gates(cluster_in_regions(*"abcd"), engine_health(constraints=(*first, *second)), 3)
     assert gate(found, "zone_constraints") == ("2", "≤ 0", False)
     assert re.search("TABLE a .*3 on .*; TABLE b .*1 on ", gate_sentence(found, "zone_constraints"))
 
@@ -229,7 +209,7 @@ def test_gate_zone_constraints_names_every_constraint_that_needs_the_node():
 def test_leaving_nodes_do_not_count_towards_a_zone_constraint():
     rows = [row(1, 0, locality="region=a"), row(2, 1, locality="region=b"), row(3, 2, locality=None)]
     leaving = row(4, 3, locality="region=a", is_decommissioning=True)
-    known = health_with_constraints("'{+region=a: 1}'")
+    known = health_with_constraints("{+region=a: 1}")
     state = live(5, nodes=[*rows, leaving, row(5, 4, locality="region=a")])
     assert gate(scale_in_gates(state, known, 4), "zone_constraints")[2]
     assert gate(scale_in_gates(state, known, 0), "zone_constraints")[2]
@@ -237,7 +217,7 @@ def test_leaving_nodes_do_not_count_towards_a_zone_constraint():
     assert not gate(scale_in_gates(state, known, 0), "zone_constraints")[2]
     assert gate(scale.check_before_scale_in(state, known, None, "kw-9"), "zone_constraints")[2]
     going = live(4, nodes=[*rows, replace(leaving, locality="region=d")])
-    assert not gate(scale_in_gates(going, health_with_constraints("'{+region=d: 1}'"), 3), "zone_constraints")[2]
+    assert not gate(scale_in_gates(going, health_with_constraints("{+region=d: 1}"), 3), "zone_constraints")[2]
 
 
 def test_dead_node_can_leave_although_its_own_replicas_are_missing():

@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Helper pods: what they inherit from the database's pods, and how they are created and deleted."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import store_identity, verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import helper_pods
@@ -14,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from .factories import LABELS, POD_LABELS, live, spec
 from .runs import context, refused
 from .single_steps import context_and_server, helper_pod
+from .volume_factories import with_metadata
 from .world import World
 
 
@@ -41,8 +41,7 @@ def test_helper_pod_that_pre_pulls_an_image_runs_it_once_and_mounts_nothing(requ
     assert container["command"] == [binary, "version"]
     library = [] if requested["engine"] == "bini" else [{"name": "LD_LIBRARY_PATH", "value": "/kaiwudb/lib"}]
     assert container.get("env", []) == library
-    touches = {"volumes", "volumeMounts", "securityContext"} & (made["spec"].keys() | container.keys())
-    assert not touches
+    assert not {"volumes", "volumeMounts", "securityContext"} & {*body, *container}
 
 
 MANY_POD_OPTIONS = {
@@ -76,42 +75,38 @@ def test_helper_pod_for_a_directory_runs_as_root_without_privilege_escalation():
     assert made["spec"]["securityContext"] == {"seLinuxOptions": {"level": "s0:c1"}}
 
 
+PLACES = [directories.DataDirectory(index, f"w{index + 1}", f"/var/lib/kaiwudb/db.kw-{index}") for index in range(3)]
+
+
+def look_into_directories(world, count, **requested):
+    return directories.run_script_in_directories(context(world, live(), spec(**requested)), PLACES[:count], "look", "x")
+
+
 @pytest.mark.parametrize("quota", [1, 2, 3])
-def test_helper_pods_run_one_after_another_if_a_quota_has_no_room_for_all(clock, quota):
-    world = World(clock)
+def test_helper_pods_run_one_after_another_if_a_quota_has_no_room_for_all(world, quota):
     world.quota, world.helper_seconds, world.mesh = quota, 7.0, True
-    ctx = context(world, live())
-    place = directories.DataDirectory
-    places = [place(number, f"w{number + 1}", f"/var/lib/kaiwudb/db.kw-{number}") for number in range(3)]
-    assert directories.run_script_in_directories(ctx, places, "look", "x") == dict.fromkeys(
-        places, store_identity.UNKNOWN
-    )
+    assert look_into_directories(world, 3) == dict.fromkeys(PLACES, store_identity.UNKNOWN)
     assert not [name for kind, name in world.objects if kind == "Pod" and "volume" in name]
     world.quota = 0
     with pytest.raises(KubeError, match="exceeded quota"):
-        directories.run_script_in_directories(ctx, places, "look", "x")
+        look_into_directories(world, 3)
 
 
-@pytest.mark.parametrize("kind", ["Container", "Pod"])
-def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(clock, kind):
+@pytest.mark.parametrize(
+    ("kind", "allowed"), [("Container", {}), ("Pod", {"requests": {"cpu": "2"}, "limits": {"cpu": "2"}})]
+)
+def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(world, kind, allowed):
     """A LimitRange has defaults for containers. For pods it has none, so the pod requests as much as a database pod."""
-    world = World(clock)
-    ctx = context(world, live(), spec(cpu="2"))
-    create, made = world.create, []
-    allowed = {"Container": {}, "Pod": {"requests": {"cpu": "2"}, "limits": {"cpu": "2"}}}[kind]
 
     def create_within_limits(pod, **how):
         if pod["spec"]["containers"][0]["resources"] != allowed:
             why = f'pods "x" is forbidden: minimum cpu usage per {kind} is 100m, but request is 10m'
             raise KubeError(403, "Forbidden", why)
-        made.append(pod)
-        return create(pod, **how)
+        return World.create(world, pod, **how)
 
-    world.create = create_within_limits  # type: ignore[method-assign]
-    directories.run_script_in_directories(
-        ctx, [directories.DataDirectory(0, "w1", "/var/lib/kaiwudb/db.kw-0")], "look", "x"
-    )
-    assert [pod["metadata"]["name"] for pod in made] == ["kw.volume-0"]
+    world.create = create_within_limits
+    look_into_directories(world, 1, cpu="2")
+    assert [write for write in world.writes if write.startswith("create")] == ["create Pod/kw.volume-0"]
 
 
 def run_one_helper_pod(ctx, read_result=lambda _name: None):
@@ -119,15 +114,15 @@ def run_one_helper_pod(ctx, read_result=lambda _name: None):
     helper_pods.run_helper_pods(ctx, wanted, lambda *_pod: verdict.DONE, "volume/kw-0", read_result)
 
 
-FOREIGN_LABELS = [
-    {"app.kubernetes.io/instance": "kw-volume", "app.kubernetes.io/component": "database"},
-    {"app.kubernetes.io/instance": "kw-volume"},
-    {"app.kubernetes.io/component": "database"},
-    {"app.kubernetes.io/managed-by": "Helm"},
-]
-
-
-@pytest.mark.parametrize("labels", FOREIGN_LABELS)
+@pytest.mark.parametrize(
+    "labels",
+    [
+        {"app.kubernetes.io/instance": "kw-volume", "app.kubernetes.io/component": "database"},
+        {"app.kubernetes.io/instance": "kw-volume"},
+        {"app.kubernetes.io/component": "database"},
+        {"app.kubernetes.io/managed-by": "Helm"},
+    ],
+)
 def test_foreign_pod_with_the_name_of_a_helper_pod_is_not_deleted(clock, labels):
     """This also holds if the foreign pod appears while the helper pod runs."""
     ctx, client = context_and_server(live(), clock, helper_pod("kw.volume-0", **labels))
@@ -141,8 +136,7 @@ def test_foreign_pod_with_the_name_of_a_helper_pod_is_not_deleted(clock, labels)
 def test_helper_pod_of_another_active_run_is_not_deleted(clock):
     """It has the same name as the helper pod of the run that lost the lock, and may be erasing a volume."""
     ctx, client = context_and_server(live(), clock)
-    theirs = helper_pod("kw.volume-0")
-    theirs["metadata"]["annotations"] = {"kaiwudb.kubernetes/run": "another"}
+    theirs = with_metadata(helper_pod("kw.volume-0"), annotations={"kaiwudb.kubernetes/run": "another"})
     run_one_helper_pod(ctx, lambda _name: client.put(theirs) and None)
     assert client.writes == ["create Pod/kw.volume-0"]
 
@@ -180,10 +174,8 @@ def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_
     assert client.sent.count(("create", "Pod", "kw.volume-0")) == 1
 
 
-def test_helper_pods_fail_if_the_quota_has_no_room_left_after_the_first_one(clock):
-    world = World(clock)
+def test_helper_pods_fail_if_the_quota_has_no_room_left_after_the_first_one(world):
     world.quota = 1
     world.after_request = lambda: setattr(world, "quota", 0 if world.writes else 1)
-    places = [directories.DataDirectory(number, "w1", f"/data/{number}") for number in range(2)]
     with pytest.raises(KubeError, match="exceeded quota"):
-        directories.run_script_in_directories(context(world, live()), places, "look", "x")
+        look_into_directories(world, 2)

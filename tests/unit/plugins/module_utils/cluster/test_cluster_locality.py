@@ -24,6 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
 from .factories import (
+    NEW,
     REQUIRED,
     RETIRED,
     WORKERS,
@@ -37,6 +38,7 @@ from .factories import (
     spec,
     spec_for,
     statefulset,
+    step_of,
     store_annotation,
     volume,
 )
@@ -44,14 +46,14 @@ from .fakes import Client, Clock
 from .runs import run_once
 
 REGION = {"topology.kubernetes.io/region": "eu-1"}
+CREATE, REPAIR = "create/ConfigMap/kw-topology", "repair/ConfigMap/kw-topology"
 
 
 # ---- placement of volumes
 
 
 def test_plan_with_new_volumes_shows_their_placement():
-    there = observed(volume(1, "b1"))
-    found = plan_of(spec(local_path="/data"), there, ZONED)
+    found = plan_of(spec(local_path="/data"), observed(volume(1, "b1")), ZONED)
     rows = found.to_module_result()["placement"]
     assert [{name: value for name, value in row.items() if name != "why"} for row in rows] == [
         {"ordinal": 0, "kubernetes_node": "a1", "zone": "a", "directory": "/data/db.kw-0", "size": "10Gi"},
@@ -85,38 +87,37 @@ def test_scale_out_shows_the_placement_of_new_and_kept_volumes():
 
 def test_localities_are_read_from_labels_of_kubernetes_nodes():
     nodes = [kube_node("w1", zone="a", **REGION), kube_node("w2", zone="b"), kube_node("w3", **REGION)]
-    assert localities_by_kube_node([*nodes, {"metadata": {"name": "w4"}}]) == {
-        "w1": "region=eu-1,zone=a",
-        "w2": "zone=b",
-    }
+    found = localities_by_kube_node([*nodes, {"metadata": {"name": "w4"}}])
+    assert found == {"w1": "region=eu-1,zone=a", "w2": "zone=b"}
     assert localities_by_kube_node(None) == {}
 
 
 def test_new_cluster_gets_its_topology_configmap_before_its_pods():
-    wanted = choose_default_locality(spec(), ZONED)
-    found = plan_of(wanted, observed(), ZONED)
-    at = ids(found).index("create/ConfigMap/kw-topology")
-    assert at < ids(found).index("create/StatefulSet/kw") and at > ids(found).index("volume/kw-2")
-    step = found.steps[at]
+    found = plan_of(choose_default_locality(spec(), ZONED), observed(), ZONED)
+    assert ids(found).index("volume/kw-2") < ids(found).index(CREATE) < ids(found).index("create/StatefulSet/kw")
+    step = step_of(found, CREATE)
     assert step.operation == "create"
     assert step.desired["data"] == {"kw-0": "zone=a\n", "kw-1": "zone=b\n", "kw-2": "zone=c\n"}
     assert found.changes["ConfigMap/kw-topology kw-1"] == (None, "zone=b")
-    assert "create/ConfigMap/kw-topology" not in ids(plan_of(spec(), observed(), ZONED))
+    assert CREATE not in ids(plan_of(spec(), observed(), ZONED))
 
 
-def cluster_in_three_zones(**more):
-    made, places = choose_default_locality(spec(), ZONED), ["a1", "b1", "c1"]
-    localities = {f"kw-{number}": f"zone={place[0]}" for number, place in enumerate(places)}
-    volumes = [
-        volume(number, place, uid=f"claim-{number}", **store_annotation(number)) for number, place in enumerate(places)
-    ]
-    return live(options=made, extra=[manifests.build_topology_configmap(made, localities), *volumes], **more)
+ZONED_VOLUMES = [
+    volume(number, node, uid=f"claim-{number}", **store_annotation(number))
+    for number, node in enumerate(("a1", "b1", "c1"))
+]
+
+
+def cluster_in_three_zones(*extra, **more):
+    made = choose_default_locality(spec(), ZONED)
+    topology = manifests.build_topology_configmap(made, {"kw-0": "zone=a", "kw-1": "zone=b", "kw-2": "zone=c"})
+    return live(options=made, extra=[topology, *ZONED_VOLUMES, *extra], **more)
 
 
 def test_locality_of_a_new_node_is_added_to_the_topology_configmap_without_restarts():
     assert ids(plan(cluster_in_three_zones())) == []
     found = plan(cluster_in_three_zones(), nodes=ZONED, replicas=4)
-    assert ids(found) == ["volume/kw-3", "repair/ConfigMap/kw-topology", "scale_out/kw-3"]
+    assert ids(found) == ["volume/kw-3", REPAIR, "scale_out/kw-3"]
     step = found.steps[1]
     assert step.operation == "scale_out" and step.patch == {"data": {"kw-3": "zone=a\n"}}
     assert step.title == "kw-3 zone=a" and not step.is_disruptive
@@ -131,13 +132,10 @@ def test_topology_configmap_keeps_the_zone_of_a_missing_kubernetes_node():
 
 
 def test_scale_out_removes_pods_that_no_longer_exist_from_the_topology_configmap():
-    made = choose_default_locality(spec(), ZONED)
-    old = manifests.build_topology_configmap(made, {f"kw-{number}": "zone=z" for number in (0, 1, 2, 4)})
-    volumes = [volume(number, node) for number, node in enumerate(("a1", "b1", "c1"))]
-    found = plan(live(options=made, extra=[old, *volumes, volume(4, "b1", **RETIRED)]), nodes=ZONED, replicas=4)
-    repair = next(step for step in found.steps if step.id == "repair/ConfigMap/kw-topology")
+    old = manifests.build_topology_configmap(spec(), {f"kw-{number}": "zone=z" for number in (0, 1, 2, 4)})
+    found = plan(cluster_in_three_zones(old, volume(4, "b1", **RETIRED)), nodes=ZONED, replicas=4)
     data = {"kw-0": "zone=a\n", "kw-1": "zone=b\n", "kw-2": "zone=c\n", "kw-3": "zone=a\n", "kw-4": None}
-    assert repair.patch == {"data": data}
+    assert step_of(found, REPAIR).patch == {"data": data}
 
 
 def test_cluster_without_locality_gets_no_topology_configmap_when_it_grows():
@@ -148,11 +146,8 @@ def test_cluster_without_locality_gets_no_topology_configmap_when_it_grows():
 
 
 def test_locality_that_is_enabled_later_restarts_the_pods():
-    state = live(
-        extra=[volume(number, node, **store_annotation(number)) for number, node in enumerate(("a1", "b1", "c1"))]
-    )
-    found = plan(state, ZONED, locality="zone")
-    assert ids(found) == ["create/ConfigMap/kw-topology", "reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
+    found = plan(live(extra=ZONED_VOLUMES), ZONED, locality="zone")
+    assert ids(found) == [CREATE, "reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
     assert found.steps[0].operation == "reconfigure" and found.steps[1].is_disruptive
 
 
@@ -218,19 +213,15 @@ def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing():
     client = zoned_server()
     found = run_once(client, options=REQUIRED, check=True)
     assert [row["kubernetes_node"] for row in found["plan"]["placement"]] == ["a1", "b1", "c1"]
-    assert "create/ConfigMap/kw-topology" in found["steps"]
+    assert CREATE in found["steps"]
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
 
 
-@pytest.mark.parametrize(
-    "steps",
-    [[], ["create/ConfigMap/kw-topology"], ["repair/ConfigMap/kw-topology"]],
-    ids=["complete", "deleted", "emptied"],
-)
+@pytest.mark.parametrize("steps", [[], [CREATE], [REPAIR]], ids=["complete", "deleted", "emptied"])
 def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(steps):
     """Otherwise new pods would start without their zone. Kubernetes nodes are listed only if the topology is lost."""
     client = zoned_server(*(item for kind in cluster_in_three_zones().objects.values() for item in kind.values()))
-    if steps == ["create/ConfigMap/kw-topology"]:
+    if steps == [CREATE]:
         del client.objects["ConfigMap", "kw-topology"]
     elif steps:
         client.objects["ConfigMap", "kw-topology"]["data"] = {}
@@ -245,21 +236,16 @@ def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(step
 
 
 def test_upgrade_recreates_the_lost_configmap_with_the_locality_of_nodes_before_pods_restart():
-    found = plan(
-        cluster_in_three_zones(without=["ConfigMap/kw-topology"]),
-        nodes=ZONED,
-        image="kwdb/kwdb:3.2.2",
-        operations=["upgrade"],
-    )
-    names = ids(found)
-    assert names.index("create/ConfigMap/kw-topology") < names.index("upgrade/kw-2"), names
+    state = cluster_in_three_zones(without=["ConfigMap/kw-topology"])
+    names = ids(plan(state, nodes=ZONED, image=NEW, operations=["upgrade"]))
+    assert names.index(CREATE) < names.index("upgrade/kw-2")
 
 
 def test_kubernetes_nodes_for_the_locality_are_an_empty_list_if_listing_is_forbidden():
     client = zoned_server()
-    assert len(status.list_kube_nodes_if_allowed(client)) == 4  # type: ignore[arg-type]
+    assert len(status.list_kube_nodes_if_allowed(client)) == 4
     client.fail["list", "Node"] = FORBIDDEN
-    assert status.list_kube_nodes_if_allowed(client) == []  # type: ignore[arg-type]
+    assert status.list_kube_nodes_if_allowed(client) == []
     client.fail["list", "Node"] = KubeError(500, "InternalError", "no")
     with pytest.raises(KubeError):
-        status.list_kube_nodes_if_allowed(client)  # type: ignore[arg-type]
+        status.list_kube_nodes_if_allowed(client)

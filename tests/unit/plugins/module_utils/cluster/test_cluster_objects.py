@@ -4,7 +4,6 @@
 option paused; the warning about an open HTTP port.
 """
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
@@ -15,6 +14,7 @@ from .factories import LABELS, NEW, ids, live, observed, plan, plan_of, pod, ref
 from .fakes import Client, Clock
 from .runs import context, run_once
 from .single_steps import Server, existing_objects
+from .volume_factories import with_metadata
 
 
 def test_deleted_service_is_created_again():
@@ -30,10 +30,8 @@ def test_edited_service_is_repaired_with_a_minimal_patch():
     assert [(step.id, step.title) for step in found.steps] == [("repair/Service/kw-public", path)]
     patch = step_of(found, "repair/Service/kw-public").patch
     assert patch == {"spec": {"selector": {"app.kubernetes.io/instance": "kw"}}}
-    assert found.build_ansible_diff() == {
-        "before": f"Service/kw-public {path}: other\n",
-        "after": f"Service/kw-public {path}: kw\n",
-    }
+    diff = {"before": f"Service/kw-public {path}: other\n", "after": f"Service/kw-public {path}: kw\n"}
+    assert found.build_ansible_diff() == diff
 
 
 @pytest.mark.parametrize(("target", "steps"), [("sql", []), ("http", ["repair/Service/kw-public"])])
@@ -52,26 +50,28 @@ def test_namespace_that_somebody_created_meanwhile_is_no_error(clock):
 @pytest.mark.parametrize(("minor", "action"), [("29", "exec"), ("30", "sleep")])
 def test_statefulset_is_created_with_the_sleep_action_if_the_server_has_kubernetes_1_30_or_later(clock, minor, action):
     client = Client(clock)
-    client.server_version = lambda: {"major": "1", "minor": minor}  # type: ignore[method-assign]
+    client.server_version = lambda: {"major": "1", "minor": minor}
     (container,) = objects.build_statefulset(context(client), spec())["spec"]["template"]["spec"]["containers"]
     assert list(container["lifecycle"]["preStop"]) == [action]
 
 
-def test_creation_of_the_statefulset_object_includes_its_claims_and_waits_until_its_pods_run(clock):
-    server = Server(clock, *existing_objects(observed()))
-    server.on_watch = lambda: [server.put(pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
-    ctx = context(server, observed())
-    ctx.refresh_observed_state = ctx.refresh_objects  # type: ignore[method-assign]
+def create_statefulset(clock, cluster, **requested):
+    """Do the step on a server whose controller creates new pods at the next watch. Return context and server."""
+    server = Server(clock, *existing_objects(cluster))
+    ctx = context(server, cluster, spec(**requested))
+    new_pods = [with_metadata(pod(ordinal, image=ctx.spec.image), uid="new") for ordinal in range(3)]
+    server.deletes_slowly, server.on_watch = True, lambda: list(map(server.put, new_pods))
+    ctx.refresh_observed_state = ctx.refresh_objects
     objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
+    return ctx, server
+
+
+def test_creation_of_the_statefulset_object_includes_its_claims_and_waits_until_its_pods_run(clock):
+    ctx, server = create_statefulset(clock, observed())
     claims = [f"create PersistentVolumeClaim/datadir-kw-{ordinal}" for ordinal in range(3)]
     assert server.writes == [*claims, "apply StatefulSet/kw"]
     assert server.objects["StatefulSet", "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 0
     assert len(ctx.observed.pods) == 3 and ctx.handover.lines[-1].endswith("3 pods running")
-
-
-def replaced_pod(ordinal):
-    new_pod = pod(ordinal, image=NEW)
-    return {**new_pod, "metadata": {**new_pod["metadata"], "uid": "new"}}
 
 
 @pytest.mark.parametrize(
@@ -83,15 +83,8 @@ def replaced_pod(ordinal):
     ],
     ids=["statefulset-lost", "never-initialised", "no-pods-yet"],
 )
-def test_creation_of_the_statefulset_replaces_pods_of_an_old_image_at_once_only_before_initialization(
-    clock, cluster, partition
-):
-    server = Server(clock, *existing_objects(cluster))
-    server.deletes_slowly = True
-    server.on_watch = lambda: [server.put(replaced_pod(ordinal)) for ordinal in range(3)]  # type: ignore[assignment]
-    ctx = context(server, cluster, spec(image=NEW))
-    ctx.refresh_observed_state = ctx.refresh_objects  # type: ignore[method-assign]
-    objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
+def test_new_statefulset_replaces_pods_of_an_old_image_at_once_only_before_initialization(clock, cluster, partition):
+    ctx, server = create_statefulset(clock, cluster, image=NEW)
     assert server.objects["StatefulSet", "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == partition
     assert "apply StatefulSet/kw" in server.writes
     assert ctx.observed.pods["kw-0"]["metadata"]["uid"] == ("pod-0" if partition else "new")
@@ -124,8 +117,7 @@ def test_ui_service_is_created_and_deleted():
 
 
 def cluster_with_edited_pod(claim_name="datadir-kw-1"):
-    edited = pod(1)
-    edited["metadata"]["labels"] = {"app": "edited"}
+    edited = with_metadata(pod(1), labels={"app": "edited"})
     edited["spec"]["volumes"] = [
         {"name": "config", "configMap": {"name": "x"}},
         {"name": "datadir", "persistentVolumeClaim": {"claimName": claim_name}},
@@ -180,8 +172,7 @@ class ServerThatReplacesPods(Client):
         crowded = self.objects["Pod", "kw-0"]["metadata"]["uid"] == "pod-0" and name != "kw-0"
         super().delete(kind, name)
         made = pod(int(name[-1]), unschedulable="anti-affinity" if crowded else "", ready=False)
-        made["metadata"]["uid"] = f"new-{len(self.sent)}"
-        self.put(made)
+        self.put(with_metadata(made, uid=f"new-{len(self.sent)}"))
         return True
 
 

@@ -86,6 +86,7 @@ def test_new_volumes_avoid_the_nodes_and_zones_of_existing_ones():
     more = [*nodes, kube_node("a0", zone="a")]
     assert chosen_nodes(spec(), [1], [volume(0, "w2")], more) == {1: "w3"}, "a node more moves nothing"
     assert chosen_nodes(spec(), [], there, WORKERS) == {}
+    assert chosen_nodes(spec(), [1], [volume(0, "vanished")], WORKERS) == {1: "w1"}, "that node was deleted"
 
 
 def test_local_nodes_limit_the_placement_of_volumes():
@@ -101,17 +102,12 @@ def test_local_nodes_are_used_unchecked_if_nodes_cannot_be_listed():
 def test_refused_placement_says_why_each_kubernetes_node_is_unsuitable():
     nodes = [kube_node("cp", taints=[MASTER]), kube_node("w1"), kube_node("w2", cordoned=True)]
     nodes += [kube_node("w3", ready=False), kube_node("w4")]
-    requested = spec(local_nodes="cp,w1,w2,w3,ghost")
-    error = failure(chosen_nodes, requested, range(2), (), nodes)
+    error = failure(chosen_nodes, spec(local_nodes="cp,w1,w2,w3,ghost"), range(2), (), nodes)
     assert re.findall(r"(?:: |; )(\w+) ", error.msg) == ["cp", "ghost", "w2", "w3", "w1"]
     assert all(option in error.msg for option in ("local_nodes", "tolerations", "anti_affinity"))
     assert (error.reason, error.facts) == ("no_node", {"node": "kw-1"})
     with refused("no_node", "kw-0: there are no nodes"):
         chosen_nodes(spec(), [0], (), [])
-
-
-def test_volume_on_a_deleted_kubernetes_node_does_not_affect_the_placement_of_new_ones():
-    assert chosen_nodes(spec(), [1], [volume(0, "vanished")], WORKERS) == {1: "w1"}
 
 
 def test_placed_volume_is_tied_to_the_hostname_label_of_its_node_if_that_differs_from_the_node_name():
@@ -127,12 +123,8 @@ def test_placed_volume_is_tied_to_the_hostname_label_of_its_node_if_that_differs
 
 def test_volume_placement_gives_a_reason_for_each_kubernetes_node():
     found = choose_kube_nodes(spec(), range(4), (), ZONED)
-    assert [(choice.node, choice.zone) for choice in found.values()] == [
-        ("a1", "a"),
-        ("b1", "b"),
-        ("c1", "c"),
-        ("a2", "a"),
-    ]
+    places = [(choice.node, choice.zone) for choice in found.values()]
+    assert places == [("a1", "a"), ("b1", "b"), ("c1", "c"), ("a2", "a")]
     assert found[0].explanation.endswith("0 in zone a, 0 on a1") and "only node" in found[3].explanation
     crowded = choose_kube_nodes(spec(anti_affinity="preferred"), range(3), (), WORKERS[:2])[2]
     assert (crowded.node, crowded.zone) == ("w1", "") and crowded.explanation.endswith("1 on w1")

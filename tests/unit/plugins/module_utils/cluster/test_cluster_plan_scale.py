@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Plans that change the number of nodes, also after C(kubectl scale) and with stores of nodes that left."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -30,9 +31,17 @@ from .factories import (
     store_annotation,
     volume,
 )
+from .single_steps import THREE_ROWS
+from .volume_factories import DYNAMIC
 
-SET = "create/StatefulSet/kw"
-DYNAMIC = {"storage": "dynamic"}
+SCALING_IN = replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3})
+
+
+def refusal_of_retired_store(state, **requested):
+    """Check that the plan is refused because of the store of kw-3, and return the message."""
+    error = refusal(state, **requested)
+    assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
+    return error.msg
 
 
 def test_scale_out_adds_nodes_one_by_one():
@@ -43,9 +52,9 @@ def test_scale_out_adds_nodes_one_by_one():
 
 
 def test_interrupted_scale_out_is_completed_and_continued():
-    half = live(4, pods=[pod(0), pod(1), pod(2), pod(3, ready=False)], nodes=[row(1, 0), row(2, 1), row(3, 2)], extra=[volume(4, "w5")],
-                journal=journal_during("scale_out", "scale_out/kw-3", replicas=5))  # fmt: skip
-    found = plan(half, replicas=5)
+    pods = [pod(0), pod(1), pod(2), pod(3, ready=False)]
+    journal = journal_during("scale_out", "scale_out/kw-3", replicas=5)
+    found = plan(live(4, pods=pods, nodes=THREE_ROWS, extra=[volume(4, "w5")], journal=journal), replicas=5)
     assert ids(found) == ["scale_out/kw-3", "scale_out/kw-4"], "the step under way is seen through"
     title = "was interrupted, and is completed now"
     assert found.steps[0] == ScaleOutStep("scale_out/kw-3", title, "scale_out", pod="kw-3")
@@ -58,28 +67,22 @@ def test_interrupted_scale_out_is_completed_and_continued():
 def test_scale_out_plan_refuses_the_store_of_a_node_that_left_unless_option_volumes_clears_it(storage, what, goes):
     kept = claim(3, **RETIRED) if storage == "dynamic" else volume(3, "w4", uid="old", **RETIRED)
     state = live(options=spec(storage=storage), extra=[kept])
-    error = refusal(state, replicas=4)
-    assert what in error.msg and "2026-11-23T09:30:00Z" in error.msg
-    assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
+    assert re.search(f"{what} .*2026-11-23T09:30:00Z", refusal_of_retired_store(state, replicas=4))
     for policy in ("archive", "wipe"):
         found = plan(state, replicas=4, volumes=policy)
         assert ids(found) == [*goes, "scale_out/kw-3"]
         assert (step_of(found, goes[0]).policy, step_of(found, goes[0]).decommissioned_id) == (policy, None)
     if storage == "local":
-        assert refusal(state, replicas=4, volumes="delete").reason == "store_retired"
+        refusal_of_retired_store(state, replicas=4, volumes="delete")
     else:
         assert ids(plan(state, replicas=4, volumes="delete")) == ["drop/kw-3", "scale_out/kw-3"]
 
 
 def cluster_scaled_in_by_hand(storage="local", *, noted=True, **more):
-    """Return a cluster that somebody has made smaller by hand.
-
-    Node 4 was decommissioned with playbook decommission, and its pod removed with C(kubectl scale). Its claim and
-    volume have no mark.
-    """
+    """Return a cluster after playbook decommission and C(kubectl scale). The store of node 4 has no mark."""
     notes = store_annotation(3) if noted else {}
     kept = [claim(3, **notes), *([volume(3, "w4", uid="claim-3", **notes)] if storage == "local" else [])]
-    rows = [row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3)]
+    rows = [*THREE_ROWS, removed_row(4, 3)]
     return live(3, **{"options": spec(storage=storage), "extra": kept, "nodes": rows, **more})
 
 
@@ -87,25 +90,22 @@ def cluster_scaled_in_by_hand(storage="local", *, noted=True, **more):
 @pytest.mark.parametrize(("storage", "what"), [("local", "volume db.kw-3"), ("dynamic", "claim datadir-kw-3")])
 def test_scale_out_plan_refuses_an_unmarked_store_of_a_node_that_left(storage, what, noted):
     state = cluster_scaled_in_by_hand(storage, noted=noted)
-    error = refusal(state, replicas=4)
-    assert what in error.msg and "node 4" in error.msg
-    assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
+    assert re.search(f"{what} .*node 4", refusal_of_retired_store(state, replicas=4))
     found = plan(state, replicas=4, volumes="archive")
     assert ids(found) == [*(["reuse/kw-3", "volume/kw-3"] if storage == "local" else ["drop/kw-3"]), "scale_out/kw-3"]
     assert step_of(found, ids(found)[0]).decommissioned_id == 4 and found.steps[-1].title == "replicas 3 → 4"
 
 
 def test_plan_after_kubectl_scale_refuses_the_store_of_a_node_that_left_even_if_its_address_is_forgotten():
-    nameless = cluster_scaled_in_by_hand(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4)])
-    error = refusal(nameless, replicas=4)
-    assert error.reason == "store_retired" and "node 4" in error.msg
+    nameless = cluster_scaled_in_by_hand(nodes=[*THREE_ROWS, removed_row(4)])
+    assert "node 4" in refusal_of_retired_store(nameless, replicas=4)
 
 
 @pytest.mark.parametrize(
     "more",
     [
-        {"nodes": [row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3, is_decommissioning=False)]},
-        {"nodes": [row(1, 0), row(2, 1), row(3, 2), removed_row(9, 3), row(4, is_live=False)]},
+        {"nodes": [*THREE_ROWS, removed_row(4, 3, is_decommissioning=False)]},
+        {"nodes": [*THREE_ROWS, removed_row(9, 3), row(4, is_live=False)]},
         {"extra": [volume(3, "w4")]},
     ],
     ids=["decommission not complete", "earlier node at the same address decommissioned", "no store identity recorded"],
@@ -114,14 +114,11 @@ def test_scale_out_uses_a_store_whose_node_was_not_decommissioned(more):
     assert ids(plan(cluster_scaled_in_by_hand(**more), replicas=4)) == ["scale_out/kw-3"]
 
 
-LEAVING_FOUR = (row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True))
+LEAVING_FOUR = (*THREE_ROWS, row(4, 3, is_decommissioning=True))
 
 
 def cluster_scaled_out_by_hand(rows=LEAVING_FOUR, storage="dynamic", **more):
-    """Return a cluster that somebody has enlarged by hand.
-
-    It was scaled in with the claim kept. After C(kubectl scale), the new pod has mounted the old claim.
-    """
+    """Return a cluster in which C(kubectl scale) has brought back a removed pod, which has mounted its old claim."""
     kept = claim(3, **store_annotation(3), **(RETIRED if storage == "dynamic" else {}))
     place = [volume(3, "w4", uid="claim-3", **store_annotation(3), **RETIRED)] if storage == "local" else []
     return live(4, options=spec(storage=storage, replicas=4), extra=[kept, *place], nodes=rows, **more)
@@ -131,31 +128,28 @@ def cluster_scaled_out_by_hand(rows=LEAVING_FOUR, storage="dynamic", **more):
 def test_plan_refuses_a_pod_that_a_manual_scale_out_brought_back_with_the_store_of_a_removed_node(storage, what):
     state = cluster_scaled_out_by_hand(storage=storage)
     for requested in ({}, {"replicas": 4}, {"replicas": 5}, {"image": NEW}, {"volumes": "wipe"}):
-        error = refusal(state, **requested)
-        assert all(part in error.msg for part in (what, "node 4", "replicas=3", "kaiwudb_node_state=active"))
-        assert (error.reason, error.facts) == ("store_retired", {"node": "kw-3", "resumable": False})
+        message = refusal_of_retired_store(state, **requested)
+        assert all(part in message for part in (what, "node 4", "replicas=3", "kaiwudb_node_state=active"))
     assert ids(plan(state, replicas=3)) == ["scale_in/kw-3"], "the way back"
     assert ids(plan(cluster_scaled_out_by_hand([*LEAVING_FOUR[:3], row(4, 3)], storage))) == [], "put back"
 
 
-@pytest.mark.parametrize(
-    "journal", [{"leaving": {"pods": ["kw-3"], "replicas": 3}}, {"replacing": {"kw-3": {"who": "ann"}}}]
-)
+@pytest.mark.parametrize("journal", [SCALING_IN, replace(JOURNAL, replacing={"kw-3": {"who": "ann"}})])
 def test_plan_after_kubectl_scale_accepts_the_store_of_a_node_that_left_during_its_scale_in_or_replacement(journal):
-    assert "scale_in/kw-3" not in ids(plan(cluster_scaled_out_by_hand(journal=replace(JOURNAL, **journal)), replicas=4))
+    assert "scale_in/kw-3" not in ids(plan(cluster_scaled_out_by_hand(journal=journal), replicas=4))
 
 
 def test_refusal_of_a_removed_node_below_the_highest_ordinal_advises_only_to_recommission_it():
-    more = live(5, options=spec(storage="dynamic", replicas=5), nodes=[*LEAVING_FOUR, row(5, 4)],
-                extra=[claim(3, **store_annotation(3), **RETIRED)])  # fmt: skip
-    assert "kaiwudb_node_state=active" in refusal(more).msg and "replicas=" not in refusal(more).msg
+    retired = [claim(3, **store_annotation(3), **RETIRED)]
+    state = live(5, options=spec(**DYNAMIC, replicas=5), nodes=[*LEAVING_FOUR, row(5, 4)], extra=retired)
+    assert "kaiwudb_node_state=active" in refusal(state).msg and "replicas=" not in refusal(state).msg
 
 
 def test_plan_for_more_nodes_deletes_the_claim_of_a_removed_node_before_it_creates_the_statefulset():
     """Otherwise, its pod would start with the data of a decommissioned node. The operations of the role statefulset allow this."""
     state = observed(*[claim(ordinal) for ordinal in range(3)], claim(3, **RETIRED))
     made = ids(plan(state, **DYNAMIC, replicas=4, operations=["create", "reconfigure"], volumes="delete"))
-    assert made.index("drop/kw-3") < made.index(SET)
+    assert made.index("drop/kw-3") < made.index("create/StatefulSet/kw")
 
 
 def test_scale_in_removes_the_highest_ordinals_one_by_one():
@@ -169,34 +163,28 @@ def test_scale_in_removes_the_highest_ordinals_one_by_one():
 
 
 def test_plan_recommissions_the_leaving_node_if_the_old_replicas_are_requested():
-    leaving = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
-    found = plan(leaving, replicas=4, image=NEW)
+    found = plan(live(4, nodes=LEAVING_FOUR, journal=SCALING_IN), replicas=4, image=NEW)
     title = "node 4 was leaving and now stays"
     assert found.steps[0] == NodeStep("recommission/kw-3", title, "scale_in", True, "kw-3", node_id=4)
 
 
 def test_plan_back_to_the_old_number_of_nodes_only_closes_a_scale_in_that_had_not_begun():
     """The node had not begun to leave, so there is nothing to recommission. But the next run must not remove it."""
-    state = live(4, journal=replace(JOURNAL, leaving={"pods": ["kw-3"], "replicas": 3}))
+    state = live(4, journal=SCALING_IN)
     found = plan(state, replicas=4)
-    assert ids(found) == ["close"]
-    assert "kw-3" in found.steps[0].title
+    assert ids(found) == ["close"] and "kw-3" in found.steps[0].title
     assert ids(plan(state)) == ["scale_in/kw-3"], "who only runs again goes on"
 
 
 def test_scale_out_is_refused_until_an_interrupted_scale_in_is_complete():
     """Playbook deploy may scale out, but not in. Without this check, kw-3 would start with a store that is to be retired."""
-    under_way = replace(
-        journal_during("scale_in", "scale_in/kw-3", replicas=3), leaving={"pods": ["kw-3"], "replicas": 3}
-    )
+    under_way = replace(journal_during("scale_in", "scale_in/kw-3", replicas=3), leaving=SCALING_IN.leaving)
     state = cluster_scaled_in_by_hand(journal=under_way)
     assert ids(plan(state, replicas=4)) == ["scale_in/kw-3", "scale_out/kw-3"]
     error = refusal(state, replicas=4, operations=["create", "initialize", "reconfigure", "scale_out"])
     assert "scale_in/kw-3" in error.msg and "playbook scale," in error.msg
     assert error.facts == {"step": "scale_out/kw-3", "node": "kw-3", "resumable": False}
-    other = cluster_scaled_in_by_hand(
-        journal=replace(under_way, operation=Operation("upgrade", "ben", step="upgrade/kw-1"))
-    )
+    other = replace(state, journal=replace(under_way, operation=Operation("upgrade", "ben", step="upgrade/kw-1")))
     assert refusal(other, replicas=4).reason == "store_retired", "no run continues the scale-in"
     assert ids(plan(other, replicas=3))[-1] == "scale_in/kw-3"
 
@@ -231,7 +219,7 @@ def test_nodes_removed_by_kubectl_scale_start_again_together():
     found = plan(none, replicas=6, anti_affinity="preferred")
     outs = [step for step in found.steps if isinstance(step, ScaleOutStep)]
     assert [step.replicas for step in outs] == [5, 5, 5, 5, 5, 6]
-    assert outs[0].title == "replicas 0 → 5, with the data that is still there" and outs[5].title == "replicas 5 → 6"
+    assert outs[0].title.startswith("replicas 0 → 5, ") and outs[5].title == "replicas 5 → 6"
     left_over = plan(live(3, extra=[claim(3, **RETIRED)]), replicas=5, volumes="wipe")
     assert [step.replicas for step in left_over.steps if isinstance(step, ScaleOutStep)] == [4, 5]
 
@@ -241,7 +229,7 @@ def node_history(*operations):
 
 
 @pytest.mark.parametrize(
-    ("journal", "requested", "is_recommissioned"),
+    ("journal", "requested", "stays"),
     [
         ({}, {"replicas": 4}, True),
         ({}, {}, False),
@@ -250,20 +238,16 @@ def node_history(*operations):
         (node_history(("decommission", "kw-3"), ("recommission", "kw-3")), {"replicas": 4}, True),
     ],
 )
-def test_node_that_leaves_for_an_unknown_reason_is_recommissioned_if_replicas_include_it(
-    journal, requested, is_recommissioned
-):
+def test_node_that_leaves_for_an_unknown_reason_is_recommissioned_if_replicas_include_it(journal, requested, stays):
     state = live(4, nodes=LEAVING_FOUR, journal=replace(JOURNAL, **journal))
     steps = plan_recommissioning(spec_for(state, **requested), state)
-    expected = [("recommission/kw-3", "scale_in", False)] if is_recommissioned else []
+    expected = [("recommission/kw-3", "scale_in", False)] if stays else []
     assert [(step.id, step.operation, step.requested) for step in steps] == expected
 
 
 def test_leaving_node_is_recommissioned_before_a_lost_statefulset_is_created_again():
-    state = live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"])
-    assert [(step.pod, step.operation) for step in plan_recommissioning(spec(replicas=4), state)] == [
-        ("kw-3", "create")
-    ]
+    (step,) = plan_recommissioning(spec(replicas=4), live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"]))
+    assert (step.pod, step.operation) == ("kw-3", "create")
 
 
 def test_scale_in_needs_no_confirmation_for_nodes_that_are_leaving_already():

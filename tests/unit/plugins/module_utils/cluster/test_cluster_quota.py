@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What new pods and larger claims need of a ResourceQuota."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.quota import (
     has_quota_for_pods,

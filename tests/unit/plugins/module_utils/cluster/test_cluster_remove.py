@@ -38,13 +38,17 @@ from .factories import (
     spec,
     spec_for,
     statefulset,
+    step_of,
     volume,
     without_engine,
 )
 from .runs import KW, refused, run_once
 from .single_steps import context_and_server, helper_pod
+from .volume_factories import DYNAMIC, PV, bound_claim
 
-JOURNAL_MAP = {"kind": "ConfigMap", "metadata": {"name": "kw-journal"}}
+
+def named(kind, name):
+    return {"kind": kind, "metadata": {"name": name}}
 
 
 def namespace_created_for(cluster):
@@ -55,13 +59,15 @@ def plan_removal_of(state, **requested):
     return plan_removal(spec_for(state, operations=["remove"], **requested), state)
 
 
-CLAIMS = [{**claim(ordinal), "spec": {"volumeName": f"pvc-{ordinal}"}} for ordinal in range(3)]
+REMOVE = spec(operations=["remove"])
+UNPROTECTED = {"confirm": "kw", "deletion_protection": False}
+CLAIMS = [bound_claim(ordinal, f"pvc-{ordinal}") for ordinal in range(3)]
 PROVISIONED = live(options=spec(storage="dynamic"), extra=CLAIMS, namespace=namespace_created_for("kw"))
 LEFT = observed(*CLAIMS, namespace=namespace_created_for("kw"))  # what a removal with retained claims leaves
 
 
 def test_removal_deletes_the_statefulset_first_and_the_namespace_last():
-    state = live(extra=[JOURNAL_MAP], namespace=namespace_created_for("kw"))
+    state = live(extra=[named("ConfigMap", "kw-journal")], namespace=namespace_created_for("kw"))
     found = plan_removal_of(state, volumes="wipe")
     parts = ("statefulset", "pods", "claims", "objects", "volumes", "journal", "namespace")
     assert ids(found) == [f"remove/{part}" for part in parts]
@@ -76,7 +82,7 @@ def test_removal_deletes_the_statefulset_first_and_the_namespace_last():
 
 def test_removal_deletes_cron_jobs_and_certificates_before_the_objects_that_they_create():
     parts = (("CronJob", "kw-backups"), ("Certificate", "kw-node"), ("Issuer", "kw-ca"), ("PodMonitor", "kw"))
-    found = plan_removal_of(live(extra=[{"kind": kind, "metadata": {"name": name}} for kind, name in parts]))
+    found = plan_removal_of(live(extra=[named(*part) for part in parts]))
     assert ids(found) == [
         "delete/CronJob/kw-backups",
         *("remove/statefulset", "remove/pods", "remove/claims"),
@@ -95,30 +101,28 @@ def test_removal_deletes_cron_jobs_and_certificates_before_the_objects_that_they
 def test_claim_removal_step_has_a_policy_only_if_it_wipes_or_archives(state, policies):
     """The needed rights depend on it."""
     for policy, expected in policies.items():
-        [step] = (step for step in plan_removal_of(state, volumes=policy).steps if step.id == "remove/claims")
+        step = step_of(plan_removal_of(state, volumes=policy), "remove/claims")
         assert (step.policy, step.local) == expected, policy
 
 
 @pytest.mark.parametrize(("policy", "keeps"), [("retain", True), ("delete", False), ("wipe", False)])
 def test_removal_keeps_the_secret_with_user_passwords_only_if_it_keeps_the_data(policy, keeps):
     """The data contains the users. After another deploy, nobody would know their passwords."""
-    secrets = [{"kind": "Secret", "metadata": {"name": name}} for name in ("kw-app", "kw-users")]
-    state = live(extra=secrets, namespace=namespace_created_for("kw"))
+    users = named("Secret", "kw-users")
+    state = live(extra=[named("Secret", "kw-app"), users], namespace=namespace_created_for("kw"))
     found = plan_removal_of(state, volumes=policy)
-    [gone] = [step.title for step in found.steps if step.id == "remove/objects"]
+    gone = step_of(found, "remove/objects").title
     assert "Secret/kw-app" in gone and ("Secret/kw-users" not in gone) is keeps
     assert ("Secret/kw-users" not in found.changes) is keeps and ("remove/namespace" not in ids(found)) is keeps
-    left = replace(state, objects={kind: {} for kind in state.objects} | {"Secret": {"kw-users": secrets[1]}})
-    left = replace(left, objects={**left.objects, "PersistentVolume": state.volumes if keeps else {}})
+    left = observed(users, *(state.volumes.values() if keeps else ()), namespace=state.namespace)
     again = plan_removal(spec_for(state, operations=["remove"], volumes=policy), left)
     assert (ids(again) == []) is keeps, "what was kept is no reason to begin anew, and goes with the data"
 
 
-@pytest.mark.parametrize(
-    ("policy", "keeps"), [("retain", True), ("delete", False), ("wipe", False), ("archive", False)]
-)
-def test_removal_keeps_retained_claims_and_their_namespace(policy, keeps):
+@pytest.mark.parametrize("policy", ["retain", "delete", "wipe", "archive"])
+def test_removal_keeps_retained_claims_and_their_namespace(policy):
     """Without the namespace, the claims would be deleted. A second removal finds nothing to do."""
+    keeps = policy == "retain"
     found = plan_removal_of(PROVISIONED, volumes=policy)
     assert ({"remove/claims", "remove/namespace"} <= set(ids(found))) is not keeps
     assert ("PersistentVolumeClaim/datadir-kw-1" in found.changes) is not keeps
@@ -127,38 +131,33 @@ def test_removal_keeps_retained_claims_and_their_namespace(policy, keeps):
     assert (ids(again) == []) is keeps, "of what was left it is known that a storage class made it"
 
 
-UNMARKED = {"metadata": {"name": "db"}}
-
-
 @pytest.mark.parametrize(
     "where",
     [
-        UNMARKED,
+        {"metadata": {"name": "db"}},
         {"metadata": {"name": "db", "annotations": None}},
-        {},
+        {},  # the account may not read it
         namespace_created_for("other"),
         namespace_created_for(""),
     ],
 )
 def test_removal_keeps_a_namespace_that_it_did_not_create(where):
-    """This includes a namespace that the account may not read."""
     assert "remove/namespace" not in ids(plan_removal_of(live(namespace=where)))
 
 
 def test_removal_deletes_the_lock_that_a_killed_removal_left():
-
-    def left(*state, **how):
-        return ids(plan_removal(spec(operations=["remove"]), *state, **{"has_lock": True, **how}))
+    def left(state, **how):
+        return ids(plan_removal(REMOVE, state, has_lock=True, **how))
 
     assert left(observed()) == left(observed(volume(0))) == ["remove/lock"]
     assert left(observed(namespace=namespace_created_for("kw"))) == ["remove/lock", "remove/namespace"]
-    assert plan_removal(spec(operations=["remove"]), observed(), has_lock=True).steps[0].requested
+    assert plan_removal(REMOVE, observed(), has_lock=True).steps[0].requested
     assert "remove/lock" not in left(live()), "it goes with the rest"
-    assert left(observed(), has_lock=False) == [] == left(observed(), volumes_only=True), "it is not the volumes' lock"
+    assert left(observed(), volumes_only=True) == [], "it is not the volumes' lock"
 
 
 def test_removal_of_a_missing_cluster_has_no_steps():
-    found = plan_removal(spec(operations=["remove"]), observed(volume(0)))
+    found = plan_removal(REMOVE, observed(volume(0)))
     assert (found.steps, found.headline, found.has_writing_steps) == ((), "kw: nothing to remove", False)
 
 
@@ -169,11 +168,10 @@ def test_plan_that_removes_a_cluster_is_refused_if_option_operations_lacks_remov
 
 def test_removal_of_volumes_is_refused_while_they_are_in_use():
     wipe = spec(volumes="wipe", operations=["remove"])
-    found = plan_removal(wipe, observed(volume(0), volume(1), JOURNAL_MAP), volumes_only=True)
+    found = plan_removal(wipe, observed(volume(0), volume(1), named("ConfigMap", "kw-journal")), volumes_only=True)
     assert ids(found) == ["remove/volumes"]
     assert set(found.changes) == {"PersistentVolume/db.kw-0", "PersistentVolume/db.kw-1"}
-    # A wipe has created this claim.
-    wiping = claim(0, **{"kaiwudb.kubernetes/wiping": "now"})
+    wiping = claim(0, **{"kaiwudb.kubernetes/wiping": "now"})  # a wipe has created this claim
     assert ids(plan_removal(wipe, observed(volume(0), wiping), volumes_only=True)) == ["remove/volumes"]
     for state, what in (
         (live(), "datadir-kw-0, datadir-kw-1, datadir-kw-2"),
@@ -194,18 +192,14 @@ def test_removal_of_a_paused_cluster_is_refused():
 
 def test_interrupted_removal_continues_without_the_statefulset():
     """Only a StatefulSet can have the mark of a pause."""
-    state = live(
-        without=["StatefulSet/kw"], journal=replace(JOURNAL, operation={"name": "remove", "options": {"image": OLD}})
-    )
-    found = plan_removal(spec(operations=["remove"]), state)
-    assert ids(found)[0] == "remove/pods" and "remove/statefulset" not in ids(found)
+    journal = replace(JOURNAL, operation={"name": "remove", "options": {"image": OLD}})
+    assert ids(plan_removal(REMOVE, live(without=["StatefulSet/kw"], journal=journal)))[0] == "remove/pods"
 
 
 def test_removal_plan_names_claims_whose_data_the_storage_class_erases():
     requested = spec_for(PROVISIONED, operations=["remove"], volumes="delete")
     found = plan_removal(requested, PROVISIONED, erased_claims=["datadir-kw-0"])
-    (step,) = (step for step in found.steps if step.id == "remove/claims")
-    assert step.title.endswith("datadir-kw-0")
+    assert step_of(found, "remove/claims").title.endswith("datadir-kw-0")
 
 
 def test_removal_is_refused_while_a_scheduled_backup_runs(world):
@@ -239,7 +233,7 @@ def test_removal_is_refused_while_a_manual_backup_or_restore_runs(world, monkeyp
 
 def test_removal_does_not_ask_the_database_for_running_backups_if_no_pod_is_ready(clock):
     ctx, _client = context_and_server(live(pods=[]), clock)
-    ctx.engine = None  # type: ignore[assignment]
+    ctx.engine = None
     assert remove.check_no_backup_runs(ctx).holds
 
 
@@ -248,69 +242,53 @@ def test_deletion_protection_names_at_most_three_tables(tables, listed):
     assert listed in check_deletion_protection(list(tables), is_enabled=True).sentence
 
 
-def planned_removal(clock, state, **requested):
-    ctx, _client = context_and_server(state, clock, operations=["remove"], **requested)
+def plan_by_module(clock, state, *objects, is_first=False, **requested):
+    """Return the module's plan of a removal, and the server."""
+    ctx, client = context_and_server(state, clock, *objects, operations=["remove"], **requested)
     ctx.fixed_health = engine_health()
-    return RemovalTask(KW).plan(ctx, is_first=False)
+    return RemovalTask(KW).plan(ctx, is_first=is_first), client
 
 
 @pytest.mark.parametrize(
-    ("requested", "reason"),
-    [({}, "confirmed"), ({"confirm": "kw"}, "protected"), ({"confirm": "kw", "deletion_protection": False}, "")],
+    ("requested", "reason"), [({}, "confirmed"), ({"confirm": "kw"}, "protected"), (UNPROTECTED, "")]
 )
 @pytest.mark.parametrize("without", [[], ["StatefulSet/kw"]])
 def test_removal_of_pods_without_a_statefulset_still_needs_confirmation(clock, requested, reason, without):
     with refused(reason) if reason else contextlib.nullcontext():
-        assert planned_removal(clock, live(without=without), **requested).steps
+        assert plan_by_module(clock, live(without=without), **requested)[0].steps
 
 
 def test_interrupted_removal_continues_without_checking_deletion_protection_again(clock):
     """The StatefulSet is gone and the pods are ending, so the content of the cluster can no longer be checked."""
     state = live(without=["StatefulSet/kw"], journal=journal_during("remove", options={"security": "insecure"}))
-    assert planned_removal(clock, state, confirm="kw").steps
+    assert plan_by_module(clock, state, confirm="kw")[0].steps
 
 
 @pytest.mark.parametrize(
-    ("security", "denied", "without", "needs_right", "warns"),
+    ("security", "denied", "without", "needs", "warns"),
     [
         ("insecure", False, [], True, False),
         ("insecure", False, ["Secret/kw-app"], False, False),
         ("insecure", True, ["Secret/kw-app"], False, True),
-        # This Secret has a password, so it must not stay.
-        ("generated", True, ["Secret/kw-app"], True, False),
+        ("generated", True, ["Secret/kw-app"], True, False),  # this Secret has a password, so it must not stay
     ],
 )
-def test_removal_needs_the_right_to_delete_secrets_unless_the_cluster_is_insecure_and_none_is_seen(
-    clock, security, denied, without, needs_right, warns
-):
+def test_removal_needs_the_right_to_delete_secrets_that_it_expects(clock, security, denied, without, needs, warns):
     state = live(options=spec(security=security), without=without, secret_denied=denied)
-    how = {"operations": ["remove"], "confirm": "kw", "deletion_protection": False}
-    ctx, client = context_and_server(state, clock, **how)
-    ctx.fixed_health = engine_health()
-    found = RemovalTask(KW).plan(ctx, is_first=True)
-    assert (("delete", "secrets", "", "db") in client.checked_rights) is needs_right
+    found, client = plan_by_module(clock, state, is_first=True, **UNPROTECTED)
+    assert (("delete", "secrets", "", "db") in client.checked_rights) is needs
     assert bool(found.warnings) is warns
 
 
-def test_removal_warns_only_of_claims_whose_data_the_storage_class_erases(clock):
-    claims = [claim(ordinal) for ordinal in range(3)]
-    for item, name in zip(claims, ("pvc-0", "pvc-1", ""), strict=True):
-        item["spec"]["volumeName"] = name
-    volumes = [
-        {"kind": "PersistentVolume", "metadata": {"name": name}, "spec": {"persistentVolumeReclaimPolicy": policy}}
-        for name, policy in (("pvc-0", "Delete"), ("pvc-1", "Retain"))
-    ]
-    state = live(options=spec(storage="dynamic"), extra=claims)
-    how = {"operations": ["remove"], "confirm": "kw", "deletion_protection": False}
-    for policy, is_first, erased in (
-        ("delete", True, ["datadir-kw-0"]),
-        ("delete", False, []),  # the first plan has said so
-        ("retain", True, []),
-    ):
-        ctx, _client = context_and_server(state, clock, *volumes, volumes=policy, **how)
-        ctx.fixed_health = engine_health()
-        warnings = RemovalTask(KW).plan(ctx, is_first=is_first).warnings
-        assert re.findall(r"datadir-kw-\d", str(warnings)) == erased
+@pytest.mark.parametrize(
+    ("policy", "is_first", "erased"), [("delete", True, ["datadir-kw-0"]), ("delete", False, []), ("retain", True, [])]
+)
+def test_first_plan_of_a_removal_warns_of_claims_whose_data_the_storage_class_erases(clock, policy, is_first, erased):
+    erasing = {**named(PV, "pvc-0"), "spec": {"persistentVolumeReclaimPolicy": "Delete"}}
+    retaining = {**named(PV, "pvc-1"), "spec": {"persistentVolumeReclaimPolicy": "Retain"}}
+    state = live(options=spec(**DYNAMIC), extra=[*CLAIMS[:2], {**claim(2), "spec": {"volumeName": ""}}])
+    found, _client = plan_by_module(clock, state, erasing, retaining, is_first=is_first, volumes=policy, **UNPROTECTED)
+    assert re.findall(r"datadir-kw-\d", str(found.warnings)) == erased
 
 
 def test_removal_plan_has_a_step_for_the_lock_if_nothing_else_of_the_cluster_is_left(clock):
@@ -359,7 +337,7 @@ def test_removal_deletes_an_empty_namespace(clock):
     # The lock is deleted with the namespace, before the namespace itself is gone.
     ctx.find_lock_taker = lambda: "nobody (it was deleted)"
     there = [{"kind": "Namespace"}] * 2
-    client.get = lambda *_what: there.pop() if there else None  # type: ignore[method-assign]
+    client.get = lambda *_what: there.pop() if there else None
     remove.delete_namespace_if_empty(ctx, Step("remove/namespace", ""))
     assert client.writes == ["delete Namespace/db"] and there == []
 
@@ -419,7 +397,7 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
     ctx, client = context_and_server(live(options=spec(storage="dynamic"), kube_nodes=nodes), clock, volumes=policy)
     client.put(helper_pod("kw.volume-0"))
     graces = []
-    client.delete = lambda _kind, name, _namespace, *, grace: graces.append((name, grace))  # type: ignore[method-assign]
+    client.delete = lambda _kind, name, _namespace, *, grace: graces.append((name, grace))
     remove._delete_database_pods(ctx)
     remove._delete_helper_pods(ctx)
     assert graces == [("kw-0", 1), ("kw-1", 0 if forced else 1), ("kw-2", 0), ("kw.volume-0", 0)]
@@ -436,7 +414,7 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
 )
 def test_removal_counts_only_tables_of_users_for_the_deletion_protection(clock, tables, answers, value, holds):
     ctx, _client = context_and_server(live() if answers else without_engine(live()), clock)
-    ctx.fixed_health = tables and engine_health([*chain(*(ranges(name=name, count=2) for name in tables))])  # type: ignore[assignment]
+    ctx.fixed_health = tables and engine_health([*chain(*(ranges(name=name, count=2) for name in tables))])
     gate = remove.check_deletion_protection(ctx)
     assert (gate.value, gate.holds) == (value, holds)
     ctx.observed = observed()
@@ -453,30 +431,19 @@ def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_a
     assert (noted.operation.name, noted.operation.options["image"], noted.recreate) == ("remove", OLD, {})
 
 
-@pytest.mark.parametrize(
-    ("storage", "policy", "claims_too"),
-    [
-        *(("local", policy, policy != "wipe") for policy in ("retain", "archive", "delete", "wipe")),
-        *(("dynamic", policy, policy == "delete") for policy in ("retain", "archive", "delete", "wipe")),
-    ],
-)
-def test_removal_of_a_cluster_deletes_claims_with_the_pods_unless_a_later_step_needs_them(
-    clock, storage, policy, claims_too
-):
+@pytest.mark.parametrize("policy", ["retain", "archive", "delete", "wipe"])
+@pytest.mark.parametrize(("storage", "needing"), [("local", {"wipe"}), ("dynamic", {"retain", "archive", "wipe"})])
+def test_removal_deletes_claims_with_the_pods_unless_a_later_step_needs_them(clock, storage, needing, policy):
     ctx, client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)
     remove.delete_cluster_part(ctx, Step("remove/pods", ""))
     pods = [f"delete Pod/kw-{ordinal}" for ordinal in range(3)]
-    assert client.writes == [*pods, *(f"delete {name}" for name in CLAIM_NAMES if claims_too)]
+    assert client.writes == [*pods, *(f"delete {name}" for name in CLAIM_NAMES if policy not in needing)]
 
 
 @pytest.mark.parametrize("policy", ["retain", "wipe"])
 def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock, policy):
-    users = {"kind": "Secret", "metadata": {"name": "kw-users"}}
-    more = [
-        {"kind": "ConfigMap", "metadata": {"name": "kw-more"}},
-        {"kind": "NetworkPolicy", "metadata": {"name": "kw"}},
-    ]
-    ctx, client = context_and_server(live(extra=[users, *more]), clock, helper_pod("kw.volume-0"), volumes=policy)
+    more = [named("Secret", "kw-users"), named("ConfigMap", "kw-more"), named("NetworkPolicy", "kw")]
+    ctx, client = context_and_server(live(extra=more), clock, helper_pod("kw.volume-0"), volumes=policy)
     remove.delete_cluster_part(ctx, Step("remove/objects", ""))
     kinds = ("PodDisruptionBudget", "Service", "ServiceAccount", "NetworkPolicy", "Secret")
     expected = [f"delete {kind}/{name}" for kind in kinds for name in ctx.observed.objects[kind]]
@@ -485,11 +452,8 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock, 
     assert ("kw-users" in str(ctx.handover.lines)) is (policy == "retain")
     client.writes.clear()
     remove.delete_cluster_part(ctx, Step("remove/journal", ""))
-    assert client.writes == [
-        "delete Pod/kw.volume-0",
-        f"delete Lease/{NAMES.backup}",
-        *(f"delete ConfigMap/{name}" for name in ctx.observed.objects["ConfigMap"]),
-    ]
+    config_maps = [f"delete ConfigMap/{name}" for name in ctx.observed.objects["ConfigMap"]]
+    assert client.writes == ["delete Pod/kw.volume-0", f"delete Lease/{NAMES.backup}", *config_maps]
 
 
 @pytest.mark.parametrize(

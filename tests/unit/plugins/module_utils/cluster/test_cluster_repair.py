@@ -5,6 +5,7 @@ rollout.
 """
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import store_identity
@@ -14,10 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from .factories import JOURNAL, OLD, spec
 from .living_world import LivingWorld
 from .runs import killed, run_once
-from .world import use_fake_clock
 
-OPERATIONS = ["create", "initialize", "reconfigure", "scale_out"]
-DEPLOY = {"image": OLD, "security": "insecure", "operations": OPERATIONS}
+DEPLOY = {"image": OLD, "security": "insecure", "operations": ["create", "initialize", "reconfigure", "scale_out"]}
 
 
 def record_options(world):
@@ -74,10 +73,8 @@ def test_deploy_repairs_a_manually_deleted_statefulset_even_if_a_volume_is_being
 
 @pytest.mark.parametrize("check", [True, False])
 def test_deploy_of_an_existing_cluster_says_nothing_was_changed_if_the_api_server_is_unreachable(world, check):
-    def fail_to_connect(*_what, **_how):
-        raise KubeError(0, "ConnectionFailed", "https://world cannot be reached: Connection refused", unsent=True)
-
-    world.get = world.list = fail_to_connect  # type: ignore[method-assign]
+    unreachable = KubeError(0, "ConnectionFailed", "https://world cannot be reached: Connection refused", unsent=True)
+    world.get = world.list = Mock(side_effect=unreachable)
     with pytest.raises(TaskError, match=r"Connection refused\. Nothing was changed\.$"):
         run_once(world, options=DEPLOY, check=check)
 
@@ -94,9 +91,9 @@ def test_deploy_that_repairs_a_deleted_claim_and_pod_reports_that_the_data_was_l
     assert lost in run_once(world, options=DEPLOY)["warnings"], "as long as it is so"
 
 
-def test_plan_after_an_interrupted_rollout_checks_the_gates_for_the_next_pod(monkeypatch):
+def test_plan_after_an_interrupted_rollout_checks_the_gates_for_the_next_pod(clock):
     """The first pod has already restarted."""
-    world = LivingWorld(use_fake_clock(monkeypatch))
+    world = LivingWorld(clock)
     with killed(world, after="patch StatefulSet/kw"):
         run_once(world, options={"cache": ".1"})
     world["Node/w2"]["spec"]["unschedulable"] = True

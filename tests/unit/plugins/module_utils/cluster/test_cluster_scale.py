@@ -5,6 +5,7 @@ they were killed.
 """
 
 import contextlib
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import scale as gates_of_scale
@@ -24,8 +25,6 @@ from .world import World, csv_of
 
 OLD_STORE = {"kaiwudb.kubernetes/cluster-id": ID, "kaiwudb.kubernetes/store": "node 4"}  # as earlier versions wrote it
 LAST = Step("scale_in/kw-3", "", "scale_in", pod="kw-3")
-
-
 HEALTHY = engine_health(whole_for=20, apart=15, stores=[store(number) for number in range(1, 8)])
 
 
@@ -37,7 +36,6 @@ def remove_last_pod(ctx, client):
     """Run the step that removes the last of four pods, until it ends or is refused."""
 
     def delete_pod_like_controller():
-        """Delete the removed pod, like the StatefulSet controller."""
         if replicas_of(client) <= 3:
             client.objects.pop(("Pod", "kw-3"), None)
 
@@ -81,18 +79,16 @@ def test_scale_in_step_refuses_a_pod_that_may_have_data_if_its_node_is_unknown(c
 
 
 def test_pod_that_joins_while_its_gates_are_checked_is_decommissioned(clock, monkeypatch):
-    def refuse_decommission(_ctx, _step, node):
-        raise Refusal(f"node {node} leaves", "leaves")
-
     def refresh_with_joined_pod(ctx):
         ctx.rows = [*THREE_ROWS, row(4, 3)]
         return look(ctx)
 
-    look = ContextWithFixedEngine.refresh_database_nodes
+    look, leave = ContextWithFixedEngine.refresh_database_nodes, Mock(side_effect=Refusal("it leaves", "leaves"))
     monkeypatch.setattr(ContextWithFixedEngine, "refresh_database_nodes", refresh_with_joined_pod)
-    monkeypatch.setattr(decommission, "decommission_node", refuse_decommission)
-    with refused("leaves", "node 4"):
+    monkeypatch.setattr(decommission, "decommission_node", leave)
+    with refused("leaves"):
         scale_in_from_four_pods(clock, NEVER)
+    assert leave.call_args.args[2] == 4
 
 
 @pytest.mark.parametrize("late", [False, True])
@@ -122,14 +118,11 @@ def test_scale_in_is_refused_if_somebody_has_added_pods_meanwhile(clock, is_leav
 @pytest.mark.parametrize(("size", "after"), [(7, 7), (2, 2), (4, 3)])
 def test_scale_in_reads_replicas_again_after_the_decommission(clock, monkeypatch, size, after):
     """A decommission takes long enough for somebody to scale the StatefulSet meanwhile."""
-    monkeypatch.setattr(decommission, "decommission_node", lambda _ctx, _step, _node: set_replicas(size))
+    ctx, client = context_and_server(live(4), clock, volumes="delete")
+    scaled = client.objects["StatefulSet", "kw"]["spec"]
+    monkeypatch.setattr(decommission, "decommission_node", lambda *_args: scaled.update(replicas=size))
     monkeypatch.setattr(gates_of_scale, "check_before_scale_in", lambda *_args: [])
     monkeypatch.setattr(gates_of_scale, "check_node_is_empty", lambda *_args: [])
-    ctx, client = context_and_server(live(4), clock, volumes="delete")
-
-    def set_replicas(count):
-        client.objects["StatefulSet", "kw"]["spec"]["replicas"] = count
-
     with refused("scaled_meanwhile") if size == 7 else contextlib.nullcontext():
         remove_last_pod(ctx, client)
     assert replicas_of(client) == after
@@ -157,14 +150,14 @@ def test_scale_in_that_lost_its_lock_sends_no_more_commands_and_writes(clock, wh
         ctx.find_lock_taker = lambda: "bob/2"
         return judged(*args) if args else None
 
-    ctx.engine = engine = Engine()  # type: ignore[assignment]
+    ctx.engine = engine = Engine()
     if before:
         client.on_watch = lose_lock
     else:
         monkeypatch.setattr(decommission, "gates_for_leaving_node", lose_lock)
-    with refused("lock_lost"):
+    with refused("lock_lost", untouched=client):
         runs.do_step(ctx, LAST)
-    assert engine.decommissioned == before and client.writes == []
+    assert engine.decommissioned == before
 
 
 STORES = tuple(store(number) for number in range(1, 6))
@@ -176,26 +169,25 @@ REGIONS = live(5, nodes=[row(number + 1, number, locality=f"region={'abcde'[numb
 def test_first_step_of_a_scale_in_of_two_nodes_is_refused_if_the_second_cannot_leave(clock, replicas, ordinal, holds):
     """A zone needs kw-3, so a scale-in from five to three nodes keeps kw-4 too. A scale-in to four nodes is allowed."""
     ctx, client = context_and_server(REGIONS, clock, replicas=replicas)
-    ctx.fixed_health, ctx.engine = ON_KW_3, Engine()  # type: ignore[assignment]
+    ctx.fixed_health, ctx.engine = ON_KW_3, Engine()
     step = Step(f"scale_in/kw-{ordinal}", "", "scale_in", pod=f"kw-{ordinal}")
     gates = [gate.name for gate in select_failed_gates(scale.gates_before_scale_in(ctx, step))]
     assert gates == ([] if holds else ["zone_constraints"])
     if not holds and ordinal == 4:  # kw-3 leaves only after kw-4
-        with refused("zone_constraints"):
+        with refused("zone_constraints", untouched=client):
             runs.do_step(ctx, step)
-        assert client.writes == []
     other = NodeStep("decommission/5", "", "scale_in", pod="kw-4", node_id=5)
     assert select_failed_gates(decommission.gates_before_decommission(ctx, other)) == [], "it asks for one node alone"
 
 
+def scale_to(world, replicas, **requested):
+    return run_once(world, options={"replicas": replicas, **requested})
+
+
 def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(clock):
     """Kill it at every write. A new plan after the pod is gone must not contain the interrupted step again."""
-
-    def scale_to(world, replicas):
-        return run_once(world, options={"replicas": replicas, "volumes": "wipe"})
-
-    for at, world in kill_at_each_write(lambda: World(clock, 4), lambda world: scale_to(world, 3)):
-        steps = scale_to(world, 4)["steps"]
+    for at, world in kill_at_each_write(lambda: World(clock, 4), lambda world: scale_to(world, 3, volumes="wipe")):
+        steps = scale_to(world, 4, volumes="wipe")["steps"]
         assert len(steps) == len(set(steps)) and world["StatefulSet/kw"]["spec"]["replicas"] == 4, (at, steps)
         assert world.ranges_whole()
 
@@ -206,7 +198,7 @@ def test_refused_scale_in_is_not_resumed_by_the_next_run(clock, monkeypatch):
     ask, busy = world._answer_sql, csv_of("job_id job_type", [(7, "BACKUP")])
     monkeypatch.setattr(world, "_answer_sql", lambda text, number: busy if ".jobs" in text else ask(text, number))
     with refused("jobs_running"):
-        run_once(world, options={"replicas": 4})
+        scale_to(world, 4)
     assert world.journal.leaving == {} and not world.journal.operation
     monkeypatch.undo()
     assert run_once(world)["steps"] == []
@@ -218,27 +210,22 @@ def test_scale_in_does_not_wipe_a_volume_while_its_pod_is_still_ending(clock):
     world.stuck.add("kw-3")
     there = dict(world.stores)
     with refused("timeout"):
-        run_once(world, options={"replicas": 3, "volumes": "wipe"})
+        scale_to(world, 3, volumes="wipe")
     assert world.stores == there and world.has("PersistentVolume/db.kw-3")
 
 
 @pytest.mark.parametrize("lost", ["journal", "set"])
 def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock, lost):
-    """Kill the scale-in at each write before the pod is deleted.
-
-    Then delete the journal or the StatefulSet, and request four replicas again.
-    """
+    """Kill the scale-in at each write before the pod is deleted, and then delete the journal or the StatefulSet."""
     made = ["create", "initialize", "reconfigure", "scale_out"]
     ends = 0
-    for at, world in kill_at_each_write(
-        lambda: World(clock, 4), lambda world: run_once(world, options={"replicas": 3})
-    ):
+    for at, world in kill_at_each_write(lambda: World(clock, 4), lambda world: scale_to(world, 3)):
         if world.replicas < 4:
             break
         if not world.journal.options:
             continue  # only the StatefulSet has the options yet
         del world.objects[("ConfigMap", NAMES.journal) if lost == "journal" else ("StatefulSet", "kw")]
-        run_once(world, options={"replicas": 4, "operations": ["scale_out", "scale_in"] if lost == "journal" else made})
+        scale_to(world, 4, operations=["scale_out", "scale_in"] if lost == "journal" else made)
         assert world["StatefulSet/kw"]["spec"]["replicas"] == 4 and not world.engine[4]["leaving"], at
         assert world.ranges_whole()
         ends = at
@@ -250,15 +237,15 @@ def test_scale_in_with_wipe_in_a_service_mesh_waits_until_the_store_is_erased(cl
     world = World(clock, 4)
     world.mesh, world.helper_seconds = True, 30.0
     there = set(world.stores)
-    run_once(world, options={"replicas": 3, "volumes": "wipe"})
+    scale_to(world, 3, volumes="wipe")
     assert len(there - set(world.stores)) == 1 and len(world.stores) == 3
 
 
 @pytest.mark.parametrize(("planned", "replicas"), [(0, 4), (5, 5)], ids=["interrupted-step", "pods-return-together"])
 def test_scale_out_step_sets_the_replicas_and_waits_until_the_pods_serve(clock, planned, replicas):
     ctx, client = context_and_server(live(), clock)
-    ctx.engine, ctx.rows = Engine(), [*THREE_ROWS, row(4, 3), row(5, 4)]  # type: ignore[assignment]
-    client.on_watch = lambda: [client.put(pod(number)) for number in range(3, replicas)]  # type: ignore[assignment, return-value]
+    ctx.engine, ctx.rows = Engine(), [*THREE_ROWS, row(4, 3), row(5, 4)]
+    client.on_watch = lambda: [client.put(pod(number)) for number in range(3, replicas)]
     scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", "", replicas=planned))
     assert replicas_of(client) == replicas and ctx.observed.is_serving("kw-3")
 

@@ -34,11 +34,9 @@ def expression(key, operator, *values):
     return {"key": key, "operator": operator, **({"values": list(values)} if values else {})}
 
 
-def chosen_nodes(nodes=NODES, replicas=3, **overrides):  # pylint: disable=dangerous-default-value
-    found = choose_kube_nodes(
-        spec(replicas=max(3, replicas), pod_overrides={"spec": overrides}), range(replicas), {}, nodes
-    )
-    return [choice.node for choice in found.values()]
+def chosen_nodes(replicas=3, **overrides):
+    options = spec(replicas=max(3, replicas), pod_overrides={"spec": overrides})
+    return [choice.node for choice in choose_kube_nodes(options, range(replicas), {}, NODES).values()]
 
 
 @pytest.mark.parametrize(
@@ -149,7 +147,7 @@ def test_node_without_the_spread_label_cannot_get_a_pod():
     nodes = {node["metadata"]["name"]: node for node in [*NODES, kube_node("w6")]}
     rules = scheduling.SpreadRules((), (("rack", 1),))
     found = rules.find_unusable_nodes(["w1"], list(nodes), nodes)
-    assert ["lacks the label rack" in found.get(name, "") for name in nodes] == [False] * 5 + [True]
+    assert ["rack" in found[name] and "lacks" in found[name] for name in found] == [False, False, False, True]
     assert list(found) == ["w1", "w2", "w3", "w6"]
     assert list(rules.find_unusable_nodes(["w1", "w4", "w5"], list(nodes), nodes)) == ["w6"], "all racks are equal"
     assert rules.find_unusable_nodes(["w1"], ["w1"], {}) == {}, "their labels are not known"

@@ -4,7 +4,6 @@
 see ranges).
 """
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Constraint, Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.zones import (
@@ -15,9 +14,7 @@ from .factories import health_from_tables, range_row
 
 
 def zone_row(name, replicas=None, *settings, **place):
-    """Return a zone as a row of the engine's view.
-
-    It contains only its own settings, not inherited ones (recorded from the engine).
+    """Return a zone as a row of the engine's view, which has no inherited settings (recorded from the engine).
 
     Args:
         name: C(DATABASE.TABLE), C(DATABASE.), or the name of a zone of system ranges.
@@ -54,11 +51,8 @@ def test_wanted_replicas_of_a_range_come_from_its_zone(start, database, table, w
     [(3, 5, 7, 3), (None, 5, 7, 5), (None, None, 7, 7), (None, None, None, 3), (1, 5, 7, 1)],
 )
 def test_zone_inherits_the_number_of_replicas(own, of_database, of_default, count):
-    zones = [
-        zone_row("bank.accounts", own, "constraints = '[+region=a]'"),
-        zone_row("bank.", of_database),
-        zone_row("default", of_default),
-    ]
+    inherited = [zone_row("bank.", of_database), zone_row("default", of_default)]
+    zones = [zone_row("bank.accounts", own, "constraints = '[+region=a]'"), *inherited]
     assert [item.count for item in health_from_tables(zones=zones).constraints] == [count]
 
 
@@ -71,22 +65,13 @@ POINTS = [
 
 @pytest.mark.parametrize(
     ("start", "wanted"),
-    [
-        ("/Table/79", 5),
-        ("/Table/80", 5),
-        ("/Table/79/400", 3),
-        ("/Table/79/800", 1),
-        ("/Table/79/801", 3),
-        ("/Table/79/1200", 1),
-        ("/Table/79/1600", 3),
-    ],
+    [("79", 5), ("80", 5), ("79/400", 3), ("79/800", 1), ("79/801", 3), ("79/1200", 1), ("79/1600", 3)],
 )
 def test_replica_count_of_a_partition_applies_only_to_its_ranges(start, wanted):
     zones = [zone_row("plant.meters", 5, partition_name="p_low"), zone_row("plant.meters", 1, partition_name="p_odd")]
-    rows = [range_row("{1}", start, "plant", "meters")]
-    assert (
-        health_from_tables(zones=zones, partitions=POINTS, ranges_no_leases=rows).ranges[0].desired_replicas == wanted
-    )
+    rows = [range_row("{1}", f"/Table/{start}", "plant", "meters")]
+    (found,) = health_from_tables(zones=zones, partitions=POINTS, ranges_no_leases=rows).ranges
+    assert found.desired_replicas == wanted
 
 
 @pytest.mark.parametrize(("count", "wanted"), [(1, 1), (5, 3)])
