@@ -122,6 +122,10 @@ def pod(
     }
 
 
+def unready_pods() -> list[Object]:
+    return [pod(ordinal, ready=False) for ordinal in range(3)]
+
+
 def with_managed_fields(original: Object, editor: str = "") -> Object:
     """Return the pod with C(managedFields), in which the API server notes who has set which field.
 
@@ -153,6 +157,9 @@ def removed_row(node_id: int, ordinal: int | None = None, **fields: Any) -> Node
     """Return the row of a decommissioned node that no longer runs."""
     dead = {"is_available": False, "is_live": False, "is_decommissioning": True, "gossiped_replicas": 0}
     return row(node_id, ordinal, **{**dead, **fields})
+
+
+THIRD_NODE_DEAD = (row(1, 0), row(2, 1), row(3, 2, is_live=False))
 
 
 def claim(ordinal: int, **annotations: str) -> Object:
@@ -212,6 +219,13 @@ def statefulset(options: Spec, *, replicas: int | None = None, partition: int = 
         "updateRevision": "r1",
         "currentRevision": "r1",
     }
+    return manifest
+
+
+def updated_statefulset(partition: int, **options: Any) -> Object:
+    """Create a StatefulSet whose template with these options is revision r2, while r1 is still the current one."""
+    manifest = statefulset(spec(**options), partition=partition)
+    manifest["status"]["updateRevision"] = "r2"
     return manifest
 
 
@@ -304,6 +318,17 @@ def live(
 def without_engine(state: Observed, error: str = "cannot dial server") -> Observed:
     """Return a copy of the state in which the engine did not answer."""
     return replace(state, nodes=None, engine_silence=error)
+
+
+def uninitialized(pods: Sequence[Object] | None = None) -> Observed:
+    """Return the state of a cluster that was created, but not initialised yet. By default its pods run."""
+    return without_engine(live(pods=unready_pods() if pods is None else pods, nodes=[], journal=Journal()))
+
+
+def cluster_with_builds(*builds: str | None, image: str = OLD, **fields: Any) -> Observed:
+    """Return the state of a cluster whose nodes report these builds, and whose template has this image."""
+    rows = [row(ordinal + 1, ordinal, build=build) for ordinal, build in enumerate(builds)]
+    return live(len(builds), nodes=rows, **{"options": spec(image=image), **fields})
 
 
 def ranges(
@@ -425,11 +450,16 @@ def mid_upgrade(image: str = NEW, *, pulled: Mapping[str, Any] | None = None, **
     Args:
         facts: Additional fields of the operation.
     """
-    half_updated = statefulset(spec(image=image), partition=1)
-    half_updated["status"]["updateRevision"] = "r2"
     pods = [pod(0), pod(1), pod(2, image=image, revision="r2")]
     under_way = journal_during("upgrade", "upgrade/kw-1", image=image, replicas=3, **facts)
-    return live(sts=half_updated, pods=pods, journal=replace(under_way, pulled=pulled or {}))
+    return live(sts=updated_statefulset(1, image=image), pods=pods, journal=replace(under_way, pulled=pulled or {}))
+
+
+def mid_scale_in(**journal_fields: Any) -> Observed:
+    """Return the state in the middle of a scale-in from four pods to three: kw-3 is being decommissioned."""
+    fields = {"leaving": {"pods": ["kw-3"], "replicas": 3}, **journal_fields}
+    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
+    return live(4, nodes=rows, journal=replace(journal_during("scale_in", "scale_in/kw-3", replicas=3), **fields))
 
 
 def gate(gates: Iterable[Gate], name: str) -> tuple[str, str, bool]:

@@ -123,8 +123,10 @@ def issued_world(world):
     return world
 
 
-def certificate_steps(result):
-    return [step for step in result["steps"] if step.startswith("certificates/")]
+def phases(world, options=None):
+    """Run a deployment, and return the phases of the certificates that it went through."""
+    steps = run_once(world, options=options)["steps"]
+    return [step.removeprefix("certificates/") for step in steps if step.startswith("certificates/")]
 
 
 def assert_next_run_writes_nothing(world):
@@ -190,29 +192,23 @@ def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(
 
 
 def test_cluster_switches_to_cert_manager_and_back(world):
-    done = run_once(world, options=ISSUED)
-    assert certificate_steps(done) == ["certificates/trust"], "applications trust the new CA before the pods use it"
+    assert phases(world, ISSUED) == ["trust"], "applications trust the new CA before the pods use it"
     assert_next_run_writes_nothing(world)
-    assert certificate_steps(run_once(world, options=FINALIZE)) == ["certificates/replace", "certificates/distrust"]
+    assert phases(world, FINALIZE) == ["replace", "distrust"]
     assert decode_secret(world["Secret/kw-node-tls"])["tls.key"] == world.files_in_use()["node.key"]
     world.issued.pop(NAMES.node)  # cert-manager renews it
     world.settle()
-    assert certificate_steps(run_once(world)) == ["certificates/replace"]
+    assert phases(world) == ["replace"]
     assert_next_run_writes_nothing(world)
-    assert certificate_steps(run_once(world, options={"issuer": "ClusterIssuer/company"})) == ["certificates/trust"]
+    assert phases(world, {"issuer": "ClusterIssuer/company"}) == ["trust"]
     run_once(world, options=FINALIZE)
-    assert world.cert_manager_objects() == {
-        "Certificate/kw-node", "Certificate/kw-root", "Secret/kw-node-tls", "Secret/kw-root-tls",
-    }  # fmt: skip
+    leaves = {"Certificate/kw-node", "Certificate/kw-root", "Secret/kw-node-tls", "Secret/kw-root-tls"}
+    assert world.cert_manager_objects() == leaves
     assert_next_run_writes_nothing(world)
     del world.objects["Secret", NAMES.ca]  # as in a cluster that was created with cert-manager
-    assert certificate_steps(run_once(world, options=GENERATED)) == [], "certificates of cert-manager are still valid"
+    assert phases(world, GENERATED) == [], "certificates of cert-manager are still valid"
     assert world.cert_manager_objects() == set()
-    today = f"{world.now:%Y-%m-%d}"
-    assert certificate_steps(run_once(world, options={"ca_since": today})) == [
-        "certificates/authority",
-        "certificates/trust",
-    ]
+    assert phases(world, {"ca_since": f"{world.now:%Y-%m-%d}"}) == ["authority", "trust"]
     assert_next_run_writes_nothing(world)
 
 
@@ -247,20 +243,20 @@ def test_error_quotes_cert_manager_if_the_issuer_is_not_found(world):
         run_once(world, options=given)
     assert world.files_in_use() == before
     world.issuer_error = ""
-    assert certificate_steps(run_once(world, options=given)) == ["certificates/trust"]
+    assert phases(world, given) == ["trust"]
 
 
 @pytest.mark.parametrize(
     ("reason", "steps"),
     [
-        ("ManuallyTriggered", ["certificates/replace"]),
+        ("ManuallyTriggered", ["replace"]),
         ("Renewing", []),  # months before the certificate expires; its issuer may be down
     ],
 )
 def test_deploy_waits_only_for_a_manually_triggered_renewal(issued_world, reason, steps):
     condition = {"type": "Issuing", "status": "True", "reason": reason}
     issued_world["Certificate/kw-node"]["status"]["conditions"].append(condition)
-    assert certificate_steps(run_once(issued_world)) == steps
+    assert phases(issued_world) == steps
     assert decode_secret(issued_world["Secret/kw-node-tls"])["tls.key"] == issued_world.files_in_use()["node.key"]
 
 
@@ -303,7 +299,5 @@ def test_failed_certificate_is_deleted_and_requested_again(world):
 def test_certificate_objects_of_cert_manager_are_deleted_before_their_issuer_and_secrets():
     """While a Certificate exists, cert-manager recreates its Secret."""
     state = live(options=spec(**ISSUED))
-    steps = ids(plan_removal(spec_for(state, operations=["remove"]), state))
-    assert (
-        steps.index("delete/Certificate/kw-node") < steps.index("delete/Issuer/kw-ca") < steps.index("remove/objects")
-    )
+    position = ids(plan_removal(spec_for(state, operations=["remove"]), state)).index
+    assert position("delete/Certificate/kw-node") < position("delete/Issuer/kw-ca") < position("remove/objects")

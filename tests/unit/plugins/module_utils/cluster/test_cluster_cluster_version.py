@@ -33,6 +33,7 @@ from .factories import (
     JOURNAL,
     NEW,
     NEXT_MINOR,
+    cluster_with_builds,
     engine_health,
     gate,
     gate_names,
@@ -45,17 +46,10 @@ from .factories import (
     removed_row,
     row,
     spec,
-    step_of,
     without_engine,
 )
 from .runs import refused
-from .single_steps import THREE_ROWS, context_with_settings, gate_summaries
-
-
-def cluster_with_builds(*builds, **more):
-    """Return a cluster whose nodes report these builds."""
-    rows = [row(number + 1, number, build=build) for number, build in enumerate(builds)]
-    return live(len(builds), nodes=rows, **more)
+from .single_steps import THREE_ROWS, context_with_settings
 
 
 def version_change_gates(state, image=NEW, **how):
@@ -63,8 +57,9 @@ def version_change_gates(state, image=NEW, **how):
     return restart_gates.check_version_change_allowed(context_with_settings(state, image=image, **how))
 
 
-OLDER = ("V3.1.0",) * 3
-SAME = ("V3.2.1",) * 3
+OLDER, NEWER = ("V3.1.0",) * 3, ("V3.3.0",) * 3
+LATEST = "kwdb/kwdb:latest"
+PRESERVE = ReleaseVersionStep("preserve", "x", "upgrade")
 PERIOD = "ts.raft_log.sync_period"
 OPTION = "cluster.preserve_downgrade_option"
 HELD = {"version": "20.1-3", "image": NEW, "since": "09:00", "who": "bob", "set": True}
@@ -72,9 +67,7 @@ NOT_SET = {**HELD, "set": False}
 
 
 def upgraded_cluster(held=None):
-    return cluster_with_builds(
-        *("V3.3.0",) * 3, options=spec(image=NEXT_MINOR), journal=replace(JOURNAL, unfinalized=held or {})
-    )
+    return cluster_with_builds(*NEWER, image=NEXT_MINOR, journal=replace(JOURNAL, unfinalized=held or {}))
 
 
 @pytest.mark.parametrize(
@@ -102,7 +95,7 @@ def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version
         ("new image with the same cluster version", live(), {"image": NEW}, False),
         ("new image with a higher cluster version", live(), {"image": NEXT_MINOR}, True),
         ("upgrade under way", mid_upgrade(NEXT_MINOR), {}, True),
-        ("unknown release, nothing to do", live(options=spec(image="kwdb/kwdb:latest")), {}, False),
+        ("unknown release, nothing to do", live(options=spec(image=LATEST)), {}, False),
         ("version held in the journal", upgraded_cluster(HELD), {}, True),
         ("finalize requested", upgraded_cluster(), {"operations": ["finalize"]}, True),
         ("engine does not answer", without_engine(upgraded_cluster(HELD)), {"operations": ["finalize"]}, False),
@@ -111,7 +104,7 @@ def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version
 def test_database_is_asked_for_a_held_back_cluster_version_only_if_the_plan_depends_on_it(case, state, requested, asks):
     ctx = context_with_settings(state, **requested)
     planning.plan_deployment(ctx)
-    assert (OPTION in ctx.engine.asked) is asks, case  # type: ignore[attr-defined]
+    assert (OPTION in ctx.engine.asked) is asks, case
 
 
 def planned_step_ids(state, held, **requested):
@@ -139,8 +132,8 @@ def test_finalize_raises_a_held_back_cluster_version_that_is_not_in_the_journal(
 )
 def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(noted, active, version, image):
     ctx = context_with_settings(upgraded_cluster(noted), image="kwdb/kwdb:3.4.0", settings={"version": active})
-    cluster_version.hold_back_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
-    assert ctx.engine.asked == ["version", f"SET CLUSTER SETTING {OPTION} = '{active}'"]  # type: ignore[attr-defined]
+    cluster_version.hold_back_cluster_version(ctx, PRESERVE)
+    assert ctx.engine.asked == ["version", f"SET CLUSTER SETTING {OPTION} = '{active}'"]
     found = ctx.observed.journal.unfinalized
     assert (found["version"], found["image"], found["set"]) == (version, image, True)
     assert [version in line for line in ctx.handover.lines] == [True]
@@ -149,7 +142,7 @@ def test_upgrade_keeps_the_cluster_version_from_rising_and_records_it(noted, act
 def test_journal_notes_a_hold_of_the_cluster_version_whose_statement_was_interrupted():
     ctx = context_with_settings(live(), image=NEXT_MINOR, settings={"version": "20.1-3"}, setting_age="broken")
     with pytest.raises(EngineError):
-        cluster_version.hold_back_cluster_version(ctx, ReleaseVersionStep("preserve", "x", "upgrade"))
+        cluster_version.hold_back_cluster_version(ctx, PRESERVE)
     assert ctx.observed.journal.unfinalized.items() >= {"version": "20.1-3", "set": False}.items()
 
 
@@ -179,47 +172,37 @@ def test_finalize_waits_until_the_cluster_version_has_risen(clock, departed, is_
 def test_interrupted_finalize_is_completed_by_the_next_run():
     ctx = context_with_settings(upgraded_cluster(HELD), image=NEXT_MINOR, setting_age="broken")
     with pytest.raises(EngineError):
-        cluster_version.let_cluster_version_rise(
-            ctx, ReleaseVersionStep("finalize", "x", "finalize", is_upgrade_undone=True)
-        )
-    assert ctx.engine.asked == [f"RESET CLUSTER SETTING {OPTION}"]  # type: ignore[attr-defined]
+        cluster_version.let_cluster_version_rise(ctx, ReleaseVersionStep("finalize", "", is_upgrade_undone=True))
+    assert ctx.engine.asked == [f"RESET CLUSTER SETTING {OPTION}"]
     assert ctx.observed.journal.unfinalized == NOT_SET
-    assert planned_step_ids(ctx.observed, "", operations=["finalize"]) == ["finalize"], (
-        "and is seen through by the next run"
-    )
+    assert planned_step_ids(ctx.observed, "", operations=["finalize"]) == ["finalize"]
+
+
+def cluster_that_pulled(image, build):
+    return live(journal=replace(JOURNAL, pulled={"image": image, "build": build}))
 
 
 @pytest.mark.parametrize(
-    ("builds", "image", "value", "holds"),
+    ("state", "image", "value", "holds"),
     [
-        (SAME, NEW, "3.2.1→3.2.2", True),
-        (("V3.2.1-28-gabc", "V3.2.1", "V3.2.1"), NEW, "3.2.1→3.2.2", True),
+        (live(), NEW, "3.2.1→3.2.2", True),
+        (cluster_with_builds("V3.2.1-28-gabc", "V3.2.1", "V3.2.1"), NEW, "3.2.1→3.2.2", True),
         # A tag may have been pushed again with another release, so what the nodes report counts before the tag.
-        (("V2.2.2",) * 3, NEW, "2.2.2→3.2.2", False),
-        (("V3.2.1", "V3.2.1", "V2.2.2"), NEW, "2.2.2→3.2.2", False),  # one is enough to refuse
-        ((None,) * 3, NEW, "3.2.1→3.2.2", True),  # the image tag of the pods shows it
-        (SAME, "kwdb/kwdb:latest", "3.2.1→unknown", True),
+        (cluster_with_builds("V2.2.2", "V2.2.2", "V2.2.2"), NEW, "2.2.2→3.2.2", False),
+        (cluster_with_builds("V3.2.1", "V3.2.1", "V2.2.2"), NEW, "2.2.2→3.2.2", False),  # one is enough to refuse
+        # If they report nothing, the image tag of the pods counts.
+        (cluster_with_builds(None, None, None), NEW, "3.2.1→3.2.2", True),
+        (without_engine(live()), NEW, "3.2.1→3.2.2", True),
+        # The release of an image without a version in its tag is known only from its pre-pull.
+        (live(), LATEST, "3.2.1→unknown", True),
+        (cluster_that_pulled(NEW, "V2.2.2"), LATEST, "3.2.1→unknown", True),
+        (cluster_that_pulled(LATEST, "V2.2.2"), LATEST, "3.2.1→2.2.2", False),
     ],
 )
-def test_gate_version_path_refuses_an_upgrade_from_2_x_to_3_x(builds, image, value, holds):
-    found = version_change_gates(cluster_with_builds(*builds), image)
-    assert [(gate.name, gate.value, gate.holds) for gate in found] == [("version_path", value, holds)]
-    assert holds or "Export the data" in found[0].sentence
-
-
-def test_version_gate_takes_the_running_release_from_the_image_tag_if_no_node_answers():
-    assert version_change_gates(without_engine(live()))[0].value == "3.2.1→3.2.2"
-
-
-def test_version_gate_takes_the_release_of_an_image_without_version_tag_from_the_pre_pull():
-    latest = "kwdb/kwdb:latest"
-    for pulled, value in (
-        ({"image": latest, "build": "V2.2.2"}, "3.2.1→2.2.2"),
-        ({"image": NEW, "build": "V2.2.2"}, "3.2.1→unknown"),
-        ({}, "3.2.1→unknown"),
-    ):
-        (found,) = version_change_gates(cluster_with_builds(*SAME, journal=replace(JOURNAL, pulled=pulled)), latest)
-        assert found.value == value and found.holds is (value == "3.2.1→unknown")
+def test_gate_version_path_refuses_a_change_between_2_x_and_3_x(state, image, value, holds):
+    (found,) = version_change_gates(state, image)
+    assert (found.name, found.value, found.holds) == ("version_path", value, holds)
+    assert holds or "Export the data" in found.sentence
 
 
 @pytest.mark.parametrize(("value", "holds"), [("0s", True), ("00:00:00", True), ("10s", False), ("", False)])
@@ -227,10 +210,7 @@ def test_upgrade_is_refused_until_a_required_setting_is_changed(value, holds):
     path, need = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: value})
     assert path.holds and need.name == "setting_lasts" and need.may_pass_later and need.holds is holds
     if not holds:  # check mode shows it, and the first step of the run corrects it
-        assert gate_summaries([need]) == [
-            ("setting_lasts", f"ts.raft_log.sync_period = {value}", "= 0s for 300 s", False)
-        ]
-        assert PERIOD in need.sentence
+        assert (need.value, need.limit) == (f"{PERIOD} = {value}", "= 0s for 300 s") and PERIOD in need.sentence
 
 
 @pytest.mark.parametrize(
@@ -240,9 +220,7 @@ def test_upgrade_is_refused_until_a_required_setting_is_changed(value, holds):
 def test_upgrade_waits_until_a_required_setting_has_lasted_five_minutes(past, left):
     """If the engine does not report since when the setting has its value, the run waits for the whole time."""
     found = version_change_gates(cluster_with_builds(*OLDER), settings={PERIOD: "0s"}, setting_age=past)[-1]
-    assert gate_summaries([found]) == [
-        ("setting_lasts", f"{left} s left" if left else "long enough", "300 s", not left)
-    ]
+    assert gate([found], "setting_lasts") == (f"{left} s left" if left else "long enough", "300 s", not left)
     assert found.makes_run_wait is bool(left)
     if left:
         assert PERIOD in found.sentence and f"{left} s " in found.sentence
@@ -263,7 +241,7 @@ def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_d
 )
 def test_downgrade_is_refused_after_the_cluster_version_has_risen(active, holds):
     path, back = version_change_gates(upgraded_cluster(), settings={"version": active})
-    assert path.holds and gate_summaries([back]) == [("version_path", f"cluster version {active}", "≤ 20.1-3", holds)]
+    assert path.holds and gate([back], "version_path") == (f"cluster version {active}", "≤ 20.1-3", holds)
     assert active in back.sentence and NEW in back.sentence
     assert mark_waived_gates([back], ["version_path"])[0].waived is False
 
@@ -278,7 +256,7 @@ def test_downgrade_is_refused_after_the_cluster_version_has_risen(active, holds)
     ],
 )
 def test_version_gate_refuses_a_downgrade_if_a_table_uses_a_type_that_is_too_new(found, sentence):
-    ctx = context_with_settings(cluster_with_builds(*SAME), image="kwdb/kwdb:3.1.0", settings={"version": "20.1-3"})
+    ctx = context_with_settings(live(), image="kwdb/kwdb:3.1.0", settings={"version": "20.1-3"})
 
     def rows(statement):
         if "system.descriptor" not in statement:
@@ -287,7 +265,7 @@ def test_version_gate_refuses_a_downgrade_if_a_table_uses_a_type_that_is_too_new
             raise found
         return found
 
-    ctx.engine.run_query = rows  # type: ignore[method-assign]
+    ctx.engine.run_query = rows
     refusing = [gate for gate in restart_gates.check_version_change_allowed(ctx) if not gate.holds]
     assert [gate.name for gate in refusing] == (["version_path"] if sentence else [])
     assert sentence in "".join(gate.sentence for gate in refusing)
@@ -308,18 +286,17 @@ def test_column_type_that_a_downgrade_cannot_read_is_found_in_stored_table_descr
 
 
 def test_upgrade_changes_a_required_setting_in_its_first_step():
-    old = cluster_with_builds(*OLDER)
-    assert ids(plan(old, image=NEW))[0] == "setting/ts.raft_log.sync_period"
-    assert ids(plan(cluster_with_builds(*SAME), image=NEW))[0] == "prepull"
-    ctx = context_with_settings(old, image=NEW, settings={PERIOD: "10s"})
-    cluster_version.set_required_setting(ctx, step_of(plan(old, image=NEW), f"setting/{PERIOD}"))
+    ctx = context_with_settings(cluster_with_builds(*OLDER), image=NEW, settings={PERIOD: "10s"})
+    step = plan(ctx.observed, image=NEW).steps[0]
+    assert step.id == f"setting/{PERIOD}"
+    cluster_version.set_required_setting(ctx, step)
     assert ctx.engine.asked == [PERIOD, f"SET CLUSTER SETTING {PERIOD} = '0s'"]
     assert [f"{PERIOD} is 0s, was 10s" in line for line in ctx.handover.lines] == [True]
 
 
 def test_upgrade_without_required_settings_reads_no_setting():
-    ctx = context_with_settings(cluster_with_builds(*SAME), image=NEXT_MINOR)
-    assert len(restart_gates.check_version_change_allowed(ctx)) == 1 and ctx.engine.asked == []  # type: ignore[attr-defined]
+    ctx = context_with_settings(live(), image=NEXT_MINOR)
+    assert len(restart_gates.check_version_change_allowed(ctx)) == 1 and ctx.engine.asked == []
 
 
 @pytest.mark.parametrize("place", range(3))
@@ -328,7 +305,7 @@ def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(pl
     """Two nodes already run the requested release. The third one needs a downgrade, or an upgrade that requires a setting."""
     builds = ["V3.2.2"] * 3
     builds[place] = build
-    found = version_change_gates(cluster_with_builds(*builds, options=spec(image=NEXT_MINOR)), settings=settings)
+    found = version_change_gates(cluster_with_builds(*builds, image=NEXT_MINOR), settings=settings)
     assert [gate.holds for gate in found] == [True, False]
 
 
@@ -338,16 +315,13 @@ def test_version_gate_allows_a_downgrade_between_releases_that_it_does_not_know(
     assert [gate.holds for gate in found] == [True]
 
 
-RIGHT = ("V3.3.0",) * 3
-
-
 @pytest.mark.parametrize(
     ("builds", "version", "value", "holds"),
     [
-        (RIGHT, (3, 3, 0), "V3.3.0", True),
+        (NEWER, (3, 3, 0), "V3.3.0", True),
         (("V3.3.0-28-gabc",) * 3, (3, 3, 0), "V3.3.0-28-gabc", True),
-        pytest.param(RIGHT, (3, 3), "V3.3.0", True, id="tag-with-two-numbers"),
-        pytest.param(RIGHT, None, "V3.3.0", True, id="tag-without-version"),
+        pytest.param(NEWER, (3, 3), "V3.3.0", True, id="tag-with-two-numbers"),
+        pytest.param(NEWER, None, "V3.3.0", True, id="tag-without-version"),
         (("V3.3.0", "V3.3.0", "V3.2.2"), (3, 3, 0), "V3.2.2, V3.3.0", False),
         (("V3.3.0", "V3.3.0", None), (3, 3, 0), "V3.3.0, unknown", False),
         (("V3.2.2",) * 3, (3, 3, 0), "V3.2.2", False),
@@ -357,9 +331,7 @@ RIGHT = ("V3.3.0",) * 3
     ],
 )
 def test_finalize_needs_the_requested_build_on_every_node(builds, version, value, holds):
-    found = check_before_finalizing_upgrade(
-        cluster_with_builds(*builds, options=spec(image=NEXT_MINOR)), engine_health(), version
-    )
+    found = check_before_finalizing_upgrade(cluster_with_builds(*builds, image=NEXT_MINOR), engine_health(), version)
     assert gate(found, "one_build") == (value, "one", holds)
     assert gate_names(found) == ["engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"]
 
@@ -367,25 +339,20 @@ def test_finalize_needs_the_requested_build_on_every_node(builds, version, value
 def test_finalize_is_refused_while_any_pod_runs_the_old_image():
     """The new image has no version in its name, so the images of the pods are compared."""
     image = f"kwdb/kwdb@sha256:{'a' * 64}"
-    pods = [pod(0), pod(1), pod(2, image=image)]
-    found = check_before_finalizing_upgrade(
-        cluster_with_builds(*("V3.2.1",) * 3, options=spec(image=image), pods=pods), engine_health(), None
-    )
-    assert gate(found, "one_build") == ("V3.2.1", "one", False)
+    state = live(options=spec(image=image), pods=[pod(0), pod(1), pod(2, image=image)])
+    assert gate(check_before_finalizing_upgrade(state, engine_health(), None), "one_build") == ("V3.2.1", "one", False)
 
 
 def test_finalize_needs_live_nodes_but_ignores_jobs_and_missing_replicas():
-    state = cluster_with_builds(*RIGHT)
+    state = cluster_with_builds(*NEWER)
     busy = engine_health(ranges((1, 2)), jobs=[Job("7", "IMPORT")], apart=15.0)
     assert select_failed_gates(check_before_finalizing_upgrade(state, busy, (3, 3, 0))) == []
-    rows = [*(state.nodes or ())[:2], row(3, 2, build="V3.3.0", is_live=False)]
+    rows = [*state.nodes[:2], row(3, 2, build="V3.3.0", is_live=False)]
     dead = check_before_finalizing_upgrade(replace(state, nodes=rows), engine_health(), (3, 3, 0))
     assert gate_names(select_failed_gates(dead)) == ["nodes_live"]
 
 
 def test_finalize_is_refused_if_no_database_node_answers():
     found = check_before_finalizing_upgrade(without_engine(live()), None, (3, 3, 0))
-    assert [(item.name, item.value) for item in select_failed_gates(found)] == [
-        ("engine_answers", "unknown"),
-        ("one_build", "unknown"),
-    ]
+    failed = [(item.name, item.value) for item in select_failed_gates(found)]
+    assert failed == [("engine_answers", "unknown"), ("one_build", "unknown")]

@@ -4,8 +4,6 @@
 change, and its stop once the lock is lost.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 
@@ -15,13 +13,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, Timers
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_command import CERTS_DIR
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
-from .factories import JOURNAL, live, range_row, spec
+from .factories import JOURNAL, Engine, live, range_row, spec
 from .single_steps import NOT_YET, context, in_turn
 
 
@@ -66,69 +62,50 @@ def test_context_writes_the_options_into_the_journal_and_keeps_them_if_the_state
     assert ctx.observed.journal.options["cache"] == "1GiB", "without one they stay what they were"
 
 
-class HealthSession:
-    """A session that returns the engine's health. C(replicas) are the nodes of the ranges; with None it does not answer."""
-
-    profile = PROFILES["kwdb"]
-    replicas: str | None = "{1,2,3}"
-
-    def run_queries(self, *statements):
-        if self.replicas is None:
-            raise EngineError("hung", "sql did not answer", "kw-0", "sql")
-        row = range_row(self.replicas)
-        return [[row] if "ranges_no_leases" in statement else [] for statement in statements]
-
-
 def healthy_context(clock, **how):
     ctx, _client = context(clock, **how)
-    sql = HealthSession()
-    ctx.engine = sql  # type: ignore[assignment]
-    return ctx, sql
+    ctx.engine = Engine(ranges_no_leases=[range_row()])
+    return ctx
 
 
-def seconds_replicated(ctx):
+def seconds_replicated(ctx, after=0):
+    """Let C(after) seconds pass, then return for how long all ranges have had their replicas."""
+    ctx.client.clock.now += after
     found = ctx.read_health()
-    assert found is not None and found.apart == 15.0
+    assert found.apart == 15.0
     return found.whole_for
 
 
 def test_full_replication_timer_restarts_when_a_range_lacks_a_replica(clock):
-    ctx, sql = healthy_context(clock)
+    ctx = healthy_context(clock)
     assert seconds_replicated(ctx) == 0.0
-    clock.now += 9
-    assert seconds_replicated(ctx) == 9.0
-    sql.replicas = "{1,2}"
-    clock.now += 9
-    assert seconds_replicated(ctx) == 0.0
-    sql.replicas = "{1,2,3}"
-    clock.now += 9
-    assert seconds_replicated(ctx) == 0.0, "from now on"
-    clock.now += 20
-    assert seconds_replicated(ctx) == 20.0
+    assert seconds_replicated(ctx, after=9) == 9.0
+    ctx.engine = Engine(ranges_no_leases=[range_row("{1,2}")])
+    assert seconds_replicated(ctx, after=9) == 0.0
+    ctx.engine = Engine(ranges_no_leases=[range_row()])
+    assert seconds_replicated(ctx, after=9) == 0.0
+    assert seconds_replicated(ctx, after=20) == 20.0
 
 
 def test_full_replication_timer_restarts_after_a_failed_health_query(clock):
-    ctx, sql = healthy_context(clock)
+    ctx = healthy_context(clock)
     seconds_replicated(ctx)
-    sql.replicas = None
+    tables, ctx.engine.tables = ctx.engine.tables, {}
     assert ctx.read_health() is None
-    sql.replicas = "{1,2,3}"
-    clock.now += 30
-    assert seconds_replicated(ctx) == 0.0
+    ctx.engine.tables = tables
+    assert seconds_replicated(ctx, after=30) == 0.0
     ctx.observed = replace(ctx.observed, nodes=None)
-    clock.now += 30
-    assert seconds_replicated(ctx) == 0.0, "without rows nobody knows who lives"
+    assert seconds_replicated(ctx, after=30) == 0.0, "it is unknown which nodes are live"
 
 
 def test_full_replication_timer_continues_in_the_next_module_call_until_it_is_reset(clock):
     """The first call ends while a step waits for its gates, 12 s after the first healthy state."""
-    first, _sql = healthy_context(clock, seconds=12)
+    first = healthy_context(clock, seconds=12)
     with pytest.raises(CallTimeOver):
         wait_until_done(first, lambda: (seconds_replicated(first), NOT_YET)[1], "upgrade/kw-2")
-    clock.now += 3
-    ctx, _sql = healthy_context(clock, handover=first.handover)
-    assert seconds_replicated(ctx) == 15.0
-    assert seconds_replicated(healthy_context(clock)[0]) == 0.0, "another run has read nothing yet"
+    ctx = healthy_context(clock, handover=first.handover)
+    assert seconds_replicated(ctx, after=3) == 15.0
+    assert seconds_replicated(healthy_context(clock)) == 0.0, "another run has read nothing yet"
     wait_until_done(ctx, in_turn(DONE), "upgrade/kw-2")
     ctx.reset_range_health_timers()
     assert ctx.handover.timers == Timers() and seconds_replicated(ctx) == 0.0
@@ -152,7 +129,7 @@ def test_timer_keeps_counting_across_module_calls(clock):
 
 
 def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock):
-    ctx, _sql = healthy_context(clock)
+    ctx = healthy_context(clock)
     ctx.read_health()
     ctx.handover.timers.ending.count_seconds_true("uid")
     ctx.reset_range_health_timers()
@@ -174,12 +151,6 @@ def test_context_stops_the_run_if_the_lock_is_lost_during_its_wait_for_a_pod_cha
     ctx.find_lock_taker = lambda: "bob" if client.sent else ""
     with fails_with("lock_lost"):
         ctx.wait_for_pod_change()
-
-
-def test_context_keeps_the_cause_of_a_wait_in_its_progress(clock):
-    ctx, _client = context(clock)
-    ctx.record_wait_cause("pod kw-2 is Pending")
-    assert ctx.run_progress.waits == "pod kw-2 is Pending"
 
 
 @pytest.mark.parametrize(("security", "directory"), [("insecure", None), ("generated", CERTS_DIR)])

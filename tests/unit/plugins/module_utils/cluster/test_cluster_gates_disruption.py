@@ -5,31 +5,23 @@ ranges_underreplicated, ranges_steady, jobs_running, majority_kept, claims_kept 
 """
 
 import re
-from dataclasses import replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.disruption import (
-    check_before_disruption,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Job
 
-from .factories import (
-    claim,
-    engine_health,
-    gate,
-    gate_names,
-    gate_sentence,
-    kube_node,
-    live,
-    pod,
-    ranges,
-    removed_row,
-    row,
-    spec,
-    without_engine,
-)
+from .factories import claim, engine_health, kube_node, live, pod, ranges, removed_row, row, spec, without_engine
+
+
+def gates_of(state, health=None, **own_node):
+    """Return the gates before a disruption by name. C(own_node) has id and pod of the node that the step is about."""
+    found = disruption.check_before_disruption(state, health or engine_health(), **own_node)
+    return {gate.name: gate for gate in found}
+
+
+def summary(gate):
+    return gate.value, gate.limit, gate.holds
 
 
 def cluster_whose_third_node_has(**fields):
@@ -38,18 +30,10 @@ def cluster_whose_third_node_has(**fields):
 
 
 def test_healthy_cluster_passes_all_gates_before_a_disruption():
-    found = check_before_disruption(live(), engine_health())
-    assert gate_names(found) == [
-        "engine_answers",
-        "nodes_live",
-        "nodes_settled",
-        "ranges_unavailable",
-        "ranges_underreplicated",
-        "ranges_steady",
-        "jobs_running",
-    ]
-    assert all(item.holds and not item.waived for item in found)
-    assert gate(found, "nodes_live") == ("3 of 3", "all", True)
+    gates = gates_of(live())
+    of_ranges = ["ranges_unavailable", "ranges_underreplicated", "ranges_steady"]
+    assert list(gates) == ["engine_answers", "nodes_live", "nodes_settled", *of_ranges, "jobs_running"]
+    assert all(gate.holds and not gate.waived for gate in gates.values())
 
 
 UNREADY = [pod(number, ready=False) for number in range(3)]
@@ -57,71 +41,58 @@ CRASHED = pod(0, ready=False, waiting=("CrashLoopBackOff", "back-off 5m0s"))
 
 
 @pytest.mark.parametrize(
-    ("state", "known", "value", "why"),
+    ("state", "health", "value", "why"),
     [
-        pytest.param(
-            without_engine(live(), "timed out"), engine_health(), "unknown", "timed out", id="database-is-busy"
-        ),
-        pytest.param(live(), None, "unknown", "SQL", id="sql-does-not-answer"),
-        pytest.param(
-            without_engine(live(pods=UNREADY), "timed out"),
-            engine_health(),
-            "unknown",
-            "timed out",
-            id="probes-fail-too",
-        ),
-        pytest.param(
-            without_engine(live(pods=[CRASHED, *UNREADY[1:]]), "late"), None, "unknown", "late", id="one-pod-crashes"
-        ),
-        pytest.param(without_engine(live(pods=[CRASHED]), "no pod"), None, "no", "CrashLoopBackOff", id="pods-crash"),
+        (without_engine(live(), "timed out"), engine_health(), "unknown", "timed out"),
+        (live(), None, "unknown", "SQL"),
+        (without_engine(live(pods=UNREADY), "timed out"), engine_health(), "unknown", "timed out"),
+        (without_engine(live(pods=[CRASHED, *UNREADY[1:]]), "late"), None, "unknown", "late"),
+        (without_engine(live(pods=[CRASHED]), "no pod"), None, "no", "CrashLoopBackOff"),
     ],
+    ids=["database-is-busy", "sql-does-not-answer", "probes-fail-too", "one-pod-crashes", "pods-crash"],
 )
-def test_only_gate_engine_answers_is_checked_before_a_disruption_if_no_database_node_answers(state, known, value, why):
-    found = check_before_disruption(state, known)
-    assert gate_names(found) == ["engine_answers"] and why in found[0].sentence
-    assert gate(found, "engine_answers") == (value, "yes", False)
-    assert found[0].makes_run_wait is (value == "unknown")
+def test_only_gate_engine_answers_is_checked_before_a_disruption_if_no_database_node_answers(state, health, value, why):
+    (gate,) = disruption.check_before_disruption(state, health)
+    assert (gate.name, *summary(gate)) == ("engine_answers", value, "yes", False) and why in gate.sentence
+    assert gate.makes_run_wait is (value == "unknown")
 
 
 @pytest.mark.parametrize("fields", [{"is_live": False}, {"is_available": False}, {"is_live": None}], ids=str)
 def test_gate_nodes_live_fails_if_a_node_is_not_live(fields):
-    found = check_before_disruption(cluster_whose_third_node_has(**fields), engine_health())
-    assert gate(found, "nodes_live") == ("3 of 4", "all", False)
-    text = gate_sentence(found, "nodes_live")
-    assert text.startswith("Node 3 is not live: kw-2 ") and "kaiwudb_node=kw-2" in text
-    itself = check_before_disruption(cluster_whose_third_node_has(**fields), engine_health(), 3)
-    assert gate(itself, "nodes_live") == ("3 of 3 others", "all", True)
+    state = cluster_whose_third_node_has(**fields)
+    gate = gates_of(state)["nodes_live"]
+    assert summary(gate) == ("3 of 4", "all", False)
+    assert gate.sentence.startswith("Node 3 is not live: kw-2 ") and "kaiwudb_node=kw-2" in gate.sentence
+    assert summary(gates_of(state, node_id=3)["nodes_live"]) == ("3 of 3 others", "all", True)
 
 
 @pytest.mark.parametrize(
     ("node", "remedy"),
     [
-        pytest.param(None, "kaiwudb_node=kw-2).", id="missing"),
-        pytest.param(kube_node("w3", ready=False), "Bring w3 back", id="not-ready"),
-        pytest.param(kube_node("w3", cordoned=True), "kubectl uncordon w3", id="cordoned"),
-        pytest.param(
-            kube_node("w3", taints=[{"key": "gpu", "effect": "NoExecute"}]), "kubectl taint node w3 gpu-", id="tainted"
-        ),
+        (None, "kaiwudb_node=kw-2)."),
+        (kube_node("w3", ready=False), "Bring w3 back"),
+        (kube_node("w3", cordoned=True), "kubectl uncordon w3"),
+        (kube_node("w3", taints=[{"key": "gpu", "effect": "NoExecute"}]), "kubectl taint node w3 gpu-"),
     ],
 )
 def test_remedy_of_gate_nodes_live_for_a_dead_node_depends_on_its_kubernetes_node(node, remedy):
     waiting = pod(2, phase="Pending", unschedulable="0/4 nodes are available")
     del waiting["spec"]["nodeName"]
     rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False)]
-    state = replace(live(nodes=rows, pods=[pod(0), pod(1), waiting]), kube_nodes={"w3": node})
-    assert remedy in gate_sentence(check_before_disruption(state, engine_health()), "nodes_live")
+    state = live(nodes=rows, pods=[pod(0), pod(1), waiting], kube_nodes={"w3": node})
+    assert remedy in gates_of(state)["nodes_live"].sentence
 
 
 def test_gate_nodes_live_advises_to_replace_a_pod_that_lost_its_data():
     """Its claim was deleted, so no pod can bring the dead node back."""
     state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
-    text = gate_sentence(check_before_disruption(state, engine_health()), "nodes_live")
-    assert "kw-1 has lost its data" in text and "kaiwudb_node=kw-1" in text
+    text = gates_of(state)["nodes_live"].sentence
+    assert "kw-1 has lost" in text and "kaiwudb_node=kw-1" in text
 
 
 def test_gate_nodes_live_ignores_decommissioned_nodes():
     state = live(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3), removed_row(5)])
-    assert gate(check_before_disruption(state, engine_health()), "nodes_live") == ("3 of 3", "all", True)
+    assert summary(gates_of(state)["nodes_live"]) == ("3 of 3", "all", True)
 
 
 @pytest.mark.parametrize(
@@ -133,26 +104,23 @@ def test_gate_nodes_live_ignores_decommissioned_nodes():
     ],
 )
 def test_gate_nodes_settled_fails_while_a_node_leaves_or_starts(state, subject):
-    found = check_before_disruption(state, engine_health())
-    assert gate(found, "nodes_settled") == ("1", "≤ 0", False)
-    assert f": {subject}." in gate_sentence(found, "nodes_settled")
-    itself = check_before_disruption(state, engine_health(), 3, "kw-2")
-    assert gate(itself, "nodes_settled") == ("0", "≤ 0", True)
+    gate = gates_of(state)["nodes_settled"]
+    assert summary(gate) == ("1", "≤ 0", False) and f": {subject}." in gate.sentence
+    assert summary(gates_of(state, node_id=3, pod="kw-2")["nodes_settled"]) == ("0", "≤ 0", True)
 
 
 def test_gate_ranges_unavailable_fails_if_a_range_has_no_live_majority():
     state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2, is_live=False)])
-    found = check_before_disruption(state, engine_health(ranges(count=6)))
-    assert gate(found, "ranges_unavailable") == ("6", "≤ 0", False)
+    gate = gates_of(state, engine_health(ranges(count=6)))["ranges_unavailable"]
     shown = ", ".join(f"{number} (bank.accounts)" for number in range(1, 6))
-    assert f"{shown} and 1 more" in gate_sentence(found, "ranges_unavailable")
+    assert summary(gate) == ("6", "≤ 0", False) and f"{shown} and 1 more" in gate.sentence
 
 
 def test_gate_ranges_underreplicated_fails_if_a_range_lacks_a_replica():
-    found = check_before_disruption(live(), engine_health([*ranges(count=2)[1:], *ranges((1, 2), count=1, name="")]))
-    assert gate(found, "ranges_unavailable") == ("0", "≤ 0", True)
-    assert gate(found, "ranges_underreplicated") == ("1", "≤ 0", False)
-    assert "1 (system)" in gate_sentence(found, "ranges_underreplicated")
+    gates = gates_of(live(), engine_health([*ranges(count=2)[1:], *ranges((1, 2), count=1, name="")]))
+    assert summary(gates["ranges_unavailable"]) == ("0", "≤ 0", True)
+    assert summary(gates["ranges_underreplicated"]) == ("1", "≤ 0", False)
+    assert "1 (system)" in gates["ranges_underreplicated"].sentence
 
 
 @pytest.mark.parametrize(
@@ -161,12 +129,10 @@ def test_gate_ranges_underreplicated_fails_if_a_range_lacks_a_replica():
 )
 def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_enough(whole_for, value, holds):
     """One reading is not enough: a node that has just died may still count as live."""
-    found = check_before_disruption(live(), engine_health(whole_for=whole_for, apart=15.0))
-    assert gate(found, "ranges_steady") == (value, "≥ 15 s", holds)
-    assert "15 s" in gate_sentence(found, "ranges_steady")
-    lacking = check_before_disruption(live(), engine_health(ranges((1, 2)), apart=15.0))
-    assert gate(lacking, "ranges_steady") == ("0 s", "≥ 15 s", False)
-    assert "15 s" not in gate_sentence(lacking, "ranges_steady")
+    gate = gates_of(live(), engine_health(whole_for=whole_for, apart=15.0))["ranges_steady"]
+    assert summary(gate) == (value, "≥ 15 s", holds) and "15 s" in gate.sentence
+    lacking = gates_of(live(), engine_health(ranges((1, 2)), apart=15.0))["ranges_steady"]
+    assert summary(lacking) == ("0 s", "≥ 15 s", False) and "15 s" not in lacking.sentence
 
 
 @pytest.mark.parametrize(
@@ -176,9 +142,9 @@ def test_gate_ranges_steady_passes_once_ranges_were_fully_replicated_for_long_en
      ("TS TXN", "root", False), ("RESTART HISTORY", "root", False), ("SCHEMA CHANGE GC", "root", False), ("AUTO CREATE STATS", "root", False)],
 )  # fmt: skip
 def test_gate_jobs_running_counts_jobs_of_users_but_no_background_jobs(kind, user, blocks):
-    found = check_before_disruption(live(), engine_health(jobs=[Job("77", kind, user), Job("1", "TS TXN")]))
-    assert gate(found, "jobs_running") == ("1" if blocks else "0", "≤ 0", not blocks)
-    assert (f"{kind} 77" in gate_sentence(found, "jobs_running")) is blocks
+    gate = gates_of(live(), engine_health(jobs=[Job("77", kind, user), Job("1", "TS TXN")]))["jobs_running"]
+    assert summary(gate) == ("1" if blocks else "0", "≤ 0", not blocks)
+    assert (f"{kind} 77" in gate.sentence) is blocks
 
 
 @pytest.mark.parametrize(
@@ -193,10 +159,9 @@ def test_gate_jobs_running_counts_jobs_of_users_but_no_background_jobs(kind, use
 )  # fmt: skip
 def test_gate_majority_kept_still_fails_if_other_gates_are_waived(replicas, waive, short):
     """One of four nodes is dead, and node 2 is about to stop too."""
-    rows = [row(1, 0), row(2, 1), row(3, 2, is_live=False, is_available=False), row(4, 3)]
-    found = disruption.check_majority_without_node(
-        live(4, nodes=rows), engine_health(ranges(replicas, wanted=len(replicas))), 2, waive
-    )
+    state = cluster_whose_third_node_has(is_live=False, is_available=False)
+    health = engine_health(ranges(replicas, wanted=len(replicas)))
+    found = disruption.check_majority_without_node(state, health, 2, waive)
     assert (found.value, found.holds) == (short, short == "0")
     assert found.name not in gate_catalog.WAIVABLE
 

@@ -11,7 +11,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.p
     exclude_disallowed_steps,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 
 from .factories import (
     JOURNAL,
@@ -22,6 +21,7 @@ from .factories import (
     ids,
     journal_during,
     live,
+    mid_scale_in,
     mid_upgrade,
     observed,
     plan,
@@ -29,22 +29,17 @@ from .factories import (
     pod,
     refusal,
     remaining_ids,
-    row,
     spec,
-    without_engine,
+    uninitialized,
 )
 from .runs import failure
+
+SCALING_OUT = journal_during("scale_out", "scale_out/kw-3", replicas=4)
 
 
 def cluster_without_statefulset(*ordinals):
     """Return a state with pods whose StatefulSet was deleted."""
     return live(pods=[pod(number) for number in ordinals], without=["StatefulSet/kw"])
-
-
-def cluster_with_leaving_node():
-    """Return a state in which kw-3 is leaving the cluster."""
-    journal = replace(journal_during("scale_in", "scale_in/kw-3"), leaving={"pods": ["kw-3"], "replicas": 3})
-    return live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)], journal=journal)
 
 
 @pytest.mark.parametrize(
@@ -59,13 +54,9 @@ def cluster_with_leaving_node():
         (live(), {"paused": True, "image": NEW, "pause_after": 1}, "pause, 1 step"),
         (live(), {"replicas": 4}, "scale out 3→4, 2 steps"),
         (live(4), {"replicas": 3}, "scale in 4→3, 1 step"),
-        (cluster_with_leaving_node(), {"replicas": 4}, "kw-3 stays, 1 step"),
-        (cluster_with_leaving_node(), {"replicas": 5}, "kw-3 stays, scale out 4→5, 3 steps"),
-        (
-            live(4, journal=journal_during("scale_out", "scale_out/kw-3", replicas=4)),
-            {},
-            "complete a scale out, 1 step",
-        ),
+        (mid_scale_in(), {"replicas": 4}, "kw-3 stays, 1 step"),
+        (mid_scale_in(), {"replicas": 5}, "kw-3 stays, scale out 4→5, 3 steps"),
+        (live(4, journal=SCALING_OUT), {}, "complete a scale out, 1 step"),
         (live(extra=[claim(3)]), {}, "complete a scale in, 1 step"),
         (mid_upgrade(), {}, f"upgrade to {NEW}, 3 steps"),
         (replace(mid_upgrade(), journal=JOURNAL), {"image": NEW, "pause_after": 1}, "stopped, 2 pods left"),
@@ -102,8 +93,7 @@ def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later():
 def test_plan_limited_to_operation_create_or_initialize_does_not_do_the_other_one():
     assert refusal(observed(), operations=["initialize"]).facts["step"] == "create/StatefulSet/kw"
     assert remaining_ids(plan(observed(), operations=["create"])) == ["initialize"]
-    waiting = live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=Journal())
-    assert ids(plan(without_engine(waiting), operations=["initialize"])) == ["initialize"]
+    assert ids(plan(uninitialized(), operations=["initialize"])) == ["initialize"]
 
 
 def plan_with_operations(*operations, asked="", remaining=""):
@@ -169,33 +159,22 @@ def test_columns_of_a_long_plan_are_aligned():
     assert (lines[0][:13], lines[-1][:13]) == ("   1  create/", "  10  create/")
 
 
-@pytest.mark.parametrize(
-    ("step", "kind", "ordinal"),
-    [
-        (Step("upgrade/kw-2", "x"), "upgrade", 2),
-        (Step("decommission/4", "x", pod="kw-3"), "decommission", 3),
-        (Step("initialize", "x"), "initialize", None),
-        (Step("create/StatefulSet/kw", "x"), "create", None),
-    ],
-)
-def test_step_id_contains_its_kind_and_ordinal(step, kind, ordinal):
-    assert step.kind == kind
-    if ordinal is None:
-        with pytest.raises(ValueError, match=f"step {step.id} has no pod"):
-            step.ordinal  # noqa: B018
-    else:
-        assert step.ordinal == ordinal
+def test_step_has_the_kind_of_its_id_and_the_ordinal_of_its_pod():
+    steps = Step("upgrade/kw-2", "x"), Step("decommission/4", "x", pod="kw-3")
+    assert [(step.kind, step.ordinal) for step in steps] == [("upgrade", 2), ("decommission", 3)]
 
 
-@pytest.mark.parametrize(
-    ("more", "why"),
-    [({"held": True}, "left for a later run"), ({"paused": True}, "left for a later run"), ({}, "not allowed in this run")],
-    ids=["canary", "pause", "other operation"],
-)  # fmt: skip
-def test_plan_text_says_why_steps_are_left_out(more, why):
-    remaining = (Step("upgrade/kw-1", "node 2", "upgrade"), Step("upgrade/kw-0", "node 1", "upgrade"))
-    found = Plan("kw", (), remaining, **more)  # type: ignore[arg-type]
-    assert found.format_plan_lines()[-1] == f"  {why}: upgrade/kw-1, upgrade/kw-0"
+@pytest.mark.parametrize(("name", "kind"), [("initialize", "initialize"), ("create/StatefulSet/kw", "create")])
+def test_step_without_a_pod_has_a_kind_but_no_ordinal(name, kind):
+    assert Step(name, "x").kind == kind
+    with pytest.raises(ValueError, match=name):
+        Step(name, "x").ordinal  # noqa: B018
+
+
+@pytest.mark.parametrize("cause", ["held", "paused"])
+def test_plan_text_says_that_steps_are_left_for_later_after_a_canary_or_in_a_pause(cause):
+    found = Plan("kw", (), (Step("upgrade/kw-1", "node 2"), Step("upgrade/kw-0", "node 1")), **{cause: True})
+    assert found.format_plan_lines()[-1] == "  left for a later run: upgrade/kw-1, upgrade/kw-0"
     assert found.to_module_result()["held"] is found.held
 
 

@@ -22,24 +22,26 @@ from .factories import (
     NEW,
     OLD,
     RETIRED,
+    THIRD_NODE_DEAD,
     WORKERS,
     claim,
     ids,
     journal_during,
     kube_node,
     live,
+    mid_scale_in,
     observed,
     plan,
     pod,
     refusal,
     remaining_ids,
-    row,
     spec,
     spec_for,
     statefulset,
     step_of,
+    uninitialized,
+    updated_statefulset,
     volume,
-    without_engine,
 )
 from .runs import refused
 
@@ -51,148 +53,83 @@ OBJECTS = [
     "create/Secret/kw-app",
 ]
 
-
 SET = "create/StatefulSet/kw"
-FRESH = Journal()
+INIT, SCALE_IN = [SET, "initialize"], ["scale_in/kw-3"]
 DYNAMIC = {"storage": "dynamic"}
 STAMP = {CLUSTER_ID: ID}
+UNINITIALIZED = uninitialized()
 
 
-# A cluster that was created and not initialised yet.
-UNINITIALIZED = without_engine(live(pods=[pod(number, ready=False) for number in range(3)], nodes=[], journal=FRESH))
+def assert_plan_has_steps(state, requested, steps):
+    found = plan(state, **requested)
+    assert ids(found) == steps
+    assert found.has_writing_steps is bool(set(steps) - {"settle"})
 
 
-def cluster_with_leaving_node(**more):
-    """Return a cluster from which kw-3 is being removed. C(more) has other fields of its journal."""
-    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
-    return live(4, nodes=rows, journal=replace(SCALING_IN, **{"leaving": {"pods": ["kw-3"], "replicas": 3}, **more}))
-
-
-REPAIRING, SCALING_IN = (
-    journal_during("reconfigure", "repair/Service/kw"),
-    journal_during("scale_in", "scale_in/kw-3", replicas=3),
+@pytest.mark.parametrize(
+    ("existing", "requested", "steps"),
+    [
+        ([], DYNAMIC, INIT),
+        ([], {"single_node": True}, ["volume/kw-0", SET, "remember"]),
+        ([volume(1)], {}, ["volume/kw-0", "volume/kw-2", *INIT]),
+        ([volume(at, uid=f"old-{at}") for at in range(3)], {}, ["free/kw-0", "free/kw-1", "free/kw-2", *INIT]),
+        ([volume(at, **STAMP) for at in range(3)], {}, [SET, "remember"]),
+    ],
+    ids=["storage class", "single node", "one volume exists", "kept by a removal", "of an initialised cluster"],
 )
-INIT = [SET, "initialize"]
+def test_plan_for_a_new_cluster_creates_its_objects_and_only_the_missing_volumes(existing, requested, steps):
+    assert_plan_has_steps(observed(*existing), requested, [*OBJECTS, *steps])
 
 
+OTHER_NOTATION = {"image": OLD, "replicas": "3", "storage_size": "10240Mi", "cache": ".25", "single_node": "false"}
+EARLY_SCALE_OUT = Journal(operation=Operation("scale_out", step="scale_out/kw-2"))
+UPGRADING = Operation("upgrade", step="prepull", image=OLD)
+REPAIRING = journal_during("reconfigure", "repair/Service/kw")
+SCALING_IN = journal_during("scale_in", "scale_in/kw-3", replicas=3)
+TWO_LEAVING = replace(JOURNAL, leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})
+JOINING = live(4, journal=journal_during("scale_out", "scale_out/kw-3"))
+LEFT_CLAIMS = live(extra=[claim(3), claim(4), {**claim(9), "metadata": {"name": "datadir-kw-backup"}}])
+NO_SERVICE_YET = live(without=["Service/kw"], journal=journal_during("create", SET))
+AT_LAST_POD = live(options=spec(image=NEW), journal=journal_during("upgrade", "upgrade/kw-0", image=NEW, replicas=3))
 PLANS = {
-    # ---- nothing there, or only volumes
-    "new cluster with a storage class": (observed(), DYNAMIC, [*OBJECTS, *INIT]),
-    "new single node": (observed(), {"single_node": True}, [*OBJECTS, "volume/kw-0", SET, "remember"]),
-    "one volume already created": (observed(volume(1)), {}, [*OBJECTS, "volume/kw-0", "volume/kw-2", *INIT]),
-    "volumes kept by a removal": (
-        observed(*(volume(number, uid=f"old-{number}") for number in range(3))),
-        {},
-        [*OBJECTS, "free/kw-0", "free/kw-1", "free/kw-2", *INIT],
-    ),
-    "volumes of an initialised cluster": (
-        observed(*(volume(number, **STAMP) for number in range(3))),
-        {},
-        [*OBJECTS, SET, "remember"],
-    ),
     # ---- created, initialised, settled
     "created, not initialised": (UNINITIALIZED, {}, ["initialize"]),
     "created with another template": (UNINITIALIZED, {"cache": "1GiB"}, INIT),
-    "created during a scale out": (
-        replace(
-            UNINITIALIZED, journal=replace(FRESH, operation=journal_during("scale_out", "scale_out/kw-2").operation)
-        ),
-        {},
-        ["initialize"],
-    ),
-    "initialised, but not in the journal": (live(journal=FRESH), {}, ["remember"]),
+    "created during a scale out": (replace(UNINITIALIZED, journal=EARLY_SCALE_OUT), {}, ["initialize"]),
+    "initialised, but not in the journal": (live(journal=Journal()), {}, ["remember"]),
     "settled": (live(), {}, []),
-    "same option values in another notation": (
-        live(),
-        {"image": OLD, "replicas": "3", "storage_size": "10240Mi", "cache": ".25", "single_node": "false"},
-        [],
-    ),
+    "same option values in another notation": (live(), OTHER_NOTATION, []),
     "pod not ready": (live(pods=[pod(0), pod(1), pod(2, ready=False)]), {}, ["settle"]),
     "pod missing": (live(pods=[pod(0), pod(1)]), {}, ["settle"]),
-    "node not live": (
-        live(nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)]),
-        {},
-        ["settle"],
-    ),
+    "node not live": (live(nodes=THIRD_NODE_DEAD), {}, ["settle"]),
     # ---- nodes that leave
     "five nodes, replicas not given": (live(5), {}, []),
-    "scale-in under way, replicas not given": (cluster_with_leaving_node(), {}, ["scale_in/kw-3"]),
-    "scale-in under way, same replicas requested": (cluster_with_leaving_node(), {"replicas": 3}, ["scale_in/kw-3"]),
-    "scale-in interrupted by an upgrade": (
-        cluster_with_leaving_node(operation=Operation("upgrade", step="prepull", image=OLD)),
-        {},
-        ["scale_in/kw-3"],
-    ),
-    "scale-in recorded only as leaving nodes": (
-        cluster_with_leaving_node(operation=Operation()),
-        {},
-        ["scale_in/kw-3"],
-    ),
-    "recorded scale-in cancelled by the old replicas": (
-        cluster_with_leaving_node(operation=Operation()),
-        {"replicas": 4},
-        ["recommission/kw-3"],
-    ),
-    "one of two leaving nodes requested again": (
-        live(5, journal=replace(JOURNAL, leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})),
-        {"replicas": 4},
-        ["scale_in/kw-4"],
-    ),
-    "node decommissioned by hand": (cluster_with_leaving_node(operation=Operation(), leaving={}), {}, []),
-    "scale-in killed before it deleted the claim": (
-        live(3, extra=[claim(3), volume(3, uid="claim-3")], journal=SCALING_IN),
-        {},
-        ["scale_in/kw-3"],
-    ),
-    "scale-in killed right before its end": (live(3, journal=SCALING_IN), {}, ["scale_in/kw-3"]),
-    "claim retained after a scale-in": (live(3, extra=[claim(3, **RETIRED)]), {}, []),
-    "claims without pods": (
-        live(3, extra=[claim(3), claim(4), {**claim(9), "metadata": {"name": "datadir-kw-backup"}}]),
-        {},
-        ["scale_in/kw-4", "scale_in/kw-3"],
-    ),
-    "claims without pods, one needed again": (
-        live(3, extra=[claim(3), claim(4)]),
-        {"replicas": 4},
-        ["volume/kw-3", "scale_in/kw-4", "scale_out/kw-3"],
-    ),
+    "scale-in under way, replicas not given": (mid_scale_in(), {}, SCALE_IN),
+    "scale-in under way, same replicas requested": (mid_scale_in(), {"replicas": 3}, SCALE_IN),
+    "scale-in interrupted by an upgrade": (mid_scale_in(operation=UPGRADING), {}, SCALE_IN),
+    "scale-in recorded only as leaving nodes": (mid_scale_in(operation=Operation()), {}, SCALE_IN),
+    "recorded scale-in cancelled": (mid_scale_in(operation=Operation()), {"replicas": 4}, ["recommission/kw-3"]),
+    "one of two leaving nodes requested again": (live(5, journal=TWO_LEAVING), {"replicas": 4}, ["scale_in/kw-4"]),
+    "node decommissioned by hand": (mid_scale_in(operation=Operation(), leaving={}), {}, []),
+    "scale-in left its claim": (live(extra=[claim(3), volume(3, uid="claim-3")], journal=SCALING_IN), {}, SCALE_IN),
+    "scale-in killed right before its end": (live(journal=SCALING_IN), {}, SCALE_IN),
+    "claim retained after a scale-in": (live(extra=[claim(3, **RETIRED)]), {}, []),
+    "claims without pods": (LEFT_CLAIMS, {}, ["scale_in/kw-4", "scale_in/kw-3"]),
+    "one of these needed again": (LEFT_CLAIMS, {"replicas": 4}, ["volume/kw-3", "scale_in/kw-4", "scale_out/kw-3"]),
     # ---- a run that was killed
-    "Service missing after an interrupted create": (
-        live(without=["Service/kw"], journal=journal_during("create", SET)),
-        {},
-        ["create/Service/kw", SET],
-    ),
+    "Service missing after an interrupted create": (NO_SERVICE_YET, {}, ["create/Service/kw", SET]),
     "initialize interrupted": (live(journal=journal_during("initialize", "initialize")), {}, ["initialize"]),
-    "scale-out interrupted while the node joins": (
-        live(4, journal=journal_during("scale_out", "scale_out/kw-3")),
-        {},
-        ["scale_out/kw-3"],
-    ),
-    "scale-out interrupted, and its pod not wanted any more": (
-        live(4, journal=journal_during("scale_out", "scale_out/kw-3")),
-        {"replicas": 3},
-        ["scale_in/kw-3"],
-    ),
-    "repair interrupted, scale-out requested": (
-        live(journal=REPAIRING),
-        {"replicas": 4},
-        ["volume/kw-3", "scale_out/kw-3"],
-    ),
+    "scale-out interrupted while the node joins": (JOINING, {}, ["scale_out/kw-3"]),
+    "scale-out interrupted, and its pod not wanted any more": (JOINING, {"replicas": 3}, SCALE_IN),
+    "repair interrupted, scale-out": (live(journal=REPAIRING), {"replicas": 4}, ["volume/kw-3", "scale_out/kw-3"]),
     "repair complete, pods down": (live(pods=[pod(0), pod(1)], journal=REPAIRING), {}, ["settle", "close"]),
-    "upgrade interrupted at its last pod": (
-        live(options=spec(image=NEW), journal=journal_during("upgrade", "upgrade/kw-0", image=NEW, replicas=3)),
-        {},
-        ["upgrade/kw-0"],
-    ),
+    "upgrade interrupted at its last pod": (AT_LAST_POD, {}, ["upgrade/kw-0"]),
 }
 
 
 @pytest.mark.parametrize("case", PLANS)
-def test_plan_for_an_observed_state_has_only_the_needed_steps(case):
-    state, given, steps = PLANS[case]
-    found = plan(state, **given)
-    assert ids(found) == steps
-    assert found.has_writing_steps is bool(set(steps) - {"settle"})
+def test_plan_for_an_existing_cluster_has_only_the_needed_steps(case):
+    assert_plan_has_steps(*PLANS[case])
 
 
 def test_new_cluster_gets_objects_volumes_statefulset_and_initialize():
@@ -206,7 +143,7 @@ def test_new_cluster_gets_objects_volumes_statefulset_and_initialize():
         "volume/kw-1", f"10Gi on w2, {path}", "create", node="w2", directory=path, choice=choice
     )
     assert found.changes == {
-        **{f"{name.removeprefix('create/')}": (None, "created") for name in OBJECTS},
+        **{name.removeprefix("create/"): (None, "created") for name in OBJECTS},
         **{f"PersistentVolume/db.kw-{number}": (None, f"10Gi on w{number + 1}") for number in range(3)},
         "StatefulSet/kw spec.replicas": (None, 3), "StatefulSet/kw image": (None, OLD),
     }  # fmt: skip
@@ -242,9 +179,8 @@ def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes
     dynamic = live(options=spec(**DYNAMIC))
     says = "4 replicas need as many Kubernetes nodes with anti_affinity=required, but only 3 can be used"
     assert refusal(dynamic, WORKERS[:3], replicas=4).why == says
-    assert (
-        refusal(dynamic, [*WORKERS[:3], kube_node("w4", cordoned=True)], replicas=4).why == f"{says} (w4 is cordoned)"
-    )
+    one_cordoned = [*WORKERS[:3], kube_node("w4", cordoned=True)]
+    assert refusal(dynamic, one_cordoned, replicas=4).why == f"{says} (w4 is cordoned)"
     assert ids(plan(dynamic, WORKERS[:2])) == [], "no pod is added"
     assert ids(plan(dynamic, None, replicas=4)) == ["scale_out/kw-3"], "nobody knows, so nobody refuses"
     together = live(options=spec(**DYNAMIC, anti_affinity="preferred"))
@@ -275,16 +211,16 @@ def test_plan_of_deploy_has_no_steps_for_an_unfinished_operation_of_the_decommis
 
 
 def test_plan_of_a_run_that_may_not_upgrade_still_has_the_step_that_waits_for_a_pod_that_is_down():
-    half = statefulset(spec(image=NEW), partition=2)
-    half["status"]["updateRevision"] = "r2"
     pods = [pod(0), pod(1, ready=False), pod(2, image=NEW, revision="r2")]
-    found = plan(live(options=spec(image=NEW), sts=half, pods=pods), operations=["scale_out"])
+    found = plan(
+        live(options=spec(image=NEW), sts=updated_statefulset(2, image=NEW), pods=pods), operations=["scale_out"]
+    )
     assert ids(found) == ["settle"] and "upgrade/kw-1" in remaining_ids(found)
     assert ids(plan(UNINITIALIZED, operations=["create"])) == [], "no pod serves before init"
 
 
 def test_plan_initializes_before_a_scale_out_and_is_refused_if_the_run_may_only_scale_out():
-    begun = live(journal=replace(FRESH, operation=journal_during("initialize", "initialize").operation))
+    begun = live(journal=Journal(operation=Operation("initialize", step="initialize")))
     assert ids(plan(begun, replicas=4)) == ["volume/kw-3", "initialize", "scale_out/kw-3"]
     error = refusal(begun, replicas=4, operations=["scale_out"])
     assert error.reason == "operation_not_allowed" and "initialised" in error.msg
@@ -297,13 +233,12 @@ def cluster_without_statefulset(**options):
 
 
 def test_plan_for_running_pods_without_a_statefulset_creates_one_with_their_options():
-    found = plan(cluster_without_statefulset(cache="1GiB"))
+    state = cluster_without_statefulset(cache="1GiB")
+    found = plan(state)
     assert ids(found) == [SET, "settle"]
     assert found.steps[0].title == f"4 pods of {OLD}, with the pods that run already"
     assert found.changes == {"StatefulSet/kw spec.replicas": (None, 4), "StatefulSet/kw image": (None, OLD)}
-    assert spec_for(cluster_without_statefulset(cache="1GiB")).cache == "1GiB", (
-        "with the options that the journal kept"
-    )
+    assert spec_for(state).cache == "1GiB", "with the options that the journal kept"
 
 
 @pytest.mark.parametrize(
