@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What a run reads from Kubernetes while it plans, and the refusals and warnings that it passes on."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -35,9 +34,7 @@ def forbid_listing(world, monkeypatch, forbidden_kind):
 
 @pytest.mark.parametrize("storage", [{}, {"storage": "dynamic"}])
 @pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
-def test_planning_a_new_cluster_with_a_storage_class_works_if_volumes_or_nodes_cannot_be_listed(
-    empty_world, monkeypatch, storage, kind
-):
+def test_storage_class_is_planned_even_if_volumes_or_nodes_cannot_be_listed(empty_world, monkeypatch, storage, kind):
     forbid_listing(empty_world, monkeypatch, kind)
     requested = {"image": NEWER, "security": "insecure", **storage}
     assert run_once(empty_world, options=requested, check=True)["steps"][-1] == "initialize"
@@ -45,9 +42,7 @@ def test_planning_a_new_cluster_with_a_storage_class_works_if_volumes_or_nodes_c
 
 @pytest.mark.parametrize("storage", [{}, {"storage": "local"}])
 @pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
-def test_planning_refuses_new_local_volumes_if_volumes_or_nodes_cannot_be_listed(
-    empty_world, monkeypatch, storage, kind
-):
+def test_local_volumes_are_refused_if_volumes_or_nodes_cannot_be_listed(empty_world, monkeypatch, storage, kind):
     empty_world.provisions = False
     forbid_listing(empty_world, monkeypatch, kind)
     with refused("api_forbidden", status=403, untouched=empty_world):
@@ -84,15 +79,12 @@ def test_planning_for_volumes_only_gives_a_headline_that_says_what_is_created(em
 
 
 @pytest.mark.parametrize("has_namespace", [True, False])
-def test_cluster_of_the_same_name_elsewhere_causes_a_warning_only_in_a_new_namespace(
-    empty_world, monkeypatch, has_namespace
-):
+def test_same_name_elsewhere_causes_a_warning_only_in_a_new_namespace(empty_world, monkeypatch, has_namespace):
     monkeypatch.setattr(planning, "warn_of_same_name_in_other_namespace", lambda *_args: ["same name"])
     if not has_namespace:
         del empty_world.objects["Namespace", "db"]
-    assert (
-        "same name" in run_once(empty_world, options=NEW_WITH_NAMESPACE, check=True)["warnings"]
-    ) is not has_namespace
+    warnings = run_once(empty_world, options=NEW_WITH_NAMESPACE, check=True)["warnings"]
+    assert ("same name" in warnings) is not has_namespace
 
 
 @pytest.mark.parametrize(

@@ -16,8 +16,6 @@ from .factories import NEW, claim, kube_node, live, pod, spec, spec_for
 from .fakes import Client, Clock, copied
 from .runs import context
 
-LATER_PODS = ("kw-1", "kw-0")
-
 
 def node_with_memory(name, memory="25Gi", **more):
     made = kube_node(name, **more)
@@ -25,54 +23,50 @@ def node_with_memory(name, memory="25Gi", **more):
     return {"apiVersion": "v1", "kind": "Node", **made}
 
 
-WORKERS = node_with_memory("w1"), node_with_memory("w2"), node_with_memory("w3")
-CLAIM = claim(2)
-CLAIM["spec"]["volumeName"] = "pv-2"
+W1, W2, W3 = map(node_with_memory, ("w1", "w2", "w3"))
+CLAIM = {**claim(2), "spec": {"volumeName": "pv-2"}}
 
 
-def rescheduling_gate(*nodes, seen=None, refuse="", **requested):
-    """Return the gate before the restart of kw-2 and then of the others, for a run with these options.
+def gate_on(*nodes, seen=None, refuse="", **requested):
+    """Return gate place_kept before all pods restart with these options, or without any with a new image.
 
-    Args:
-        refuse: A kind of objects that the account may not read.
+    The account may not read objects of the kind C(refuse).
     """
     seen = seen or live()
     client = Client(Clock(), *nodes)
     if refuse:
         client.fail["get" if refuse == "Node" else "list", refuse] = KubeError(403, "Forbidden", "may not")
-    options = tuple(name for name in requested if name != "image")
-    step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", options=options, later_pods=LATER_PODS)
-    return restart_gates.check_pods_could_start_again(
-        context(client, seen, spec_for(seen, **requested)), step, ["kw-2", *LATER_PODS]
-    )
+    step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", options=tuple(requested))
+    ctx = context(client, seen, spec_for(seen, **(requested or {"image": NEW})))
+    return restart_gates.check_pods_could_start_again(ctx, step, ["kw-2", "kw-1", "kw-0"])
 
 
 def test_restart_is_refused_if_the_node_of_a_later_pod_is_cordoned():
-    found = rescheduling_gate(node_with_memory("w1", cordoned=True), image=NEW)
+    found = gate_on(node_with_memory("w1", cordoned=True))
     assert (found.value, found.holds, found.makes_run_wait) == ("1", False, False)
     assert found.sentence.startswith("kw-0 ") and "kubectl uncordon w1" in found.sentence
-    assert rescheduling_gate(image=NEW).holds
+    assert gate_on().holds
 
 
 def test_restart_is_refused_after_a_new_taint_or_a_removed_label():
     new = node_with_memory("w3", taints=[{"key": "dedicated", "value": "web", "effect": "NoSchedule"}])
-    assert "dedicated:NoSchedule" in rescheduling_gate(new, image=NEW).sentence
+    assert "dedicated:NoSchedule" in gate_on(new).sentence
     nodes = node_with_memory("w3", disk="hdd"), node_with_memory("w2", disk="ssd"), node_with_memory("w1", disk="ssd")
-    assert "node_selector={'disk': 'ssd'}" in rescheduling_gate(*nodes, node_selector={"disk": "ssd"}).sentence
+    assert "node_selector={'disk': 'ssd'}" in gate_on(*nodes, node_selector={"disk": "ssd"}).sentence
 
 
 def test_gate_that_a_pod_can_be_scheduled_again_waits_for_a_kubernetes_node_that_is_not_ready():
-    found = rescheduling_gate(node_with_memory("w3", ready=False), image=NEW)
+    found = gate_on(node_with_memory("w3", ready=False))
     assert not found.holds and found.makes_run_wait
 
 
 @pytest.mark.parametrize("memory", ["64Gi", "26Gi"])
 def test_restart_is_refused_if_no_node_has_the_requested_memory(memory):
-    found = rescheduling_gate(*WORKERS, memory=memory, cache="1GiB")
+    found = gate_on(W1, W2, W3, memory=memory, cache="1GiB")
     assert found.value == "3" and not found.makes_run_wait
     assert "25.0 GiB" in found.sentence and f"{memory[:2]}.0 GiB" in found.sentence
     assert f"memory={memory}" in found.sentence and "forget=memory" in found.sentence
-    assert rescheduling_gate(*WORKERS, memory="24Gi").holds
+    assert gate_on(W1, W2, W3, memory="24Gi").holds
 
 
 def other_pod_requesting(memory, **status):
@@ -81,26 +75,22 @@ def other_pod_requesting(memory, **status):
 
 
 def test_restart_is_refused_if_larger_requests_do_not_fit_beside_other_pods():
-    nodes = [node_with_memory("w3"), other_pod_requesting("20Gi")]
-    found = rescheduling_gate(*nodes, memory="8Gi")
+    nodes = [W3, other_pod_requesting("20Gi")]
+    found = gate_on(*nodes, memory="8Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "8.0 GiB"]
-    assert rescheduling_gate(*nodes, memory="5Gi").holds
-    assert rescheduling_gate(
-        node_with_memory("w3"), other_pod_requesting("20Gi", phase="Succeeded"), memory="8Gi"
-    ).holds
-    assert rescheduling_gate(*nodes, memory="8Gi", refuse="Pod").holds, (
-        "whoever may not see them knows what the node has"
-    )
-    assert rescheduling_gate(*nodes, image=NEW).holds, "what it has already is free once it has ended"
+    assert gate_on(*nodes, memory="5Gi").holds
+    assert gate_on(W3, other_pod_requesting("20Gi", phase="Succeeded"), memory="8Gi").holds
+    assert gate_on(*nodes, memory="8Gi", refuse="Pod").holds, "only the size of the node is known"
+    assert gate_on(*nodes).holds, "what it has already is free once it has ended"
 
 
 def test_restart_is_allowed_if_only_pods_of_lower_priority_take_the_room():
     seen = live()
     seen.pods["kw-2"]["spec"]["priority"] = 1000
-    assert rescheduling_gate(node_with_memory("w3"), other_pod_requesting("20Gi"), seen=seen, memory="8Gi").holds
+    assert gate_on(W3, other_pod_requesting("20Gi"), seen=seen, memory="8Gi").holds
     equal = other_pod_requesting("20Gi")
     equal["spec"]["priority"] = 1000
-    assert not rescheduling_gate(node_with_memory("w3"), equal, seen=seen, memory="8Gi").holds
+    assert not gate_on(W3, equal, seen=seen, memory="8Gi").holds
 
 
 def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added():
@@ -109,21 +99,21 @@ def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added():
     given = {"key": "dedicated", "operator": "Exists"}
     seen = live()
     seen.pods["kw-2"]["spec"]["tolerations"] = [given]
-    assert rescheduling_gate(kept, seen=seen, image=NEW).holds
-    assert rescheduling_gate(kept, seen=seen, memory="8Gi").holds
+    assert gate_on(kept, seen=seen).holds
+    assert gate_on(kept, seen=seen, memory="8Gi").holds
     seen.statefulset_or_raise["spec"]["template"]["spec"]["tolerations"] = [given]
-    assert not rescheduling_gate(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
+    assert not gate_on(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
 
 
 def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node():
     seen = live(options=spec(tolerations=[{"operator": "Exists"}]))
-    assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=seen, image=NEW).holds
+    assert gate_on(node_with_memory("w3", cordoned=True), seen=seen).holds
 
 
 def test_refusal_of_a_pod_that_cannot_be_scheduled_again_masks_secrets_in_pod_overrides():
     container = {"name": "beside", "image": "x", "env": [{"name": "DB_PASSWORD", "value": "correct horse"}]}
     overrides = {"spec": {"nodeSelector": {"disk": "ssd"}, "containers": [container]}}
-    sentence = rescheduling_gate(node_with_memory("w3"), pod_overrides=overrides).sentence
+    sentence = gate_on(W3, pod_overrides=overrides).sentence
     assert "Correct pod_overrides={" in sentence and "DB_PASSWORD" in sentence and "horse" not in sentence
 
 
@@ -146,22 +136,22 @@ def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods():
     """Each pod alone would fit beside the others as they are now, but the last one would not find room."""
     shared = [pod(0), pod(1), pod(2)]
     for made in shared:
-        made["kind"], made["spec"]["nodeName"] = "Pod", "w1"
+        made["spec"]["nodeName"] = "w1"
         made["spec"]["containers"][0]["resources"] = {"requests": {"memory": "4Gi"}}
     seen = live(options=spec(anti_affinity="preferred"), pods=shared)
-    assert rescheduling_gate(node_with_memory("w1"), *shared, seen=seen, memory="8Gi").holds
-    found = rescheduling_gate(node_with_memory("w1"), *shared, seen=seen, memory="10Gi")
+    assert gate_on(W1, *shared, seen=seen, memory="8Gi").holds
+    found = gate_on(W1, *shared, seen=seen, memory="10Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "10.0 GiB"]
 
 
 def test_restart_is_allowed_if_nodes_cannot_be_read():
-    found = rescheduling_gate(node_with_memory("w1", cordoned=True), image=NEW, refuse="Node")
+    found = gate_on(node_with_memory("w1", cordoned=True), refuse="Node")
     assert found.holds and found.format_gate_line() == "place_kept nodes may not be read (≤ 0)"
 
 
 def test_cordoned_node_of_a_missing_pod_does_not_prevent_a_restart():
     down = live(pods=[pod(0), pod(1)])
-    assert rescheduling_gate(node_with_memory("w3", cordoned=True), seen=down, image=NEW).holds
+    assert gate_on(node_with_memory("w3", cordoned=True), seen=down).holds
 
 
 def test_restart_is_allowed_if_the_volume_can_move_to_another_node():
@@ -170,14 +160,12 @@ def test_restart_is_allowed_if_the_volume_can_move_to_another_node():
     volume = {"kind": "PersistentVolume", "metadata": {"name": "pv-2"}, "spec": {"nodeAffinity": disk}}
     seen = live(extra=[CLAIM])
     home = node_with_memory("w3", cordoned=True, zone="a")
-    assert not rescheduling_gate(home, volume, node_with_memory("w4", zone="a"), seen=seen, image=NEW).holds, (
-        "its zone has another label"
-    )
+    assert not gate_on(home, volume, node_with_memory("w4", zone="a"), seen=seen).holds, "its zone has another label"
     other = node_with_memory("w4")
     other["metadata"]["labels"]["zone"] = "a"
-    assert rescheduling_gate(home, volume, other, seen=seen, image=NEW).holds
+    assert gate_on(home, volume, other, seen=seen).holds
     other["metadata"]["name"] = "w2"
-    assert not rescheduling_gate(home, volume, other, seen=seen, image=NEW).holds, "kw-1 is there"
+    assert not gate_on(home, volume, other, seen=seen).holds, "kw-1 is there"
 
 
 @pytest.mark.parametrize(("used", "holds"), [("13", True), ("14", False)])
@@ -186,7 +174,7 @@ def test_restart_is_refused_if_the_quota_is_full(used, holds):
     pods = [pod(0), pod(1), pod(2)]
     for item in pods:
         item["spec"]["containers"][0]["resources"] = {"limits": {"cpu": "1"}}
-    client = Client(Clock(), *WORKERS)
+    client = Client(Clock(), W1, W2, W3)
     amounts = f"requested: limits.cpu=2, used: limits.cpu={used}, limited: limits.cpu=14"
     why = f'pods "kw-dry-run" is forbidden: exceeded quota: team, {amounts}'
     client.fail["dry run", "Pod"] = KubeError(403, "Forbidden", why)
@@ -199,7 +187,7 @@ def test_restart_is_refused_if_the_quota_is_full(used, holds):
 
 def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again():
     """One larger pod would fit, but three would not, so the last one could not start."""
-    client = Client(Clock(), *WORKERS)
+    client = Client(Clock(), W1, W2, W3)
     tried = []
 
     def create(made, **_how):
@@ -210,7 +198,7 @@ def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again():
             raise KubeError(403, "Forbidden", f'pods "kw-dry-run" is forbidden: exceeded quota: team, {amounts}')
         return made
 
-    client.create = create  # type: ignore[method-assign]
+    client.create = create
     seen = live()
     ctx, small = context(client, seen, spec_for(seen, memory="512Mi")), seen.statefulset_or_raise["spec"]["template"]
     large = copied(small)
@@ -223,12 +211,8 @@ def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again():
     assert pod_places.check_pods_could_be_rescheduled(ctx, ["kw-0"], large, {}).holds
 
 
-@pytest.mark.parametrize(
-    ("requested", "holds"), [({"cpu": "1", "memory": "4Gi"}, True), ({"cpu": "1", "memory": "8Gi"}, False)]
-)
-def test_other_pods_on_the_node_only_count_if_a_request_grows(requested, holds):
+@pytest.mark.parametrize(("memory", "holds"), [("4Gi", True), ("8Gi", False)])
+def test_other_pods_on_the_node_only_count_if_a_request_grows(memory, holds):
     seen = live()
     seen.pods["kw-2"]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "1", "memory": "4Gi"}}
-    assert (
-        rescheduling_gate(node_with_memory("w3"), other_pod_requesting("24Gi"), seen=seen, **requested).holds is holds
-    )
+    assert gate_on(W3, other_pod_requesting("24Gi"), seen=seen, cpu="1", memory=memory).holds is holds

@@ -24,6 +24,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 
 from .factories import OLD, pod
 
+JUDGES = {"volume": check_volume_pod_succeeded, "pull": check_pre_pull_pod_succeeded}  # by a helper pod's container
+
 
 @pytest.mark.parametrize(
     ("reason", "code", "patience"),
@@ -39,7 +41,7 @@ def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit
     expected = Verdict(False, f"pod kw-1 cannot start: {image}{reason}: said so", code, patience, "kw-1", "kaiwudb")
     stuck = pod(1, phase="Pending", waiting=(reason, "said so"), restarts=2)
     assert find_start_failure(stuck) == check_pod_ready(stuck, "kw-1") == expected
-    for judge, own in ((check_volume_pod_succeeded, "volume"), (check_pre_pull_pod_succeeded, "pull")):
+    for own, judge in JUDGES.items():
         stuck["status"]["containerStatuses"][0]["name"] = own
         assert judge(stuck, "kw-1") == replace(expected, container=own)
 
@@ -112,11 +114,8 @@ def test_init_container_that_cannot_start_is_reported():
     ],
 )
 def test_missing_stopping_or_pending_pod_is_not_running(found, why):
-    assert (
-        check_database_container_running(found, "kw-0")
-        == check_pod_ready(found, "kw-0")
-        == Verdict(False, why, pod="kw-0")
-    )
+    for check in (check_database_container_running, check_pod_ready):
+        assert check(found, "kw-0") == Verdict(False, why, pod="kw-0")
 
 
 def test_running_pod_is_not_necessarily_ready():
@@ -142,9 +141,7 @@ def helper_pod(phase, code=None, message="", *, what="volume"):
 EVICTED = {"metadata": {"name": "x"}, "status": {"phase": "Failed", "message": "Evicted"}}
 
 
-@pytest.mark.parametrize(
-    ("what", "judge"), [("volume", check_volume_pod_succeeded), ("pull", check_pre_pull_pod_succeeded)]
-)
+@pytest.mark.parametrize(("what", "judge"), JUDGES.items())
 def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what, judge):
     assert judge(helper_pod("Succeeded", 0, what=what), "x") is DONE
     assert judge(helper_pod("Running", 0, what=what), "x") is DONE, "the phase comes later"
@@ -187,23 +184,20 @@ def with_mesh_containers(found, *, before=(DONE_INIT, RUNS), beside=(RUNS,)):
     return {**found, "spec": spec, "status": status}
 
 
-def test_status_of_a_pod_in_a_mesh_means_done_when_its_own_container_has_succeeded():
-    for judge, what in ((check_volume_pod_succeeded, "volume"), (check_pre_pull_pod_succeeded, "pull")):
-        busy = with_mesh_containers(helper_pod("Running", what=what))
-        assert judge(busy, "x") == Verdict(False, "pod x is Running", pod="x")
-        assert judge(with_mesh_containers(helper_pod("Running", 0, what=what)), "x") is DONE, "its proxy never ends"
-        proxy_failed = [container_status("mesh-proxy", terminated={"exitCode": 2})]
-        assert judge(with_mesh_containers(helper_pod("Failed", 0, what=what), beside=proxy_failed), "x") is DONE
-        assert not judge(
-            with_mesh_containers(helper_pod("Failed", 1, "denied", what=what), beside=[DONE_INIT]), "x"
-        ).done
+@pytest.mark.parametrize(("what", "judge"), JUDGES.items())
+def test_status_of_a_pod_in_a_mesh_means_done_when_its_own_container_has_succeeded(what, judge):
+    def verdict(*ended, **others):
+        return judge(with_mesh_containers(helper_pod(*ended, what=what), **others), "x")
+
+    assert verdict("Running") == Verdict(False, "pod x is Running", pod="x")
+    assert verdict("Running", 0) is DONE, "its proxy never ends"
+    assert verdict("Failed", 0, beside=[container_status("mesh-proxy", terminated={"exitCode": 2})]) is DONE
+    assert not verdict("Failed", 1, "denied", beside=[DONE_INIT]).done
 
 
 def test_verdict_on_the_status_of_a_failed_pod_names_its_failed_init_container():
     failed = container_status("mesh-init", terminated={"exitCode": 2, "message": "no iptables\n"})
-    found = check_volume_pod_succeeded(
-        with_mesh_containers(helper_pod("Failed"), before=[failed], beside=[]), "kw.volume-0"
-    )
+    found = check_volume_pod_succeeded(with_mesh_containers(helper_pod("Failed"), before=[failed], beside=[]), "x")
     assert found.why == "its init container mesh-init failed before it, with exit code 2: no iptables"
     assert found.never == "volume_prepare"
 
@@ -215,10 +209,8 @@ def test_database_pod_in_a_mesh_is_running_and_ready():
 
 
 def test_crashing_sidecar_makes_a_database_pod_unready_but_still_running():
-    for broken in (
-        with_mesh_containers(pod(0, ready=False), beside=[CRASHES]),
-        with_mesh_containers(pod(0, ready=False), before=[CRASHES]),
-    ):
+    for sidecar in ({"beside": [CRASHES]}, {"before": [CRASHES]}):
+        broken = with_mesh_containers(pod(0, ready=False), **sidecar)
         assert check_database_container_running(broken, "kw-0") is DONE and find_start_failure(broken) is None
         found = check_pod_ready(broken, "kw-0")
         assert (found.never, found.container) == ("container_crash", "mesh-proxy")

@@ -5,8 +5,6 @@
 The clock is a stand-in.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace
@@ -15,9 +13,7 @@ from datetime import datetime, timedelta, timezone
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.revisions import (
-    rolling_update_partition,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     statefulset as statefulset_step,
 )
@@ -44,6 +40,7 @@ from .factories import (
     spec,
     spec_for,
     statefulset,
+    updated_statefulset,
     with_managed_fields,
 )
 from .fakes import Client
@@ -52,8 +49,6 @@ from .runs import context, do_step, refused
 from .single_steps import context_and_server
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
-UNDER_WAY = journal_during("upgrade", "upgrade/kw-2", image=NEW)
-CALLS = (5.0, 10.0, 20.0, 30.0)  # seconds of the first calls; all later calls have the last value
 
 
 class FakeCluster:
@@ -65,12 +60,10 @@ class FakeCluster:
         self.pods = lambda: [pod(0), pod(1), self.third_pod()]
         self.live = lambda: {1, 2, 3}
         self.ranges = ranges()
-        self.set = statefulset(spec(image=NEW), partition=2)
-        self.set["status"]["updateRevision"] = "r2"
-        self.journal = UNDER_WAY
-        self.ended = set()  # pods that somebody deleted
+        self.set = updated_statefulset(2, image=NEW)
+        self.journal = journal_during("upgrade", "upgrade/kw-2", image=NEW)
+        self.ended = []  # names of the pods that the run deleted
         self.events = []
-        self.log = ""
 
     @property
     def past(self):
@@ -87,13 +80,11 @@ class FakeCluster:
 
 
 class FakeContext(Context):
-    """A context that reads the state of the world, and moves its clock instead of sleeping."""
-
-    world: FakeCluster
+    """A context that reads the state of its FakeCluster C(world)."""
 
     def refresh_pods(self):
-        found = {"Pod": index_by_name(*self.world.pods()), "StatefulSet": index_by_name(self.world.set)}
-        self.observed = replace(self.observed, objects={**self.observed.objects, **found})
+        pods = index_by_name(*self.world.pods())
+        self.observed = self.observed.with_replaced_objects(Pod=pods, StatefulSet={"kw": self.world.set})
         return self.observed.pods
 
     def refresh_database_nodes(self):
@@ -101,21 +92,14 @@ class FakeContext(Context):
         self.observed = replace(self.observed, nodes=self.world.seen().nodes)
         return self.observed
 
-    def refresh_observed_state(self):
-        return self.refresh_database_nodes()
+    refresh_observed_state = refresh_database_nodes
 
     def read_health(self):
         found = engine_health(self.world.ranges, apart=15.0)
-        lasted = self.handover.timers.ranges_whole.count_seconds_true(
-            is_true_now=found.assess_replication(self.observed).is_complete
-        )
+        is_complete = found.assess_replication(self.observed).is_complete
+        lasted = self.handover.timers.ranges_whole.count_seconds_true(is_true_now=is_complete)
         restarted = any(statefulset_step.is_pod_up_to_date(self, name) for name in self.observed.pods)
         return replace(found, whole_for=lasted if restarted else 99.0)
-
-    def wait_for_pod_change(self, seconds=2.0):
-        self.raise_if_time_over_or_lock_lost()
-        left = seconds if self.deadline is None else min(seconds, max(0.05, self.deadline - self.world.clock.now))
-        self.world.clock.now += left
 
 
 @pytest.fixture
@@ -123,33 +107,24 @@ def world(clock):
     return FakeCluster(clock)
 
 
-def run_step(world, step=STEP, act=do_step, limit=1500.0, **requested):
-    """Do a step to its end in as many calls as necessary. Return the last context and the seconds that the step took.
-
-    Fail if the step takes longer than C(limit).
-    """
-    known = {}
-    turns = 0
-    while world.past < limit:
-        client = Client(world.clock)
-        client.event_list, client.log_text = world.events, {True: "", False: world.log}
-        client.delete = lambda _kind, name, *_where, **_how: world.ended.add(name)  # type: ignore[assignment, method-assign, misc]
-        client.put(world.set)
-        made = spec_for(world.seen(), **{"image": NEW, **requested})
-        seconds = CALLS[min(turns, len(CALLS) - 1)]
-        call = ModuleCall("ann", "r1", seconds=seconds, handover=Handover.from_dict(json.loads(json.dumps(known))))
-        ctx = FakeContext(client, made, PROFILES["kwdb"], call)  # type: ignore[arg-type]
+def run_step(world, step=STEP, **requested):
+    """Do a step to its end in as many calls as necessary. Return its progress lines and the seconds that it took."""
+    handover = {}
+    for seconds in (5, 10, 20, *[30] * 100):
+        client = Client(world.clock, world.set)
+        client.event_list = world.events
+        client.delete = lambda _kind, name, *_where, **_how: world.ended.append(name)
+        call = ModuleCall("ann", "r1", seconds=seconds, handover=Handover.from_dict(json.loads(json.dumps(handover))))
+        ctx = FakeContext(client, spec_for(world.seen(), **{"image": NEW, **requested}), PROFILES["kwdb"], call)
         ctx.world, ctx.observed = world, world.seen()
-        turns += 1
         try:
-            ctx.raise_if_time_over_or_lock_lost()
-            act(ctx, step)
+            do_step(ctx, step)
+            return ctx.handover.lines, world.past
         except CallTimeOver:
-            known, world.journal = ctx.handover.to_dict(), ctx.observed.journal
-            continue
-        world.journal = ctx.observed.journal
-        return ctx, world.past
-    raise AssertionError(f"still under way after {world.past:.0f} s and {turns} calls")
+            handover = ctx.handover.to_dict()
+        finally:
+            world.journal = ctx.observed.journal
+    raise AssertionError(f"still under way after {world.past:.0f} s")
 
 
 def terminating_pod():
@@ -166,25 +141,27 @@ def restarted_pod(**how):
 
 
 SKIPPED = "was down before and is still down"
+STARTING = ("ContainerCreating", "")
+RESTARTED_ROWS = [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
 
 
 @pytest.mark.parametrize("soak", [0, 20, 40, 200])
 def test_restart_waits_for_the_whole_soak_time_over_many_calls(world, soak):
-    ctx, took = run_step(world, soak=soak)
-    assert soak <= took < soak + 1 and re.fullmatch(r"kw-2 \(node 3\) runs V3.2.2 .* \d\d? s", ctx.handover.lines[-1])
+    lines, took = run_step(world, soak=soak)
+    assert soak <= took < soak + 1 and re.fullmatch(r"kw-2 \(node 3\) runs V3.2.2 .* \d\d? s", lines[-1])
 
 
 def test_outage_after_a_pod_restart_begins_a_long_soak_time_again_but_causes_no_timeout(world):
     """Health that lasts longer than wait_timeout counts as progress, even if an outage follows."""
     world.live = lambda: {2, 3} if any(begin <= world.past < begin + 20 for begin in (650, 1400)) else {1, 2, 3}
-    _ctx, took = run_step(world, soak=900, wait_timeout=600, limit=3000.0)
+    _lines, took = run_step(world, soak=900, wait_timeout=600)
     assert 1420 + 900 <= took <= 1420 + 940
 
 
 def test_restart_times_out_if_the_cluster_never_stays_healthy_for_the_soak_time(world):
     world.live = lambda: {2, 3} if world.past % 100 < 20 else {1, 2, 3}
     with refused("timeout", "unchanged for"):
-        run_step(world, soak=300, wait_timeout=600, limit=3000.0)
+        run_step(world, soak=300, wait_timeout=600)
 
 
 def test_restart_times_out_if_ranges_stay_underreplicated(world):
@@ -197,104 +174,85 @@ def test_restart_times_out_if_ranges_stay_underreplicated(world):
 @pytest.mark.parametrize(
     ("third_pod", "live_before"),
     [
-        pytest.param(lambda past: restarted_pod(ready=past >= 100), {1, 2}, id="it-starts-slowly"),
-        pytest.param(
-            lambda past: terminating_pod() if past < 100 else restarted_pod(), {1, 2, 3}, id="it-stops-slowly"
-        ),
-        pytest.param(
-            lambda past: pod(2, ready=False) if past <= 2 else terminating_pod() if past < 100 else restarted_pod(),
-            {1, 2},
-            id="it-hangs",
-        ),
+        (lambda _past: restarted_pod(ready=False), {1, 2}),
+        (lambda _past: terminating_pod(), {1, 2, 3}),
+        (lambda past: pod(2, ready=False) if past <= 2 else terminating_pod(), {1, 2}),
     ],
+    ids=["it-starts-slowly", "it-stops-slowly", "it-hangs"],
 )
 def test_restart_waits_for_a_pod_that_is_slow(world, third_pod, live_before):
-    """It is not skipped like a pod that was down before the run.
-
-    Args:
-        live_before: The live nodes until the pod serves again.
-    """
-    world.third_pod = lambda: third_pod(world.past)
+    """It is not skipped like a pod that was down before the run. The parameters apply to the first 100 seconds."""
+    world.third_pod = lambda: third_pod(world.past) if world.past < 100 else restarted_pod()
     world.live = lambda: live_before if world.past < 100 else {1, 2, 3}
-    ctx, took = run_step(world)
-    assert took >= 100 and SKIPPED not in str(ctx.handover.lines)
+    lines, took = run_step(world)
+    assert took >= 100 and SKIPPED not in str(lines)
+
+
+def keep_third_pod_down(world, waiting=None):
+    """Let kw-2 be down before its restart and after it. C(waiting) is why its new container waits."""
+    old, new = pod(2, ready=False, waiting=STARTING), restarted_pod(ready=False, waiting=waiting)
+    world.third_pod = lambda: old if world.past < 8 else new
+    world.live = lambda: {1, 2}
 
 
 def test_pod_that_was_down_before_does_not_stop_the_rollout(world):
     """The journal has its name, so that later calls know it, too."""
-    old = pod(2, ready=False, waiting=("ContainerCreating", ""))
-    world.third_pod = lambda: old if world.past < 8 else restarted_pod(ready=False)
-    world.live = lambda: {1, 2}
-    ctx, took = run_step(world)
-    assert took < 60 and f"kw-2 {SKIPPED}" in str(ctx.handover.lines)
+    keep_third_pod_down(world)
+    lines, took = run_step(world)
+    assert took < 60 and f"kw-2 {SKIPPED}" in str(lines)
     assert world.journal.operation.down == ("kw-2",)
 
 
+def test_pod_that_was_down_before_is_skipped_after_a_volume_error(world):
+    keep_third_pod_down(world, STARTING)
+    world.events = [{"reason": "FailedMount", "message": 'path "/data/kw-2" does not exist'}]
+    lines, took = run_step(world)
+    assert took < 60 and "kw-2" in lines[-1] and "volume" in lines[-1]
+
+
 @pytest.mark.parametrize(
-    ("waiting", "reason"),
-    [
-        (("ContainerCreating", ""), "volume_mount"),
-        (("CrashLoopBackOff", ""), "container_crash"),
-        (("ImagePullBackOff", ""), "image_pull"),
-    ],
+    ("why", "reason"), [("CrashLoopBackOff", "container_crash"), ("ImagePullBackOff", "image_pull")]
 )
-def test_pod_that_stays_down_is_skipped_after_a_volume_error_but_not_after_a_crash_or_pull_error(
-    world, waiting, reason
-):
-    """The new template could be the reason for a crash, and would then stop the other pods, too."""
-    if reason == "volume_mount":
-        world.events = [{"reason": "FailedMount", "message": 'path "/data/kw-2" does not exist'}]
-    old = pod(2, ready=False, waiting=("ContainerCreating", ""))
-    world.third_pod = lambda: old if world.past < 8 else restarted_pod(ready=False, waiting=waiting)
-    world.live = lambda: {1, 2}
-    if reason != "volume_mount":
-        with refused(reason):
-            run_step(world)
-        return
-    ctx, took = run_step(world)
-    last = ctx.handover.lines[-1]
-    assert took < 60 and "kw-2" in last and "volume" in last
+def test_pod_that_was_down_before_is_not_skipped_after_a_crash_or_pull_error(world, why, reason):
+    """The new template could be the reason, and would then stop the other pods, too."""
+    keep_third_pod_down(world, (why, ""))
+    with refused(reason):
+        run_step(world)
 
 
 def test_restart_of_a_pod_skips_a_higher_one_that_was_down_before_on_the_new_template(world):
     """An earlier run has skipped it, and its operation is closed. The controller waits for it for ever, so the collection ends the next pod itself."""
-    stuck = restarted_pod(ready=False, waiting=("ContainerCreating", ""))
+    stuck = restarted_pod(ready=False, waiting=STARTING)
     world.pods = lambda: [pod(0), pod(1, image=NEW, revision="r2") if "kw-1" in world.ended else pod(1), stuck]
     world.live, world.ranges = lambda: {1, 2}, ranges((1, 2), wanted=2)
     step = RestartStep("upgrade/kw-1", "x", "upgrade", pod="kw-1")
-    _ctx, took = run_step(world, step, waive=["nodes_live"])
-    assert took < 60 and world.ended == {"kw-1"} and world.journal.operation.down == ("kw-2",)
+    _lines, took = run_step(world, step, waive=["nodes_live"])
+    assert took < 60 and set(world.ended) == {"kw-1"} and world.journal.operation.down == ("kw-2",)
 
 
-@pytest.mark.parametrize("lower", ["kw-0", "kw-1"])
-def test_pod_with_a_lower_ordinal_that_is_down_does_not_stop_the_restart(world, lower):
+@pytest.mark.parametrize("number", [0, 1])
+def test_pod_with_a_lower_ordinal_that_is_down_does_not_stop_the_restart(world, number):
     """Kubernetes 1.37 restarts no pod while another one is unavailable, so the collection ends the old pod itself."""
-    number = int(lower[-1])
-    stuck = pod(number, ready=False, waiting=("ContainerCreating", ""))
+    stuck = pod(number, ready=False, waiting=STARTING)
     world.pods = lambda: [pod(1 - number), stuck, restarted_pod() if "kw-2" in world.ended else pod(2)]
     up = {1, 2, 3} - {number + 1}
     world.live, world.ranges = lambda: up, ranges(tuple(up), wanted=2)
-    _ctx, took = run_step(world, waive=["nodes_live"])
-    assert took < 60 and world.ended == {"kw-2"}
+    _lines, took = run_step(world, waive=["nodes_live"])
+    assert took < 60 and set(world.ended) == {"kw-2"}
 
 
 @pytest.mark.parametrize(("fields", "deletes"), [(True, 0), (False, 1)])
 def test_pod_whose_image_a_webhook_rewrites_is_restarted_at_most_once(world, fields, deletes):
     """It is restarted only if managedFields do not show who changed the image."""
-    gone = []
 
     def third_pod():
         fresh = pod(2, image="mirror/kwdb:3.2.2", revision="r2")
-        fresh["metadata"]["uid"] = f"pod-2-{len(gone)}"
+        fresh["metadata"]["uid"] = f"pod-2-{len(world.ended)}"
         return with_managed_fields(fresh) if fields else fresh
 
-    def act(ctx, step):
-        ctx.client.delete = lambda *_what, uid: gone.append(uid)  # type: ignore[assignment, method-assign, misc]
-        do_step(ctx, step)
-
     world.third_pod = third_pod
-    run_step(world, act=act)
-    assert len(gone) == deletes
+    run_step(world)
+    assert len(world.ended) == deletes
 
 
 @pytest.mark.parametrize("noted", [(), ("kw-2",)])
@@ -310,10 +268,7 @@ def test_pod_that_served_until_its_restart_is_not_skipped_if_it_stays_down(world
 
 def test_restart_waits_until_the_controller_has_seen_the_template(world):
     """Until then, its status has the revisions of the previous template, and every pod would seem to be new."""
-    of = spec(image=NEW)
-    unseen, after = statefulset(of, partition=3, is_observed=False), statefulset(of, partition=2)
-    after["status"]["updateRevision"] = "r2"
-    world.set = unseen
+    after, world.set = world.set, statefulset(spec(image=NEW), partition=3, is_observed=False)
     world.third_pod = lambda: restarted_pod() if world.past > 30 else pod(2)
 
     def live_nodes_and_let_controller_catch_up():
@@ -322,24 +277,22 @@ def test_restart_waits_until_the_controller_has_seen_the_template(world):
         return {1, 2, 3}
 
     world.live = live_nodes_and_let_controller_catch_up
-    _ctx, took = run_step(world, waive=["ranges_steady"])
+    _lines, took = run_step(world, waive=["ranges_steady"])
     assert took > 30, "the pod's own turn, not only the template's"
 
 
 def test_restart_waits_while_sql_does_not_answer(clock):
     ctx, _client = context_and_server(mid_upgrade(), clock, wait_timeout=10)
-    ctx.rows = [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
+    ctx.rows = RESTARTED_ROWS
     with refused("timeout", "SQL does not answer"):
         restart_pods(ctx, STEP)
 
 
 def test_restart_accepts_that_the_controller_has_replaced_the_old_pod_first(clock):
-    written = statefulset(spec(image=NEW), partition=2)
-    written["status"]["updateRevision"] = "r2"
-    ctx, client = context_and_server(live(sts=written), clock)
-    ctx.fixed_health, ctx.rows = engine_health(), [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
+    ctx, client = context_and_server(live(sts=updated_statefulset(2, image=NEW)), clock)
+    ctx.fixed_health, ctx.rows = engine_health(), RESTARTED_ROWS
     client.fail["delete", "Pod"] = KubeError(409, "Conflict", "another pod has this name")
-    client.on_watch = lambda: client.put(restarted_pod())  # type: ignore[assignment]
+    client.on_watch = lambda: client.put(restarted_pod())
     restart_pods(ctx, replace(STEP, batch=("kw-2",)))
     assert "delete Pod/kw-2" not in client.writes and ("delete", "Pod", "kw-2") in client.sent
 
@@ -354,36 +307,29 @@ def test_restart_resets_the_time_of_health(clock):
     assert clock.now == 1030.0
 
 
-def cluster_with_crashing_second_pod(clock):
-    """Return a cluster in which kw-2 serves with the new image, and kw-1 crashes with it."""
-    world = LivingWorld(clock)
-    fails = world._cannot_serve
-    world._cannot_serve = lambda item, place: (
-        fails(item, place) or (item["metadata"]["name"], image_of(item)) == ("kw-1", NEW)
-    )  # type: ignore[method-assign, assignment]
-    change = world["StatefulSet/kw"]["spec"]
-    change["template"]["spec"]["containers"][0]["image"], change["updateStrategy"]["rollingUpdate"]["partition"] = (
-        NEW,
-        1,
-    )
-    for _restart in range(3):
-        world.settle()
-    return world
+class WorldWithCrashingSecondPod(LivingWorld):
+    """A cluster in which kw-2 serves with the new image, and kw-1 crashes with it."""
 
+    def __init__(self, clock):
+        super().__init__(clock)
+        self["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]["image"] = NEW
+        self["StatefulSet/kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = 1
+        for _restart in range(3):
+            self.settle()
 
-def image_of(item):
-    return item["spec"]["containers"][0]["image"]
+    def _cannot_serve(self, pod, directory):
+        return (pod["metadata"]["name"], pod["spec"]["containers"][0]["image"]) == ("kw-1", NEW)
 
 
 @pytest.mark.parametrize("image", [OLD, NEW], ids=["template-is-not-written-yet", "template-is-written"])
 def test_restart_returns_a_crashing_pod_to_the_previous_template_and_ends_no_other_pod(clock, image):
-    world = cluster_with_crashing_second_pod(clock)
+    world = WorldWithCrashingSecondPod(clock)
     ctx, before = context(world, options=spec(image=image)), world.uids()
     ctx.refresh_observed_state()
     return_pod_to_old_template(ctx, RestartStep("revert/kw-1", "x", "upgrade", pod="kw-1"))
     assert [name for name, uid in world.uids().items() if uid != before[name]] == ["kw-1"]
     assert ctx.observed.is_serving("kw-1") and ctx.handover.lines[-1] == f"kw-1 runs {OLD} again"
-    assert ctx.observed.image == image and rolling_update_partition(world["StatefulSet/kw"]) == 3
+    assert ctx.observed.image == image and revisions.rolling_update_partition(world["StatefulSet/kw"]) == 3
 
 
 @pytest.mark.parametrize(
@@ -397,8 +343,8 @@ def test_restart_returns_a_crashing_pod_to_the_previous_template_and_ends_no_oth
 def test_restart_deletes_an_old_pod_itself_only_if_its_container_cannot_start(world, old_pod, is_deleted):
     """The StatefulSet controller would wait for such a pod for ever. It replaces the others by itself."""
     world.third_pod = lambda: pod(2) if world.past < 1 else old_pod if world.past < 5 else restarted_pod()
-    _ctx, took = run_step(world)
-    assert world.ended == ({"kw-2"} if is_deleted else set()) and took >= 5
+    _lines, took = run_step(world)
+    assert set(world.ended) == ({"kw-2"} if is_deleted else set()) and took >= 5
 
 
 def test_restart_fails_if_the_node_reports_another_build_than_the_image(world):

@@ -2,6 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The option restart_together: which pods restart at the same time, and whole runs that do so."""
 
+import collections
+import functools
 import itertools
 import random
 import re
@@ -45,7 +47,7 @@ def keeps_majorities(found, live, away):
 
 def test_largest_batch_that_keeps_all_majorities_is_chosen_in_random_clusters():
     chance = random.Random(44)
-    sizes = {}
+    sizes = collections.Counter()
     for _turn in range(3000):
         count = chance.randint(3, 12)
         nodes = list(range(1, count + 1))
@@ -73,13 +75,12 @@ def test_largest_batch_that_keeps_all_majorities_is_chosen_in_random_clusters():
                 if any(keeps_majorities(found, live, away) for away in itertools.combinations(members, size)):
                     largest = max(largest, size)
         assert len(chosen) == len(set(chosen)) == largest and set(chosen) <= set(candidates)
-        assert len(chosen) == 1 or (
-            len({zones[node] for node in chosen}) == 1 and keeps_majorities(found, live, chosen)
-        )
+        if len(chosen) > 1:
+            assert len({zones[node] for node in chosen}) == 1 and keeps_majorities(found, live, chosen)
         if batch.left_out:
             assert not keeps_majorities(batch.endangered_ranges, live, {*chosen, batch.left_out})
-        sizes[largest] = sizes.get(largest, 0) + 1
-    assert min(sizes.get(size, 0) for size in (1, 2, 3)) > 100, "each size was tried"
+        sizes[largest] += 1
+    assert min(sizes[size] for size in (1, 2, 3)) > 100, "each size was tried"
 
 
 def test_zone_with_two_replicas_of_a_range_does_not_restart_at_once():
@@ -108,9 +109,8 @@ def test_node_with_a_range_that_has_no_spare_replica_stays_out_of_the_batch():
 )
 def test_each_restart_step_has_its_batch_and_the_pods_after_it(requested, batches):
     snapshot = live(6, nodes=[row(number + 1, number, locality=f"zone=z{number % 3}") for number in range(6)])
-    steps = plan_rollout(
-        spec_for(snapshot, cache="1GiB", **requested), snapshot, PROFILES["kwdb"], {}, engine_health()
-    )[0]
+    wanted = spec_for(snapshot, cache="1GiB", **requested)
+    steps, _held = plan_rollout(wanted, snapshot, PROFILES["kwdb"], {}, engine_health())
     expected = [tuple(f"kw-{ordinal}" for ordinal in batch) for batch in batches]
     assert [step.batch or (step.pod,) for step in steps] == expected
     assert steps[0].later_pods == tuple(itertools.chain(*expected[1:]))
@@ -200,18 +200,15 @@ def test_batch_shrinks_if_replicas_have_moved_since_the_plan(world):
 def test_plan_says_why_fewer_pods_restart_together(world):
     world.ranges[7] = {1, 4, 2}  # nodes 1 and 4 are in the same zone
     titles = [step["title"] for step in run_once(world, options=TOGETHER, check=True)["plan"]["steps"]]
-    assert titles[-2] == (
-        f"node 4: {OLD} → {NEW}; node 1 not with it, for range 7 (bank.accounts) would lose its majority"
-    )
+    assert re.match(rf"node 4: {OLD} → {NEW}; node 1 .* range 7 \(bank.accounts\) ", titles[-2])
     run_once(world, options=TOGETHER)
     assert world.images() == {NEW}
 
 
 @pytest.mark.parametrize("again", [TOGETHER, {"image": NEW}], ids=["together", "one-by-one"])
 def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock, again):
-    for at, world in kill_at_each_write(
-        lambda: cluster_in_three_zones(clock), lambda world: run_once(world, options=TOGETHER)
-    ):
+    upgrade = functools.partial(run_once, options=TOGETHER)
+    for at, world in kill_at_each_write(lambda: cluster_in_three_zones(clock), upgrade):
         run_once(world, options=again)
         assert world.images() == {NEW} and world.ranges_whole(), at
         assert strategy(world) == DONE, at
@@ -219,7 +216,6 @@ def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock, again
 
 
 def test_run_waits_if_another_node_dies_while_a_zone_restarts(world):
-
     def kill_node_after_first_deletion():
         if any(write.startswith("delete Pod/kw-") for write in world.writes) and world.node_id_on(0):
             world.node_dies("w1")

@@ -4,7 +4,6 @@
 template_expected.
 """
 
-import copy
 import re
 from dataclasses import replace
 
@@ -22,32 +21,38 @@ from .factories import (
     JOURNAL,
     NEW,
     OLD,
+    THIRD_NODE_DEAD,
     WORKERS,
     claim,
     engine_health,
     gate_names,
+    kube_node,
     live,
     mid_upgrade,
     pod,
     row,
     spec,
     statefulset,
+    unready_pods,
+    updated_statefulset,
     without_engine,
 )
-from .single_steps import context_with_settings, gate_summaries
+from .single_steps import context_with_settings
 
 
 def upgrade_step(*pre_pull, pod="kw-2"):
     return RestartStep(f"upgrade/{pod}", "x", "upgrade", pod=pod, pre_pull=pre_pull)
 
 
-def gates_before(state, step):
+STEP = upgrade_step()
+
+
+def gates_before(state, step=STEP):
     """Return the gates before a restart with a new image."""
     return restart_gates.gates_before_restart(context_with_settings(state, image=NEW), step)
 
 
-def failing_gates(state, step):
-    """Return the names of the gates that fail."""
+def failing_gates(state, step=STEP):
     return gate_names(select_failed_gates(gates_before(state, step)))
 
 
@@ -61,19 +66,18 @@ def failing_gates(state, step):
         (["w1", "w2", "w3"], OLD, "0 of 3", False, "w1, w2, w3"),
     ],
 )
-def test_gate_image_pullable_delays_a_restart_until_the_image_was_tested_on_every_node(
-    nodes, image, value, holds, missing
-):
+def test_gate_image_pullable_waits_until_the_image_has_run_on_every_node(nodes, image, value, holds, missing):
     state = live(journal=replace(JOURNAL, pulled={"image": image, "nodes": nodes}))
     found = gates_before(state, upgrade_step("w1", "w2", "w3"))[-1]
-    assert gate_summaries([found]) == [("image_pullable", value, "all", holds)] and found.makes_run_wait is not holds
+    assert (found.name, found.value, found.limit, found.holds) == ("image_pullable", value, "all", holds)
+    assert found.makes_run_wait is not holds
     assert holds or f" {missing} " in found.sentence
 
 
 def test_restart_of_a_healthy_pod_has_exactly_these_gates():
     common = gate_names(disruption.check_before_disruption(live(), engine_health()))
     expected = [*common, "claims_kept", "place_kept", "version_path"]
-    assert gate_names(gates_before(live(), upgrade_step())) == expected
+    assert gate_names(gates_before(live())) == expected
     assert gate_names(gates_before(live(), upgrade_step("w3"))) == [*expected, "image_pullable"]
 
 
@@ -81,66 +85,58 @@ def test_restart_of_a_healthy_pod_has_exactly_these_gates():
 def test_restart_of_a_pod_that_is_down_needs_no_health_gates(down):
     """Its own failure is the reason for the incomplete ranges, so its restart makes nothing worse."""
     pods = [pod(0), pod(1), *([down] if down else [])]
-    state = live(pods=pods, nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
+    state = live(pods=pods, nodes=THIRD_NODE_DEAD)
     assert gate_names(gates_before(state, upgrade_step("w3"))) == ["version_path", "image_pullable"]
-    assert failing_gates(state, upgrade_step()) == []
+    assert failing_gates(state) == []
     assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
 def test_restart_of_several_pods_needs_health_gates_if_only_one_of_them_is_down():
-    state = live(pods=[pod(0), pod(1)], nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)])
-    assert "nodes_live" in failing_gates(state, replace(upgrade_step(), batch=("kw-2", "kw-1")))
+    state = live(pods=[pod(0), pod(1)], nodes=THIRD_NODE_DEAD)
+    assert "nodes_live" in failing_gates(state, replace(STEP, batch=("kw-2", "kw-1")))
 
 
 def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live():
     """kw-0 is dead, and the kubelet of kw-2 does not answer. The end of kw-2 would stop the second of three nodes."""
     state = live(pods=[pod(0), pod(1), pod(2, ready=False)], nodes=[row(1, 0, is_live=False), row(2, 1), row(3, 2)])
-    assert "nodes_live" in failing_gates(state, upgrade_step())
-    assert "nodes_live" in failing_gates(state, replace(upgrade_step(), id="revert/kw-2"))
+    assert "nodes_live" in failing_gates(state)
+    assert "nodes_live" in failing_gates(state, replace(STEP, id="revert/kw-2"))
 
 
 def test_restart_gates_let_only_a_crashing_pod_restart_while_the_engine_does_not_answer():
     """A new template may be the only way to repair pods that crash. For pods that run, it is unknown which ranges need them."""
-    slow = [pod(number, ready=False) for number in range(3)]
-    assert failing_gates(without_engine(live(pods=slow)), upgrade_step()) == ["engine_answers"]
-    crashing = pod(2, ready=False, waiting=("CrashLoopBackOff", ""), restarts=5)
-    assert gate_names(gates_before(without_engine(live(pods=[*slow[:2], crashing])), upgrade_step())) == [
-        "version_path"
-    ]
+    pods = unready_pods()
+    assert failing_gates(without_engine(live(pods=pods))) == ["engine_answers"]
+    pods[2] = pod(2, ready=False, waiting=("CrashLoopBackOff", ""), restarts=5)
+    assert gate_names(gates_before(without_engine(live(pods=pods)))) == ["version_path"]
 
 
 def test_terminating_pod_needs_health_gates_until_the_new_template_is_written():
     stopping = [pod(0), pod(1), pod(2, ready=False, deleting=True)]
     nodes = [row(1, 0, is_live=False), row(2, 1), row(3, 2, is_draining=True)]
-    assert "nodes_live" in failing_gates(live(pods=stopping, nodes=nodes), upgrade_step())
-    written = statefulset(spec(image=NEW), partition=2)
-    written["status"]["updateRevision"] = "r2"
-    state = live(sts=written, pods=stopping, nodes=nodes)
-    assert failing_gates(state, upgrade_step()) == [], "this operation ended it, and only waits for it"
+    assert "nodes_live" in failing_gates(live(pods=stopping, nodes=nodes))
+    state = live(sts=updated_statefulset(2, image=NEW), pods=stopping, nodes=nodes)
+    assert failing_gates(state) == [], "this operation ended it, and only waits for it"
 
 
-@pytest.mark.parametrize(("is_written", "pods"), [(False, ("kw-2", "kw-1", "kw-0")), (True, ("kw-2",))])
-def test_restart_gates_check_the_later_pods_too_until_the_new_template_is_written(monkeypatch, is_written, pods):
+@pytest.mark.parametrize(("sts", "failed"), [(None, ["place_kept"]), (updated_statefulset(2, image=NEW), [])])
+def test_restart_gates_check_the_later_pods_too_until_the_new_template_is_written(sts, failed):
     """From then on, any pod that ends starts with the new template."""
-    checked = []
-    real = restart_gates.check_pods_could_start_again
-    monkeypatch.setattr(
-        restart_gates, "check_pods_could_start_again", lambda *what: checked.append(tuple(what[2])) or real(*what)
-    )
-    written = statefulset(spec(image=NEW), partition=2)
-    written["status"]["updateRevision"] = "r2"
-    gates_before(live(sts=written) if is_written else live(), replace(upgrade_step(), later_pods=("kw-1", "kw-0")))
-    assert checked == [pods]
+    for node, expected in (("w1", failed), ("w2", failed), ("w3", ["place_kept"])):
+        ctx = context_with_settings(live(sts=sts), image=NEW)
+        ctx.client.put({"kind": "Node", **kube_node(node, cordoned=True)})
+        gates = restart_gates.gates_before_restart(ctx, replace(STEP, later_pods=("kw-1", "kw-0")))
+        assert gate_names(select_failed_gates(gates)) == expected
 
 
 def test_restart_has_no_gates_if_the_pod_already_has_the_new_template():
-    state = replace(mid_upgrade(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False)))
-    assert gates_before(state, upgrade_step()) == [], "kw-2 has the new template already"
+    state = replace(mid_upgrade(), nodes=THIRD_NODE_DEAD)
+    assert gates_before(state) == [], "kw-2 has the new template already"
     assert "nodes_live" in failing_gates(state, upgrade_step(pod="kw-1"))
 
 
 def test_restart_gates_are_only_engine_answers_and_claims_kept_if_the_database_does_not_answer():
-    assert gate_names(gates_before(without_engine(live()), upgrade_step())) == ["engine_answers", "claims_kept"]
+    assert gate_names(gates_before(without_engine(live()))) == ["engine_answers", "claims_kept"]
 
 
 def context_and_reconfigure_step(state, **requested):
@@ -158,9 +154,8 @@ def cluster_with_edited_template(change, **options):
 
 def template_gate(change, **options):
     """Return the gate template_expected before another C(cache) for a cluster with a changed template."""
-    (found,) = restart_gates.check_no_unrequested_template_changes(
-        *context_and_reconfigure_step(cluster_with_edited_template(change, **options), cache="1GiB")
-    )
+    ctx, step = context_and_reconfigure_step(cluster_with_edited_template(change, **options), cache="1GiB")
+    (found,) = restart_gates.check_no_unrequested_template_changes(ctx, step)
     return found
 
 
@@ -178,7 +173,7 @@ def test_gate_template_expected_accepts_changes_that_the_options_cause(requested
     (found,) = restart_gates.check_no_unrequested_template_changes(ctx, step)
     assert (found.name, found.holds, found.limit) == ("template_expected", True, "0 others")
     assert found.value.startswith("0 of ") and not found.value.endswith(" of 0"), "something does change"
-    assert ctx.client.sent == [("dry run", "StatefulSet", "kw")]  # type: ignore[attr-defined]
+    assert ctx.client.sent == [("dry run", "StatefulSet", "kw")]
 
 
 def test_changed_value_of_an_option_is_no_unexpected_template_change():
@@ -235,24 +230,23 @@ def test_gate_template_expected_accepts_defaults_that_the_api_server_adds():
         add_defaults(obj["spec"]["template"])
         return obj
 
-    ctx.client.on_dry_run = dry_run_with_defaults  # type: ignore[attr-defined]
+    ctx.client.on_dry_run = dry_run_with_defaults
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
 def test_gate_for_unexpected_template_changes_keeps_replicas_and_partition_in_its_dry_run():
     ctx, step = context_and_reconfigure_step(live(5, options=spec(replicas=5)), cache="1GiB", replicas=3)
-    state = []
-    ctx.client.on_dry_run = lambda obj: (state.append(copy.deepcopy(obj)), obj)[1]  # type: ignore[attr-defined]
+    tried = {}
+    ctx.client.on_dry_run = lambda obj: tried.update(obj["spec"]) or obj
     restart_gates.check_no_unrequested_template_changes(ctx, step)
-    assert state[0]["spec"]["replicas"] == 5 and state[0]["spec"]["updateStrategy"]["rollingUpdate"] == {"partition": 5}
+    assert tried["replicas"] == 5 and tried["updateStrategy"]["rollingUpdate"] == {"partition": 5}
 
 
 def test_template_is_not_checked_without_options_or_after_it_was_written():
     ctx, step = context_and_reconfigure_step(live(), cache="1GiB")
     assert restart_gates.check_no_unrequested_template_changes(ctx, replace(step, options=())) == []
-    written = live(options=spec(cache="1GiB"))
-    ctx = context_with_settings(written, cache="1GiB")
-    assert restart_gates.check_no_unrequested_template_changes(ctx, step) == [] and ctx.client.sent == []  # type: ignore[attr-defined]
+    ctx = context_with_settings(live(options=spec(cache="1GiB")), cache="1GiB")
+    assert restart_gates.check_no_unrequested_template_changes(ctx, step) == [] and ctx.client.sent == []
 
 
 @pytest.mark.parametrize(
@@ -268,25 +262,20 @@ def test_gate_for_unexpected_template_changes_matches_field_paths_that_are_equal
     assert restart_gates._paths_overlap(expected, path) is covers
 
 
+HOST_PATH = {"hostPath": {"path": "/tmp/a"}}
+
+
 @pytest.mark.parametrize(
-    ("volume", "kube_nodes", "refused"),
-    [
-        ({"hostPath": {"path": "/tmp/a"}}, 2, True),
-        ({"hostPath": {"path": "/tmp/a"}}, 1, False),
-        ({"csi": {}}, 2, False),
-    ],
+    ("volume", "nodes", "fails"), [(HOST_PATH, 2, True), (HOST_PATH, 1, False), ({"csi": {}}, 2, False)]
 )
 @pytest.mark.parametrize("gates_of", [restart_gates.gates_before_restart, maintenance.gates_before_eviction])
-def test_restart_gate_claims_kept_fails_for_a_single_node_whose_pod_could_move_without_its_volume(
-    volume, kube_nodes, refused, gates_of
-):
+def test_gate_claims_kept_fails_for_a_single_node_that_could_move_without_its_volume(volume, nodes, fails, gates_of):
     """The volumes of some storage classes are a directory on whichever Kubernetes node the pod starts."""
     only = spec(single_node=True, storage="dynamic", replicas=1)
     ctx = context_with_settings(live(1, options=only, extra=[{**claim(0), "spec": {"volumeName": "pv"}}]), image=NEW)
-    for node in WORKERS[:kube_nodes]:
-        ctx.client.put({"kind": "Node", **node})  # type: ignore[attr-defined]
-    objects = {"PersistentVolume": {"spec": volume}}
-    ctx.client.get = lambda kind, *_how: objects.get(kind)  # type: ignore[method-assign]
+    for node in WORKERS[:nodes]:
+        ctx.client.put({"kind": "Node", **node})
+    ctx.client.get = lambda kind, *_how: {"spec": volume} if kind == "PersistentVolume" else None
     kind = RestartStep if gates_of is restart_gates.gates_before_restart else MaintenanceStep
-    step = kind("upgrade/kw-0", "", pod="kw-0")
-    assert ("claims_kept" in gate_names(select_failed_gates(gates_of(ctx, step)))) is refused
+    gates = gates_of(ctx, kind("upgrade/kw-0", "", pod="kw-0"))
+    assert ("claims_kept" in gate_names(select_failed_gates(gates))) is fails

@@ -13,24 +13,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, run
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import (
-    build_plan_result,
-    build_run_result,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, result, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import rollback
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.rollback import (
-    ROLLBACK_REASONS,
-    begin_rollback_if_possible,
-    build_spec_for_rollback,
-    find_rollback_of_this_run,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
@@ -47,7 +36,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 
 from .factories import (
     JOURNAL,
-    NAMES,
     NEW,
     OLD,
     ids,
@@ -63,63 +51,63 @@ from .factories import (
 )
 from .fakes import Client, Clock
 from .runs import KW, context, failure, run_once
+from .single_steps import existing_objects
 from .world import World
 
 WAS = spec(cache="1GiB", image_pull_secrets=["a"], pod_labels={"a": "b"})
 ORIGIN = {"image": OLD, "options": WAS.options_to_record()}
 
 
-def journal_during_upgrade(origin=None):
-    return journal_during("upgrade", "upgrade/kw-2", origin=ORIGIN if origin is None else origin)
+def journal_during_upgrade(origin=ORIGIN):
+    return journal_during("upgrade", "upgrade/kw-2", origin=origin)
+
+
+def spec_after_rollback(wanted, origin=ORIGIN):
+    return rollback.build_spec_for_rollback(wanted, journal_during_upgrade(origin))
+
+
+def origin_of_upgrade(before, wanted, journal=JOURNAL):
+    """Return the image and options that an upgrade records, if the cluster has the options C(before)."""
+    return rollback.find_image_and_options_for_rollback(live(options=before), journal, "upgrade", wanted)
 
 
 def test_rollback_restores_image_and_options_together():
     requested = {"cache": "2GiB", "memory": "4Gi", "pod_labels": {"a": "c"}, "restart_id": "1"}
-    back = build_spec_for_rollback(spec(image=NEW, image_pull_secrets=["a"], **requested), journal_during_upgrade())
+    back = spec_after_rollback(spec(image=NEW, image_pull_secrets=["a"], **requested))
     assert (back.image, back.cache, back.pod_labels) == (OLD, "1GiB", {"a": "b"})
     assert (back.memory, back.restart_id) == (None, None), "what was not set is not set"
     assert back.image_pull_secrets == ("a",), "as a value of its kind, not as the journal's JSON has it"
-    assert {"image", "cache", "memory", "pod_labels", "restart_id"} <= back.requested, (
-        "or the plan would not look at them"
-    )
+    assert {"image", *requested} <= back.requested, "or the plan would not look at them"
 
 
 @pytest.mark.parametrize("ended", ["", "held", "interrupted"])
 def test_rollback_restores_a_secret_that_a_later_run_changed(ended):
     """The first run only changed the image, so it did not keep the secret."""
     before, later = spec(env={"TOKEN": "first"}), spec(image=NEW, env={"TOKEN": "second"})
-    snapshot = live(options=before)
-    begun = rollback.find_image_and_options_for_rollback(
-        snapshot, snapshot.journal, "upgrade", spec(image=NEW, env={"TOKEN": "first"})
-    )
+    begun = origin_of_upgrade(before, spec(image=NEW, env={"TOKEN": "first"}))
     assert "first" not in str(begun)
-    journal = journal_during_upgrade(begun).end_operation("10:00", ended) if ended else journal_during_upgrade(begun)
-    kept = rollback.find_image_and_options_for_rollback(snapshot, journal, "upgrade", later)
-    assert build_spec_for_rollback(later, journal_during_upgrade(kept)).env == {"TOKEN": "first"}
-    changed = live(options=later)
-    assert (
-        rollback.find_image_and_options_for_rollback(changed, journal_during_upgrade(kept), "upgrade", later) == kept
-    ), "while it goes on"
+    journal = journal_during_upgrade(begun)
+    kept = origin_of_upgrade(before, later, journal.end_operation("10:00", ended) if ended else journal)
+    assert spec_after_rollback(later, kept).env == {"TOKEN": "first"}
+    assert origin_of_upgrade(later, later, journal_during_upgrade(kept)) == kept, "while it goes on"
 
 
 @pytest.mark.parametrize("token", ["first", "second"])
 def test_rollback_ends_with_the_old_secret_whether_or_not_the_upgrade_changed_it(token):
-    snapshot, wanted = live(options=spec(env={"TOKEN": "first"})), spec(image=NEW, env={"TOKEN": token})
-    origin = rollback.find_image_and_options_for_rollback(snapshot, snapshot.journal, "upgrade", wanted)
-    earlier = build_spec_for_rollback(wanted, journal_during_upgrade(origin))
-    assert (origin["image"], earlier.env) == (OLD, {"TOKEN": "first"})
+    wanted = spec(image=NEW, env={"TOKEN": token})
+    back = spec_after_rollback(wanted, origin_of_upgrade(spec(env={"TOKEN": "first"}), wanted))
+    assert (back.image, back.env) == (OLD, {"TOKEN": "first"})
 
 
 def test_rollback_marks_only_the_options_that_it_changes_as_requested():
-    wanted = spec_for(live(options=WAS), image=NEW)
-    back = build_spec_for_rollback(wanted, journal_during_upgrade())
+    back = spec_after_rollback(spec_for(live(options=WAS), image=NEW))
     assert back.requested == {"name", "namespace", "image"} and back.values["cache"] == "1GiB"
 
 
 def test_rollback_keeps_options_that_do_not_affect_pods():
     requested = {"replicas": 5, "ui": "nodeport", "volumes": "wipe", "storage_size": "20Gi", "soak": 7}
     wanted = spec(image=NEW, pause_after=1, **requested)
-    back = build_spec_for_rollback(wanted, journal_during_upgrade())
+    back = spec_after_rollback(wanted)
     assert {name: back.values[name] for name in requested} == requested and back.operations == wanted.operations
     assert back.pause_after == 0, "going back holds nowhere"
 
@@ -128,45 +116,41 @@ def test_rollback_keeps_options_that_do_not_affect_pods():
 def test_rollback_without_recorded_options_restores_only_the_image(origin):
     """Defaults could differ from both the old and the new options."""
     wanted = spec(image=NEW, cache="2GiB", sql_port=26258)
-    back = build_spec_for_rollback(wanted, journal_during_upgrade(origin))
-    assert (
-        dict(back.values) == {**wanted.values, "image": origin.get("image", NEW)} and back.requested == wanted.requested
-    )
+    back = spec_after_rollback(wanted, origin)
+    assert (back.values, back.requested) == ({**wanted.values, "image": origin.get("image", NEW)}, wanted.requested)
 
 
 def test_rollback_restarts_only_upgraded_pods():
     snapshot = mid_upgrade(origin={"image": OLD, "options": spec().options_to_record()})
-    back = build_spec_for_rollback(
-        spec_for(snapshot, image=NEW, on_failure="rollback", pause_after=1), snapshot.journal
-    )
-    found = plan_of(back, snapshot)
+    wanted = spec_for(snapshot, image=NEW, on_failure="rollback", pause_after=1)
+    found = plan_of(rollback.build_spec_for_rollback(wanted, snapshot.journal), snapshot)
     assert ids(found) == ["prepull", "upgrade/kw-2"] and remaining_ids(found) == [] and not found.held
 
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
+FAILED = {"reason": "image_pull", "msg": "pod kw-2 cannot start.", "step": "upgrade/kw-2", "node": "kw-2"}
+WHY = {**FAILED, "run": "r1", "target": {"image": NEW, "cache": "2GiB"}}
+SAME = {"image": NEW, "cache": "2GiB", "on_failure": "rollback"}
 
 
 def upgrade_context(snapshot, *, run_id="r1", **requested):
     """Return the context of a running upgrade of this cluster."""
     ctx = context(Client(Clock()), snapshot, spec(**{"image": NEW, **requested}), run_id=run_id)
-    ctx.refresh_observed_state = lambda: ctx.observed  # type: ignore[method-assign]
+    ctx.refresh_observed_state = lambda: ctx.observed
     return ctx
 
 
 def fail_step(ctx, reason="image_pull", step=STEP):
     """Let the step fail with this reason. Return the options to which the run goes back; None if it does not."""
-    return begin_rollback_if_possible(ctx, step, TaskError("pod kw-2 cannot start.", reason, node="kw-2"))
+    return rollback.begin_rollback_if_possible(ctx, step, TaskError("pod kw-2 cannot start.", reason, node="kw-2"))
 
 
-@pytest.mark.parametrize("reason", ROLLBACK_REASONS)
+@pytest.mark.parametrize("reason", rollback.ROLLBACK_REASONS)
 def test_upgrade_is_rolled_back_if_a_pod_cannot_start(reason):
     ctx = upgrade_context(mid_upgrade(origin=ORIGIN), on_failure="rollback", cache="2GiB")
     earlier = fail_step(ctx, reason)
     assert earlier and (earlier.image, earlier.cache) == (OLD, "1GiB")
-    assert ctx.observed.journal.operation.undoing == {
-        "run": "r1", "reason": reason, "msg": "pod kw-2 cannot start.", "step": "upgrade/kw-2", "node": "kw-2",
-        "target": {"image": NEW, "cache": "2GiB"},
-    }  # fmt: skip
+    assert ctx.observed.journal.operation.undoing == {**WHY, "reason": reason}
     (line,) = ctx.handover.lines
     assert reason in line and OLD in line
 
@@ -193,32 +177,25 @@ def test_upgrade_is_not_rolled_back_after_other_failures(case, on_failure, step,
 @pytest.mark.parametrize(("tables", "undone"), [(["meters"], False), ([], True)])
 def test_automatic_rollback_does_not_begin_if_time_series_would_be_unreadable(tables, undone):
     was, now = "kwdb/kwdb:3.2.0", "kwdb/kwdb:3.2.1"
-    snapshot = mid_upgrade(now, origin={**ORIGIN, "image": was})
-    ctx = upgrade_context(snapshot, image=now, on_failure="rollback")
+    ctx = upgrade_context(mid_upgrade(now, origin={**ORIGIN, "image": was}), image=now, on_failure="rollback")
     rows = [{"database_name": "plant", "table_name": name} for name in tables]
-    ctx.engine = SimpleNamespace(run_query=lambda _statement: rows)  # type: ignore[assignment]
+    ctx.engine = SimpleNamespace(run_query=lambda _statement: rows)
     error = TaskError("pod kw-2 cannot start.", "container_crash", node="kw-2")
-    earlier = begin_rollback_if_possible(ctx, STEP, error)
+    earlier = rollback.begin_rollback_if_possible(ctx, STEP, error)
     assert (earlier.image if earlier else None) == (was if undone else None)
-    text = "Correct the cause and run the upgrade again. It was not rolled back: kwdb/kwdb:3.2.0 could not read new"
-    assert (text in error.msg) is not undone
+    assert (f"not rolled back: {was} could not read new" in error.msg) is not undone
 
 
 CLUSTER = ClusterTask(KW)
 
 
-def record_step(ctx, steps, step, task=CLUSTER):
-    """Write the journal as a run does before one of these steps."""
-    journal_entries.record_step_start_in_journal(task, ctx, Plan("kw", tuple(steps)), step)
-
-
-def operation_recorded_for(ctx, step=STEP):
-    """Return the operation in the journal before the step."""
-    record_step(ctx, [step], step)
+def operation_recorded_for(ctx, step=STEP, planned=()):
+    """Write the journal as a run does before this step, and return its operation. C(planned) has all its steps."""
+    journal_entries.record_step_start_in_journal(CLUSTER, ctx, Plan("kw", tuple(planned or [step])), step)
     return ctx.observed.journal.operation
 
 
-HELD = journal_during_upgrade().end_operation("10:00", "held")
+HELD, INTERRUPTED = (journal_during_upgrade().end_operation("10:00", outcome) for outcome in ("held", "interrupted"))
 UNREADABLE = [Operation.from_dict({"name": "upgrade", "outcome": "held", "origin": item}) for item in ("x", [1], 5)]
 OPTIONS = journal_during("reconfigure", "reconfigure/kw-2", origin={"image": "x:1", "options": {}})
 
@@ -230,15 +207,8 @@ OPTIONS = journal_during("reconfigure", "reconfigure/kw-2", origin={"image": "x:
         mid_upgrade(origin=ORIGIN),  # the template is already new, so the recorded origin stays
         # Held: the StatefulSet has the new image, and a failure of the second pod must lead back to the old one.
         replace(mid_upgrade(), journal=HELD),
-        replace(
-            mid_upgrade(), journal=HELD.begin_operation("scale_out", "ben", "10:05").end_operation("10:06", "done")
-        ),
-        replace(
-            mid_upgrade(),
-            journal=journal_during_upgrade()
-            .end_operation("10:00", "interrupted")
-            .begin_operation("scale_out", "ben", "10:05"),
-        ),
+        replace(mid_upgrade(), journal=HELD.begin_operation("scale_out", "bo", "11:00").end_operation("11:01", "done")),
+        replace(mid_upgrade(), journal=INTERRUPTED.begin_operation("scale_out", "bo", "11:00")),
         # No origin was recorded, but the pods still show it.
         live(options=WAS, journal=journal_during("upgrade", "upgrade/kw-2", image=NEW)),
         live(options=WAS, journal=OPTIONS),  # the origin of another operation does not count
@@ -253,21 +223,17 @@ def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(snapsho
         assert (operation.name, operation.step, operation.image) == ("upgrade", "prepull", NEW)
         assert operation.origin == ORIGIN
         assert operation_recorded_for(ctx).origin == ORIGIN
-        earlier = fail_step(ctx)
-        assert earlier and earlier.image == OLD
+        assert fail_step(ctx).image == OLD
 
 
 def test_upgrade_can_be_rolled_back_after_a_repair_in_between():
     """The creation of a deleted Service is a separate operation. The upgrade continues after it."""
     ctx = upgrade_context(mid_upgrade(origin=ORIGIN), run_id="r2")
-    repair, rest = Step("create/Service/kw-public", "x", "reconfigure"), STEP
-    record_step(ctx, [repair, rest], repair)
-    assert (
-        ctx.observed.journal.history[-1].outcome == "interrupted"
-        and ctx.observed.journal.operation.name == "reconfigure"
-    )
-    record_step(ctx, [repair, rest], rest)
-    assert ctx.observed.journal.operation.origin == ORIGIN and ctx.observed.journal.history[-1].outcome == "done"
+    repair = Step("create/Service/kw-public", "x", "reconfigure")
+    assert operation_recorded_for(ctx, repair, [repair, STEP]).name == "reconfigure"
+    assert ctx.observed.journal.history[-1].outcome == "interrupted"
+    assert operation_recorded_for(ctx, STEP, [repair, STEP]).origin == ORIGIN
+    assert ctx.observed.journal.history[-1].outcome == "done"
 
 
 @pytest.mark.parametrize("outcome", ["done", "undone", "rolled back"])
@@ -277,10 +243,7 @@ def test_rollback_target_of_an_upgrade_after_a_completed_one_is_the_current_imag
 
 
 def test_scale_out_records_no_image_for_a_rollback():
-    assert (
-        operation_recorded_for(upgrade_context(live()), Step("scale_out/kw-3", "x", "scale_out", pod="kw-3")).origin
-        == {}
-    )
+    assert operation_recorded_for(upgrade_context(live()), scale_out_step(3)).origin == {}
 
 
 def test_continued_canary_upgrade_still_records_the_original_image_for_a_rollback():
@@ -296,11 +259,6 @@ def test_next_run_does_not_continue_a_killed_rollback(run_id, still):
     assert (fail_step(ctx) is None) is still
 
 
-FAILED = {"reason": "image_pull", "msg": "pod kw-2 cannot start.", "step": "upgrade/kw-2", "node": "kw-2"}
-WHY = {**FAILED, "run": "r1", "target": {"image": NEW, "cache": "2GiB"}}
-SAME = {"image": NEW, "cache": "2GiB", "on_failure": "rollback"}
-
-
 def cluster_during_rollback(**why):
     """Return a cluster in the middle of a rollback. Its highest pod is next."""
     return mid_upgrade(origin=ORIGIN, undoing={**WHY, **why})
@@ -308,7 +266,7 @@ def cluster_during_rollback(**why):
 
 def do_steps(ctx, *steps):
     plan = Plan("kw", steps)
-    ctx.handover.first = build_plan_result(plan)
+    ctx.handover.first = result.build_plan_result(plan)
     return run._run_planned_steps(CLUSTER, ctx, plan)
 
 
@@ -323,10 +281,8 @@ def test_rollback_is_marked_as_paused_if_its_run_reaches_the_time_limit(run_id, 
 
 def begin_run(task, snapshot, run_id):
     """Return the context of a run that has just read the state of this cluster."""
-    journal = manifests.build_journal_configmap(NAMES, snapshot.journal.to_configmap_data())
-    objects = [item for kind in snapshot.objects.values() for item in kind.values() if item["kind"] != "ConfigMap"]
-    client = Client(Clock(), *objects, journal, {"kind": "Namespace", "metadata": {"name": "db"}})
-    return run._read_cluster_and_build_context(task, client, ModuleCall("ann", run_id))  # type: ignore[arg-type]
+    client = Client(Clock(), *existing_objects(snapshot))
+    return run._read_cluster_and_build_context(task, client, ModuleCall("ann", run_id))
 
 
 @pytest.mark.parametrize(
@@ -343,13 +299,10 @@ def begin_run(task, snapshot, run_id):
     ],
 )
 def test_paused_rollback_continues_only_with_the_same_options(case, run_id, paused, requested, goes):
-    ctx = begin_run(
-        ClusterTask(parse_requested_options({**KW, **SAME, **requested})),
-        cluster_during_rollback(paused=paused),
-        run_id,
-    )
+    task = ClusterTask(parse_requested_options({**KW, **SAME, **requested}))
+    ctx = begin_run(task, cluster_during_rollback(paused=paused), run_id)
     assert (ctx.spec.image == OLD) is goes, case
-    assert bool(find_rollback_of_this_run(ctx)) is goes
+    assert bool(rollback.find_rollback_of_this_run(ctx)) is goes
     assert len(ctx.handover.lines) == (goes and run_id == "r2")
     assert all("upgrade/kw-2" in line and OLD in line for line in ctx.handover.lines)
     assert operation_recorded_for(ctx).undoing == ({**WHY, "run": run_id} if goes else {})
@@ -358,10 +311,8 @@ def test_paused_rollback_continues_only_with_the_same_options(case, run_id, paus
 def test_paused_rollback_continues_after_an_interrupted_decommission():
     """The decommission began during the rollback. Its end does not end the rollback."""
     snapshot = cluster_during_rollback(paused=True)
-    snapshot = replace(
-        snapshot, journal=snapshot.journal.begin_operation("decommission", "eve", "10:00", step="decommission/4")
-    )
-    ctx = begin_run(ClusterTask(parse_requested_options({**KW, **SAME})), snapshot, "r2")
+    journal = snapshot.journal.begin_operation("decommission", "eve", "10:00", step="decommission/4")
+    ctx = begin_run(ClusterTask(parse_requested_options({**KW, **SAME})), replace(snapshot, journal=journal), "r2")
     assert ctx.spec.image == OLD and operation_recorded_for(ctx).undoing == {**WHY, "run": "r2"}
 
 
@@ -373,7 +324,7 @@ OTHERS = [DecommissionTask(ROLLBACK, node="id=3", state="decommissioned"), Remov
 def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task):
     """Its on_failure only concerns itself. Without an image of its own, it seems to request the one that failed."""
     ctx = begin_run(task, cluster_during_rollback(paused=True, target={"image": NEW}), "r2")
-    assert ctx.spec.image == NEW and not find_rollback_of_this_run(ctx) and ctx.handover.lines == []
+    assert ctx.spec.image == NEW and not rollback.find_rollback_of_this_run(ctx) and ctx.handover.lines == []
 
 
 @pytest.mark.parametrize(
@@ -381,8 +332,8 @@ def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task):
 )
 def test_continued_rollback_fails_with_the_reason_of_the_first_run(monkeypatch, ready, ends):
     ctx = upgrade_context(cluster_during_rollback(paused=True), run_id="r2", **SAME)
-    ctx.resumed_rollback_id, ctx.spec = "r1", build_spec_for_rollback(ctx.spec, ctx.observed.journal)
-    ctx.read_health = lambda: None  # type: ignore[method-assign]
+    ctx.resumed_rollback_id, ctx.spec = "r1", rollback.build_spec_for_rollback(ctx.spec, ctx.observed.journal)
+    ctx.read_health = lambda: None
     ctx.observed = ctx.observed.with_replaced_objects(Pod=index_by_name(pod(0), pod(1), pod(2, ready=ready)))
     monkeypatch.setattr(run, "_run_step_batch", lambda *_what: None)
     error = failure(do_steps, ctx, Step("record", "x"))
@@ -397,17 +348,13 @@ def test_call_that_ends_during_its_first_step_reports_a_change(monkeypatch, wait
     def ends(*_what):
         raise CallTimeOver
 
-    part = Part(ends, ends if waits else None)
-    monkeypatch.setitem(PARTS, "upgrade", [part])
+    monkeypatch.setitem(PARTS, "upgrade", [Part(ends, ends if waits else None)])
     ctx = upgrade_context(live())
     assert do_steps(ctx, STEP)["changed"] is not waits
     ctx.call.check = True
-    assert not build_run_result(ctx, Plan("kw", ()))["changed"]
+    assert not result.build_run_result(ctx, Plan("kw", ()))["changed"]
 
 
-PAUSED = journal_during(
-    "upgrade", "upgrade/kw-1", image=NEW, origin=ORIGIN, undoing={**WHY, "run": "before", "paused": True}
-)
 W3 = {"kubernetes_node": "w3", "window": 10800}
 
 
@@ -421,12 +368,13 @@ W3 = {"kubernetes_node": "w3", "window": 10800}
 )
 def test_paused_rollback_is_kept_during_maintenance_or_replacement_of_a_node(clock, name, calls):
     world = World(clock, replicas=4, workers=5)
-    world["ConfigMap/kw-journal"]["data"] = PAUSED.to_configmap_data()
+    paused = cluster_during_rollback(run="before", paused=True).journal
+    world["ConfigMap/kw-journal"]["data"] = paused.to_configmap_data()
     if name != "maintain_node":
         world.node_dies("w4")
     for task, how in calls:
         assert run_once(world, task, **how)["steps"]
-        assert world.journal.operation == PAUSED.operation
+        assert world.journal.operation == paused.operation
     assert {(item.name, item.outcome) for item in world.journal.history} == {(name, "done")}
 
 

@@ -25,6 +25,8 @@ from .factories import (
     NEW,
     NEXT_MINOR,
     OLD,
+    THIRD_NODE_DEAD,
+    cluster_with_builds,
     engine_health,
     ids,
     index_by_name,
@@ -41,12 +43,14 @@ from .factories import (
     spec_for,
     statefulset,
     step_of,
+    uninitialized,
+    unready_pods,
+    updated_statefulset,
     with_managed_fields,
     without_engine,
 )
 from .living_world import LivingWorld
 from .runs import killed, run_once
-from .world import use_fake_clock
 
 DOWN = ["upgrade/kw-2", "upgrade/kw-1", "upgrade/kw-0"]
 CHANGED = ["reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
@@ -56,21 +60,18 @@ PULLED = {"image": NEW, "nodes": ["w1", "w2", "w3"]}
 EVERYTHING = ["scale_out", "scale_in", "upgrade", "reconfigure", "finalize"]
 
 
-def cluster_with_build(build):
-    """Return a cluster whose nodes report this build of the database."""
-    return live(nodes=[row(number + 1, number, build=build) for number in range(3)])
+def cluster_with_build(build, **more):
+    return cluster_with_builds(build, build, build, **more)
 
 
 def upgraded_cluster(image=NEXT_MINOR, journal=HELD):
     """Return a cluster in which all pods run the new release, and the cluster version is still the old one."""
-    nodes = cluster_with_build(f"V{image.rpartition(':')[2]}").nodes
-    return replace(live(options=spec(image=image), journal=journal), nodes=nodes)
+    return cluster_with_build(f"V{image.rpartition(':')[2]}", image=image, journal=journal)
 
 
-def with_newer_revision(sts, revision="r2"):
-    """Return the StatefulSet with a newer template than that of its pods."""
-    sts["status"]["updateRevision"] = revision
-    return sts
+def journal_holding(**fields):
+    """Return a journal that holds back the cluster version, with other fields than those of HELD."""
+    return replace(HELD, unfinalized={**HELD.unfinalized, **fields})
 
 
 def cluster_of_engine(engine, image):
@@ -85,12 +86,9 @@ TWO_PODS = live(pods=[pod(0), pod(2)])
 HALF = replace(mid_upgrade(), journal=JOURNAL)  # a canary that was held
 UNDER_WAY = mid_upgrade(pulled=PULLED)
 FIRST = replace(mid_upgrade(), journal=journal_during("upgrade", "upgrade/kw-2", image=NEW))
+RECONFIGURING = journal_during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()})
 MORE = spec(memory="4Gi")
-UNSEEN = live(
-    options=MORE,
-    sts=statefulset(MORE, partition=3, is_observed=False),
-    journal=journal_during("reconfigure", CHANGED[0]),
-)
+UNSEEN = live(options=MORE, sts=statefulset(MORE, partition=3, is_observed=False), journal=RECONFIGURING)
 
 
 @pytest.mark.parametrize(
@@ -107,6 +105,7 @@ UNSEEN = live(
         (UNDER_WAY, {}, DOWN[1:], []),
         (UNDER_WAY, {"image": NEW}, DOWN[1:], []),
         (live(), {"image": NEW, "pre_pull": False}, DOWN, []),
+        (cluster_of_engine(*BINI), {"cache": "1GiB"}, CHANGED, []),  # the image stays, so its cluster version does
         (live(1, options=spec(single_node=True)), {"image": NEXT_MINOR}, ["prepull", "upgrade/kw-0"], []),
         # A missing pod restarts in its turn. If it were skipped, two pods would restart without gates between them.
         (TWO_PODS, {"image": NEW}, ["prepull", *DOWN], []),
@@ -141,9 +140,8 @@ def test_upgrade_restarts_pods_from_the_highest_ordinal_down():
     found = plan(image=NEW)
     assert ids(found) == ["prepull", *DOWN] and found.headline == f"kw: upgrade {OLD} → {NEW}, 4 steps"
     assert found.changes == {"StatefulSet/kw image": (OLD, NEW)}
-    assert found.steps[1] == RestartStep(
-        "upgrade/kw-2", f"node 3: {OLD} → {NEW}", "upgrade", True, "kw-2", pre_pull=("w1", "w2", "w3")
-    )
+    title = f"node 3: {OLD} → {NEW}"
+    assert found.steps[1] == RestartStep("upgrade/kw-2", title, "upgrade", True, "kw-2", pre_pull=("w1", "w2", "w3"))
     assert all(step.is_disruptive and step.requested and step.operation == "upgrade" for step in found.steps[1:])
     assert not found.steps[0].is_disruptive and found.steps[0].operation == "upgrade"
 
@@ -151,9 +149,8 @@ def test_upgrade_restarts_pods_from_the_highest_ordinal_down():
 def test_changed_options_restart_pods_one_by_one():
     found = plan(cache="1GiB", memory="2Gi")
     assert ids(found) == CHANGED
-    assert found.steps[0] == RestartStep(
-        "reconfigure/kw-2", "node 3: memory, cache", "reconfigure", True, "kw-2", options=("memory", "cache")
-    )
+    title = "node 3: memory, cache"
+    assert found.steps[0] == RestartStep(CHANGED[0], title, "reconfigure", True, "kw-2", options=("memory", "cache"))
     assert found.changes == {"StatefulSet/kw cache": (".25", "1GiB"), "StatefulSet/kw memory": (None, "2Gi")}
     both = plan(image=NEW, cache="1GiB")
     assert ids(both) == ["prepull", *DOWN] and step_of(both, "upgrade/kw-2").options == ("cache",)
@@ -170,9 +167,7 @@ def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart():
     """Kyverno rewrites images in pods and in StatefulSets."""
     mirror = f"mirror.example/{OLD}"
     journal = JOURNAL.record_image_rewritten_by_policy(OLD, mirror)
-    state = live(
-        sts=statefulset(spec(image=mirror)), pods=[pod(number, image=mirror) for number in range(3)], journal=journal
-    )
+    state = live(options=spec(image=mirror), journal=journal)
     assert state.image == OLD and Journal.from_configmap({"data": journal.to_configmap_data()}) == journal
     assert ids(plan(state, image=OLD)) == ids(plan(state)) == []
     assert ids(plan(state, image=NEW)) == ["prepull", *DOWN]
@@ -181,13 +176,11 @@ def test_image_that_a_policy_rewrites_in_the_statefulset_causes_no_restart():
 
 
 def test_rollout_restarts_the_pods_with_an_outdated_revision():
-    unseen = with_newer_revision(statefulset(spec(), is_observed=False), "r0")
-    assert list_outdated_pods(spec(), live(sts=unseen)) == [], "what the controller has not seen yet says nothing"
-    state = live(sts=with_newer_revision(statefulset(spec())))
-    assert (
-        list_outdated_pods(spec(), state) == ["kw-2", "kw-1", "kw-0"] and list_outdated_pods(spec(), observed()) == []
-    )
+    state = live(sts=updated_statefulset(0))
     assert [step.title for step in plan(state).steps] == [f"node {number}: new template" for number in (3, 2, 1)]
+    state.statefulset["metadata"]["generation"] += 1
+    assert list_outdated_pods(spec(), state) == [], "the controller has not seen the template, so its status is old"
+    assert list_outdated_pods(spec(), observed()) == []
 
 
 def edited_pod(ordinal, **how):
@@ -201,18 +194,12 @@ def test_rollout_plan_deletes_edited_pods_that_are_down_without_gates():
     assert step_of(found, "delete/Pod/kw-1").uid == "pod-1" and found.steps[2].title == "until kw-1, kw-2 serve again"
 
 
-@pytest.mark.parametrize(
-    ("case", "other", "by"),
-    [
-        ("pod serves", edited_pod(1, ready=True), "reconfigure"),
-        ("engine reports its node as live", edited_pod(1), "reconfigure"),
-        ("pod is stopping", edited_pod(1, deleting=True), "reconfigure"),
-        ("pod has an older template", edited_pod(1, revision="r0"), "upgrade"),
-    ],
-)
-def test_rollout_restarts_a_pod_with_an_edited_image_behind_gates_unless_it_is_certainly_down(case, other, by):
-    assert ids(plan(live(pods=[pod(0), other, pod(2)])))[-1] == f"{by}/kw-1", case
-    assert find_pods_down_after_image_edit(live(pods=[pod(0), other, pod(2)])) == [], case
+@pytest.mark.parametrize("how", [{}, {"ready": True}, {"deleting": True}, {"revision": "r0"}], ids=str)
+def test_rollout_restarts_a_pod_with_an_edited_image_behind_gates_unless_it_is_certainly_down(how):
+    """The engine reports its node as live. In a pod of an older template, another image means an upgrade."""
+    state = live(pods=[pod(0), edited_pod(1, **how), pod(2)])
+    assert ids(plan(state))[-1] == ("upgrade/kw-1" if "revision" in how else "reconfigure/kw-1")
+    assert find_pods_down_after_image_edit(state) == []
 
 
 def test_rollout_plan_assumes_no_manual_image_edit_before_the_controller_has_seen_the_new_template():
@@ -250,50 +237,33 @@ def test_image_that_a_user_edits_in_a_pod_causes_a_restart(editor):
 @pytest.mark.parametrize("held", [False, True])
 def test_change_of_options_is_no_upgrade_although_a_webhook_rewrites_images(held):
     """Pods of the previous template have the same image, but its name does not show this."""
-    made = spec(cpu="2")
-    journal = journal_during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()})
-    pods = [
-        with_managed_fields(pod(number, image=MIRROR, revision="r2" if number == 2 else "r1")) for number in range(3)
-    ]
-    state = live(
-        options=made,
-        sts=with_newer_revision(statefulset(made, partition=2)),
-        pods=pods,
-        journal=journal.end_operation("10:00", "held") if held else journal,
-    )
+    pods = [with_managed_fields(pod(at, image=MIRROR, revision=name)) for at, name in enumerate(("r1", "r1", "r2"))]
+    journal = RECONFIGURING.end_operation("10:00", "held") if held else RECONFIGURING
+    state = live(sts=updated_statefulset(2, cpu="2"), pods=pods, journal=journal)
     assert [step for step in ids(plan(state)) if step != "reconfigure/kw-2"] == CHANGED[1:]
 
 
 def test_missing_pod_restarts_in_its_turn_during_an_upgrade():
-    pods = index_by_name(pod(0), pod(2, image=NEW, revision="r2"))
-    half = plan(replace(UNDER_WAY, objects={**UNDER_WAY.objects, "Pod": pods}))
+    half = plan(UNDER_WAY.with_replaced_objects(Pod=index_by_name(pod(0), pod(2, image=NEW, revision="r2"))))
     assert ids(half) == ["upgrade/kw-1", "upgrade/kw-0"] and half.steps[0].title == f"node 2: no pod → {NEW}"
 
 
 def test_pod_missing_for_too_much_memory_is_restarted_first_with_the_corrected_value():
     """It requests more memory than the quota allows. In its turn, the template is written again with the new value."""
-    wrong = spec(memory="64Gi")
-    state = live(
-        options=wrong,
-        sts=with_newer_revision(statefulset(wrong, partition=2)),
-        pods=[pod(0), pod(1)],
-        nodes=[row(1, 0), row(2, 1), row(3, 2, is_live=False)],
-        journal=journal_during("reconfigure", CHANGED[0], origin={"image": OLD, "options": spec().options_to_record()}),
-    )
-    found = plan(state, memory="4Gi")
+    wrong = updated_statefulset(2, memory="64Gi")
+    found = plan(live(sts=wrong, pods=[pod(0), pod(1)], nodes=THIRD_NODE_DEAD, journal=RECONFIGURING), memory="4Gi")
     assert ids(found) == CHANGED and step_of(found, "reconfigure/kw-2").options == ("memory",)
 
 
 DOWN_ON_NEW = pod(1, image=NEW, revision="r2", ready=False, waiting=("CrashLoopBackOff", ""), restarts=4)
 
 
-def cluster_with_crashed_pod(middle, sts=None):
+def cluster_with_crashed_pod(middle=DOWN_ON_NEW, sts=None):
     """Return a cluster in the middle of an upgrade: the highest pod serves with the new image, and the next one does not start."""
-    nodes = [row(1, 0), row(2, 1, is_live=False, is_available=False), row(3, 2, build="V3.2.2")]
     return live(
-        sts=sts or with_newer_revision(statefulset(spec(image=NEW), partition=1)),
+        sts=sts or updated_statefulset(1, image=NEW),
         pods=[pod(0), *([middle] if middle else []), pod(2, image=NEW, revision="r2")],
-        nodes=nodes,
+        nodes=[row(1, 0), row(2, 1, is_live=False, is_available=False), row(3, 2, build="V3.2.2")],
         journal=replace(journal_during("upgrade", "upgrade/kw-1", image=NEW), pulled=PULLED),
     )
 
@@ -301,13 +271,10 @@ def cluster_with_crashed_pod(middle, sts=None):
 @pytest.mark.parametrize(
     ("state", "image"),
     [
-        (cluster_with_crashed_pod(DOWN_ON_NEW), OLD),
-        (cluster_with_crashed_pod(DOWN_ON_NEW), "kwdb/kwdb:3.2.3"),
+        (cluster_with_crashed_pod(), OLD),
+        (cluster_with_crashed_pod(), "kwdb/kwdb:3.2.3"),
         (cluster_with_crashed_pod(None), OLD),
-        (
-            cluster_with_crashed_pod(DOWN_ON_NEW, statefulset(spec(), partition=3)),
-            OLD,
-        ),  # the template is written already
+        (cluster_with_crashed_pod(sts=statefulset(spec(), partition=3)), OLD),  # the template is written already
     ],
 )
 def test_change_of_the_image_plans_to_revert_a_crashing_second_pod_before_other_pods_restart(state, image):
@@ -324,11 +291,8 @@ def test_missing_first_pod_is_not_reverted_while_it_is_below_the_partition():
 
 
 def test_down_pod_is_not_reverted_if_the_upgrade_continues_or_it_has_the_old_revision():
-    assert ids(plan(cluster_with_crashed_pod(DOWN_ON_NEW))) == ["upgrade/kw-1", "upgrade/kw-0"], (
-        "it goes on with the same release"
-    )
-    before = live(pods=[pod(0), pod(1, ready=False), pod(2)])
-    assert "revert/kw-1" not in ids(plan(before, image=NEW)), "it is of the revision before already"
+    assert ids(plan(cluster_with_crashed_pod())) == DOWN[1:]
+    assert "revert/kw-1" not in ids(plan(live(pods=[pod(0), pod(1, ready=False), pod(2)]), image=NEW))
 
 
 def test_plan_for_a_new_image_has_a_pre_pull_step_for_each_kubernetes_node_with_pods():
@@ -339,11 +303,8 @@ def test_plan_for_a_new_image_has_a_pre_pull_step_for_each_kubernetes_node_with_
     pods = [pod(0), pod(1), pod(2)]
     pods[1]["spec"]["nodeName"] = "w1"
     shared = plan(live(pods=pods, options=spec(anti_affinity="preferred")), image=NEW)
-    assert (
-        sorted(step_of(shared, "prepull").kube_node_by_pod.values())
-        == list(step_of(shared, DOWN[0]).pre_pull)
-        == ["w1", "w3"]
-    )
+    assert sorted(step_of(shared, "prepull").kube_node_by_pod.values()) == ["w1", "w3"]
+    assert step_of(shared, DOWN[0]).pre_pull == ("w1", "w3")
     del pods[1]["spec"]["nodeName"]
     assert step_of(plan(live(pods=pods), image=NEW), "prepull").kube_node_by_pod == {"kw-0": "w1", "kw-2": "w3"}
 
@@ -365,19 +326,19 @@ def test_continued_upgrade_plans_the_pre_pull_again_only_if_a_node_lacks_the_ima
 @pytest.mark.parametrize(
     ("state", "image", "held"),
     [
-        (cluster_with_build("V3.2.1"), NEW, False),  # both have cluster version 20.1-3
-        (cluster_with_build("V3.2.1"), NEXT_MINOR, True),  # the cluster version of 3.3 is unknown
+        (live(), NEW, False),  # both have cluster version 20.1-3
+        (live(), NEXT_MINOR, True),  # the cluster version of 3.3 is unknown
         (cluster_with_build("V3.2.2-28-gabc"), NEXT_MINOR, True),
         (cluster_with_build(None), NEXT_MINOR, True),  # the image tag shows the running release
         (without_engine(live()), NEXT_MINOR, True),
         (without_engine(live()), NEW, False),
         (cluster_with_build("V3.3.0"), NEXT_MINOR, False),  # the same release
         (cluster_with_build("V3.4.0"), NEXT_MINOR, False),  # an older release raises nothing
-        (cluster_with_build("V3.2.1"), LATEST, True),  # the release is unknown
-        (cluster_with_build("V3.2.1"), f"kwdb/kwdb@sha256:{'a' * 64}", True),
+        (live(), LATEST, True),  # the release is unknown
+        (live(), f"kwdb/kwdb@sha256:{'a' * 64}", True),
         (cluster_with_build("V3.3.0"), "kwdb/kwdb:3.3.1", True),
         # The running release counts, not that of the template.
-        (live(sts=with_newer_revision(statefulset(spec(image=NEXT_MINOR), partition=3))), NEXT_MINOR, True),
+        (live(sts=updated_statefulset(3, image=NEXT_MINOR)), NEXT_MINOR, True),
         (cluster_of_engine(*BINI), "bini/bini:release2.1", True),
         (cluster_of_engine("kwdb2", "kwdb/kwdb:2.0.4"), "kwdb/kwdb:2.1.0", True),  # 20.1 and 20.1-1
         (cluster_of_engine("kwdb2", "kwdb/kwdb:2.2.0"), "kwdb/kwdb:2.2.2", False),  # 20.1-1 both
@@ -385,9 +346,7 @@ def test_continued_upgrade_plans_the_pre_pull_again_only_if_a_node_lacks_the_ima
         (live(1, options=spec(single_node=True)), NEXT_MINOR, False),
     ],
 )
-def test_rollout_of_a_release_that_may_raise_the_cluster_version_has_step_preserve_before_the_restarts(
-    state, image, held
-):
+def test_upgrade_that_may_raise_the_cluster_version_has_step_preserve_before_the_restarts(state, image, held):
     found = plan(state, image=image)
     assert [name for name in ids(found) if name not in DOWN] == ["prepull", *(["preserve"] if held else [])]
     if held:
@@ -395,20 +354,11 @@ def test_rollout_of_a_release_that_may_raise_the_cluster_version_has_step_preser
         assert step.operation == "upgrade" and not step.is_disruptive and remaining_ids(found) == ["finalize"]
 
 
-def test_change_of_options_does_not_hold_back_the_cluster_version():
-    """This also applies if the versions of the engine are unknown, because the image stays."""
-    assert ids(plan(cluster_of_engine(*BINI), cache="1GiB")) == CHANGED
-
-
 @pytest.mark.parametrize(("done", "steps"), [(False, ["preserve", *DOWN, "finalize"]), (True, [*DOWN, "finalize"])])
 def test_rollout_plans_the_step_that_holds_back_the_cluster_version_if_a_killed_run_only_recorded_it(done, steps):
     """Otherwise, the cluster version would rise by itself after the last pod."""
-    held = {"version": "20.1-3", "image": OLD, "since": "x", "who": "ann", "set": done}
-    journal = replace(
-        journal_during("upgrade", "preserve", image=NEXT_MINOR),
-        unfinalized=held,
-        pulled={**PULLED, "image": NEXT_MINOR},
-    )
+    operation = Operation("upgrade", step="preserve", image=NEXT_MINOR)
+    journal = replace(journal_holding(set=done), operation=operation, pulled={**PULLED, "image": NEXT_MINOR})
     found = plan(live(journal=journal), image=NEXT_MINOR)
     assert [*ids(found), *remaining_ids(found)] == steps
 
@@ -419,7 +369,6 @@ def test_finalize_runs_last_and_only_if_it_is_allowed():
     assert found.headline == f"kw: upgrade {OLD} → {NEXT_MINOR}, 5 steps", "what may not run is not announced"
     allowed = plan(image=NEXT_MINOR, operations=EVERYTHING)
     assert ids(allowed) == ["prepull", "preserve", *DOWN, "finalize"] and allowed.remaining == ()
-    assert allowed.steps[-1].is_disruptive and allowed.steps[-1].operation == "finalize"
     with_more = plan(image=NEXT_MINOR, replicas=4, operations=EVERYTHING)
     assert ids(with_more)[-2:] == ["scale_out/kw-3", "finalize"], "last of all"
     canary = plan(image=NEXT_MINOR, pause_after=1, operations=EVERYTHING)
@@ -433,27 +382,12 @@ def test_finalize_runs_last_and_only_if_it_is_allowed():
         (upgraded_cluster(), {"operations": ["finalize"]}, ["finalize"], []),
         (upgraded_cluster(journal=JOURNAL), {}, [], []),
         # Other steps run all the same.
-        (
-            replace(upgraded_cluster(), nodes=(row(1, 0), row(2, 1), row(3, 2, is_live=False))),
-            {},
-            ["settle"],
-            ["finalize"],
-        ),
-        (
-            upgraded_cluster(journal=replace(HELD, operation=Operation("reconfigure", "ann"))),
-            {},
-            ["close"],
-            ["finalize"],
-        ),
+        (replace(upgraded_cluster(), nodes=THIRD_NODE_DEAD), {}, ["settle"], ["finalize"]),
+        (upgraded_cluster(journal=replace(HELD, operation=Operation("reconfigure"))), {}, ["close"], ["finalize"]),
         # After a rollback, the hold is only released.
         (live(journal=HELD), {}, ["release"], []),
         (live(journal=HELD), {"operations": ["scale_out"]}, [], ["release"]),
-        (
-            upgraded_cluster(LATEST, replace(JOURNAL, unfinalized={**HELD.unfinalized, "image": LATEST})),
-            {},
-            ["release"],
-            [],
-        ),
+        (upgraded_cluster(LATEST, journal_holding(image=LATEST)), {}, ["release"], []),
         (replace(mid_upgrade(NEXT_MINOR), journal=HELD), {"image": OLD}, ["prepull", "upgrade/kw-2", "release"], []),
     ],
 )
@@ -463,48 +397,33 @@ def test_rollout_plan_holds_back_the_cluster_version_until_finalize_or_a_rollbac
     assert steps or (found.headline, found.has_writing_steps) == ("kw: nothing to do", False)
 
 
-@pytest.mark.parametrize(
-    ("image", "version", "last"),
-    [
-        (NEW, "20.1-3", "release"),  # the release has the held version, so there is nothing to finalise
-        (NEW, "20.1-1", "finalize"),
-        (NEXT_MINOR, "20.1-3", "finalize"),  # the version of the release is unknown
-        (LATEST, "20.1-3", "finalize"),
-    ],
-)
-def test_rollout_ends_without_finalize_if_the_new_release_has_the_same_cluster_version(image, version, last):
-    held = replace(JOURNAL, unfinalized={**HELD.unfinalized, "version": version})
-    found = plan(upgraded_cluster(image, held), operations=EVERYTHING)
-    step = step_of(found, last)
-    assert ids(found) == [last] and step.is_upgrade_undone is step.operation.startswith("upgrade") is (
-        last == "release"
-    )
-    assert step.is_disruptive is (last == "finalize") and (last == "finalize" or version in step.title)
+def test_rollout_only_releases_the_hold_if_the_new_release_has_the_same_cluster_version():
+    (step,) = plan(upgraded_cluster(NEW), operations=EVERYTHING).steps
+    assert (step.id, step.operation, step.is_upgrade_undone, step.is_disruptive) == ("release", "upgrade", True, False)
+    assert "20.1-3" in step.title
 
 
-@pytest.mark.parametrize(
-    ("asked", "refused"),
-    [({"replicas": 4}, False), ({"replicas": 4, "cpu": "2"}, False), ({"cpu": "3"}, True), ({"memory": "4Gi"}, True)],
-)
-def test_paused_rollout_of_new_options_does_not_prevent_a_scale_out(asked, refused):
-    made = spec(cpu="2")
-    held = live(
-        options=made,
-        sts=with_newer_revision(statefulset(made, partition=2)),
-        pods=[pod(0), pod(1), pod(2, revision="r2")],
-    )
-    if refused:
-        assert refusal(held, operations=["scale_out"], **asked).facts["step"] == "reconfigure/kw-2"
-        return
-    found = plan(held, operations=["scale_out"], **asked)
-    assert ids(found) == ["volume/kw-3", "scale_out/kw-3"] and remaining_ids(found) == CHANGED[1:]
+@pytest.mark.parametrize(("image", "held"), [(NEW, "20.1-1"), (NEXT_MINOR, "20.1-3"), (LATEST, "20.1-3")])
+def test_rollout_ends_with_finalize_if_the_cluster_version_of_the_new_release_is_higher_or_unknown(image, held):
+    (step,) = plan(upgraded_cluster(image, journal_holding(version=held)), operations=EVERYTHING).steps
+    assert (step.id, step.operation, step.is_disruptive) == ("finalize", "finalize", True)
+    assert not step.is_upgrade_undone
 
 
-@pytest.mark.parametrize("pods", [[], [pod(number, ready=False) for number in range(3)]])
+def test_paused_rollout_of_new_options_allows_a_scale_out_but_no_other_options():
+    held = live(sts=updated_statefulset(2, cpu="2"), pods=[pod(0), pod(1), pod(2, revision="r2")])
+    for same_options in ({}, {"cpu": "2"}):
+        found = plan(held, operations=["scale_out"], replicas=4, **same_options)
+        assert ids(found) == ["volume/kw-3", "scale_out/kw-3"] and remaining_ids(found) == CHANGED[1:]
+    for other_options in ({"cpu": "3"}, {"memory": "4Gi"}):
+        assert refusal(held, operations=["scale_out"], **other_options).facts["step"] == "reconfigure/kw-2"
+
+
+@pytest.mark.parametrize("pods", [[], unready_pods()])
 @pytest.mark.parametrize("asked", [{"image": NEXT_MINOR}, {"cache": "1GiB"}, {"image": NEXT_MINOR, "pause_after": 1}])
 def test_uninitialized_cluster_gets_the_new_template_at_once(pods, asked):
     """This also applies if no pod could be created yet."""
-    fresh = without_engine(live(pods=pods, nodes=[], journal=Journal()))
+    fresh = uninitialized(pods)
     found = plan(fresh, **asked)
     assert ids(found) == ["create/StatefulSet/kw", "initialize"] and found.remaining == ()
     assert found.changes == {"StatefulSet/kw image": (OLD, asked.get("image", OLD))}
@@ -512,14 +431,14 @@ def test_uninitialized_cluster_gets_the_new_template_at_once(pods, asked):
 
 
 def test_security_is_an_ordinary_template_option_of_a_rollout_before_the_initialization():
-    fresh = without_engine(live(pods=[], nodes=[], journal=Journal()))
+    fresh = uninitialized([])
     assert changed_template_options(spec_for(fresh, security="generated", ui="nodeport"), fresh) == ["security"]
     assert "security/kw" not in ids(plan(fresh, security="generated"))
 
 
-def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch):
+def test_upgrade_is_complete_though_a_webhook_renames_the_image(clock, monkeypatch):
     """Otherwise, every later run would find another image than the requested one, and restart all pods again."""
-    world = LivingWorld(use_fake_clock(monkeypatch))
+    world = LivingWorld(clock)
     patch = world.patch
 
     def patch_and_rename_image(kind, name, namespace, body, **how):
@@ -533,16 +452,16 @@ def test_upgrade_is_complete_though_a_webhook_renames_the_image(monkeypatch):
     assert world.images() == {f"mirror.example/{NEW}"} and run_once(world, options={"image": NEW})["steps"] == []
 
 
-def test_interrupted_rolling_restart_is_continued_under_a_new_restart_id_and_restarts_each_pod_once(monkeypatch):
+def test_interrupted_rolling_restart_is_continued_under_a_new_restart_id_and_restarts_each_pod_once(clock):
     """Playbook restart names each restart by its time, so a second run asks for another one."""
     first, second, later = ({"restart_id": f"2026-12-22T20:{minute}:00Z"} for minute in ("00", "05", "59"))
-    whole = LivingWorld(use_fake_clock(monkeypatch))
+    whole = LivingWorld(clock)
     run_once(whole, options=first)
     told = []
     for at in range(1, whole.write_count - 1):  # after the last two writes, the restart is complete
-        world = LivingWorld(use_fake_clock(monkeypatch))
-        before, had = world.uids(), set[tuple[str, str]]()
-        world.after_request = lambda world=world, had=had: had.update(world.uids().items())  # type: ignore[misc]
+        world = LivingWorld(clock)
+        before, had = world.uids(), set()
+        world.after_request = lambda world=world, had=had: had.update(world.uids().items())
         with killed(world, at):
             run_once(world, options=first)
         told += run_once(world, options=second)["progress"]

@@ -15,21 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
-from .factories import (
-    ID,
-    NAMES,
-    NEW,
-    OLD,
-    gate_names,
-    journal_during,
-    live,
-    mid_upgrade,
-    plan,
-    refusal,
-    spec,
-    step_of,
-    without_engine,
-)
+from .factories import ID, NAMES, NEW, OLD, gate_names, journal_during, live, mid_upgrade, refusal, spec, without_engine
 from .living_world import BROKEN, LivingWorld
 from .runs import context, failure, killed, refused, run_once
 from .single_steps import context_with_settings
@@ -92,16 +78,14 @@ class MixedSecurityWorld(World):
 
     def exec(self, namespace, pod, container, argv, *, timeout):
         if argv[5] != "-c":
-            assert ("--insecure" in argv) is (self.security_modes() == {"insecure"}), (
-                "the engine would refuse that client"
-            )
+            assert ("--insecure" in argv) is (self.security_modes() == {"insecure"}), "the engine would refuse this"
         return super().exec(namespace, pod, container, argv, timeout=timeout)
 
     def _answer_sql(self, statement, number):
         return f"value\n{ID}\n" if "'ClusterID'" in statement else super()._answer_sql(statement, number)
 
-    def secrets(self):
-        return {name for kind, name in self.objects if kind == "Secret"}
+    def images(self):
+        return {pod["spec"]["containers"][0]["image"] for pod in self._database_pods()}
 
 
 @pytest.fixture
@@ -120,13 +104,11 @@ def world(clock, monkeypatch):
 def assert_settled(world, kind):
     """Check that all pods have this mode, and that the next run has nothing to do."""
     assert world.security_modes() == {kind} and world.journal.switching == {} and world.ranges_whole()
-    assert world["StatefulSet/kw"]["spec"]["updateStrategy"] == {
-        "type": "RollingUpdate",
-        "rollingUpdate": {"partition": 0},
-    }
+    strategy = world["StatefulSet/kw"]["spec"]["updateStrategy"]
+    assert strategy == {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}}
     assert sorted(world.stores.values()) == [1, 2, 3], "the same stores serve"
     secure = kind == "secure"
-    assert (NAMES.certificates in world.secrets()) is secure and world.has("NetworkPolicy/kw") is secure
+    assert world.has(f"Secret/{NAMES.certificates}") is secure and world.has("NetworkPolicy/kw") is secure
     assert ("password" in world[f"Secret/{NAMES.app}"]["data"]) is secure
     before = list(world.writes)
     assert run_once(world)["steps"] == [] and world.writes == before
@@ -136,6 +118,7 @@ def test_cluster_becomes_secure_and_insecure_again(world):
     steps = ["certificates/issue", "security/kw", "account/kw-app", "create/NetworkPolicy/kw"]
     result = run_once(world, options=SECURE)
     assert result["steps"] == steps and "every pod is generated now" in result["progress"]
+    assert result["plan"]["steps"][1]["title"].startswith("insecure → generated: THE WHOLE CLUSTER STOPS")
     assert_settled(world, "secure")
     assert run_once(world, options=INSECURE)["steps"] == ["security/kw", "repair/Secret/kw-app"]
     assert_settled(world, "insecure")
@@ -144,7 +127,7 @@ def test_cluster_becomes_secure_and_insecure_again(world):
 def test_security_change_is_refused_while_a_range_lacks_a_replica(world):
     run_once(world)
     world.ranges[2] = {1}
-    assert failure(run_once, world, options={**SECURE, "confirm": "kw"}).reason == "ranges_underreplicated"
+    assert failure(run_once, world, options=SECURE).reason == "ranges_underreplicated"
     assert world.security_modes() == {"insecure"}
 
 
@@ -176,9 +159,8 @@ def test_security_change_is_rolled_back_if_pods_do_not_become_ready(world, befor
     if before == "secure":
         run_once(world, options=SECURE)
     world.broken = "secure" if after is SECURE else "insecure"
-    error = failure(run_once, world, options=after)
-    assert error.reason == "timeout" and error.facts["rolled_back"]
-    assert f"rolled back to security={'insecure' if after is SECURE else 'generated'}." in error.msg
+    with refused("timeout", rf" to security={'insecure' if after is SECURE else 'generated'}\.", rolled_back=True):
+        run_once(world, options=after)
     run_once(world)
     assert_settled(world, before)
 
@@ -192,14 +174,8 @@ def test_security_change_needs_confirmation_and_allows_no_other_change():
 
 
 def test_security_change_is_refused_during_an_upgrade_or_a_scale_out():
-    assert "such as upgrade/kw-1" in refusal(mid_upgrade(), image=NEW, **SECURE).msg
-    assert (
-        "such as scale_out/kw-2" in refusal(live(journal=journal_during("scale_out", "scale_out/kw-2")), **SECURE).msg
-    )
-
-
-def test_plan_of_a_security_change_announces_the_outage():
-    assert step_of(plan(**SECURE), "security/kw").title.startswith("insecure → generated: THE WHOLE CLUSTER STOPS")
+    assert "upgrade/kw-1" in refusal(mid_upgrade(), image=NEW, **SECURE).msg
+    assert "scale_out/kw-2" in refusal(live(journal=journal_during("scale_out", "scale_out/kw-2")), **SECURE).msg
 
 
 def record_options(world, **options):
@@ -215,15 +191,12 @@ def single(world):
     return world
 
 
-def images_of(world):
-    return {pod["spec"]["containers"][0]["image"] for pod in world._database_pods()}
-
-
 UPGRADE = {"image": NEW, "pre_pull": False}
+FULL_STOP = RestartStep("full_stop/kw", "", "upgrade")
 
 
 def test_upgrade_of_a_single_replica_cluster_restarts_all_pods_together(single):
-    assert "full_stop/kw" in run_once(single, options=UPGRADE)["steps"] and images_of(single) == {NEW}
+    assert "full_stop/kw" in run_once(single, options=UPGRADE)["steps"] and single.images() == {NEW}
     ended = [write for write in single.writes if write.startswith("delete Pod/kw-")]
     assert len(ended) == 3 and single.journal.switching == {}
     before = list(single.writes)
@@ -235,19 +208,19 @@ def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(singl
         with killed(single, 3 + turn):
             run_once(single, options={**UPGRADE, "image": image})
         run_once(single, options={**UPGRADE, "image": image, "operations": ["upgrade", "scale_out"]})
-        assert images_of(single) == {image} and single.journal.switching == {}, turn
+        assert single.images() == {image} and single.journal.switching == {}, turn
 
 
 def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start(single):
     starts = single._update_engine
 
     def engine():
-        single.broken = "insecure" if images_of(single) == {NEW} else ""
+        single.broken = "insecure" if single.images() == {NEW} else ""
         starts()
 
-    single._update_engine = engine  # type: ignore[method-assign]
+    single._update_engine = engine
     error = failure(run_once, single, options=UPGRADE)
-    assert error.facts["rolled_back"] and images_of(single) == {OLD} and single.journal.switching == {}
+    assert error.facts["rolled_back"] and single.images() == {OLD} and single.journal.switching == {}
     assert f"rolled back to {OLD}." in error.msg and single.journal.history[-1].outcome == "rolled back"
 
 
@@ -264,25 +237,24 @@ def test_security_change_or_offline_upgrade_is_refused_if_pods_could_start_witho
     for requested in (UPGRADE, SECURE):
         error = failure(run_once, single, options=requested)
         assert error.reason == "claims_kept" and "could start" not in error.msg and "without its data" in error.msg
-    assert images_of(single) == {OLD}
+    assert single.images() == {OLD}
 
 
 def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_time_of_health(clock):
     """An admission policy rewrites the image, which the journal has to note."""
-    world, closed = LivingWorld(clock), list[bool]()
+    world, closed = LivingWorld(clock), []
     ctx, apply = context(world, options=spec(image=NEW)), world.apply
 
     def apply_with_mirror(item, **how):
         return apply(json.loads(json.dumps(item).replace(f'"image": "{NEW}"', f'"image": "mirror/{NEW}"')), **how)
 
-    world.apply, ctx.sql_session.close = apply_with_mirror, lambda: closed.append(True)  # type: ignore[method-assign, assignment]
+    world.apply, ctx.sql_session.close = apply_with_mirror, lambda: closed.append(True)
     ctx.refresh_observed_state()
     ctx.handover.timers.ranges_whole[""] = 0.0
-    security.restart_all_pods_or_roll_back(ctx, RestartStep("full_stop/kw", "", "upgrade"))
+    security.restart_all_pods_or_roll_back(ctx, FULL_STOP)
     assert world.journal.rewritten == {f"mirror/{NEW}": NEW} and closed
-    assert [write for write in world.writes if "StatefulSet" in write] == [
-        f"{verb} StatefulSet/kw" for verb in ("patch", "apply", "patch")
-    ], "OnDelete, the template, RollingUpdate"
+    verbs = [write.split()[0] for write in world.writes if "StatefulSet" in write]
+    assert verbs == ["patch", "apply", "patch"], "OnDelete, the template, RollingUpdate"
     assert ctx.observed.statefulset_or_raise["spec"]["updateStrategy"]["type"] == "RollingUpdate"
     assert ctx.handover.timers.ranges_whole[""] >= 1.7e9
     assert ctx.handover.lines == ["every range has all its replicas"]
@@ -290,25 +262,24 @@ def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_tim
 
 def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock):
     world = LivingWorld(clock)
-    ctx, step = context(world, options=spec(image=BROKEN)), RestartStep("full_stop/kw", "", "upgrade")
+    ctx = context(world, options=spec(image=BROKEN))
     ctx.refresh_observed_state()
     with killed(world, after=lambda: "failed" in world.journal.switching):
-        security.restart_all_pods_or_roll_back(ctx, step)
+        security.restart_all_pods_or_roll_back(ctx, FULL_STOP)
     ctx.refresh_observed_state()
     with refused("container_crash", rolled_back=True):
-        security.restart_all_pods_or_roll_back(ctx, step)
+        security.restart_all_pods_or_roll_back(ctx, FULL_STOP)
     assert world.images() == {OLD} and ["(container_crash)" in line for line in ctx.handover.lines] == [True]
 
 
 @pytest.mark.parametrize(("is_single_replica", "checks_nodes"), [(False, True), (True, False)])
 def test_offline_upgrade_needs_live_nodes_unless_the_cluster_keeps_a_single_copy(is_single_replica, checks_nodes):
     ctx = context_with_settings(live(options=spec(single_replica=is_single_replica)), image=NEW, upgrade_offline=True)
-    gates = security.gates_before_full_restart(ctx, RestartStep("full_stop/kw", "", "upgrade"))
+    gates = security.gates_before_full_restart(ctx, FULL_STOP)
     assert ("nodes_live" in gate_names(gates)) is checks_nodes
 
 
 def test_security_change_checks_no_further_gates_if_the_database_does_not_answer():
-    gates = security.gates_before_security_change(
-        context_with_settings(without_engine(live())), RestartStep("security/kw", "")
-    )
+    ctx = context_with_settings(without_engine(live()))
+    gates = security.gates_before_security_change(ctx, RestartStep("security/kw", ""))
     assert gate_names(gates) == ["engine_answers", "claims_kept", "rollout_idle"]

@@ -31,15 +31,15 @@ from .factories import (
     live,
     observed,
     plan,
-    pod,
     refusal,
     row,
     spec,
     statefulset,
     step_of,
     store_annotation,
+    unready_pods,
 )
-from .runs import context, refused
+from .runs import KW, context, refused
 
 ONE = spec(single_replica=True)
 # As in the database: system ranges on node 1, time series ranges on other nodes, and zones that request 5, 3 and 1 replicas.
@@ -59,8 +59,7 @@ def single_replica_cluster(*, down=0, **more):
 
 def test_new_single_replica_cluster_uses_start_single_replica():
     zones = [kube_node(f"w{number}", zone=f"z{number}") for number in (1, 2, 3)]
-    made = plan(observed(), zones, name="kw", namespace="db", single_replica=True)
-    assert "initialize" in ids(made)
+    assert "initialize" in ids(plan(observed(), zones, single_replica=True))
     command = statefulset(ONE)["spec"]["template"]["spec"]["containers"][0]["command"]
     assert command[:2] == ["/kaiwudb/bin/kwbase", "start-single-replica"]
     assert any(item.startswith("--join=") for item in command) and any("--brpc-addr" in item for item in command)
@@ -94,10 +93,8 @@ def test_scale_out_of_a_single_replica_cluster_says_that_only_new_tables_use_the
 def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(requested, operation, change):
     made = plan(single_replica_cluster(), **requested)
     stop = step_of(made, "full_stop/kw")
-    assert stop.title.startswith(f"{change}: THE WHOLE CLUSTER STOPS") and (stop.operation, stop.requested) == (
-        operation,
-        True,
-    )
+    assert stop.title.startswith(f"{change}: THE WHOLE CLUSTER STOPS")
+    assert (stop.operation, stop.requested) == (operation, True)
     assert not [step.id for step in made.steps if step.kind in ("upgrade", "reconfigure", "revert")]
     error = refusal(single_replica_cluster(down=2), **requested, confirm="")
     assert error.facts["option"] == "confirm" and "stop all 3 nodes" in error.msg
@@ -105,9 +102,7 @@ def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(re
 
 def test_larger_storage_restarts_single_replica_pods_after_confirmation():
     size = {"resources": {"requests": {"storage": "10Gi"}}}
-    snapshot = single_replica_cluster(
-        extra=[{**claim(ordinal, **store_annotation(ordinal)), "spec": size} for ordinal in range(3)]
-    )
+    snapshot = single_replica_cluster(extra=[{**claim(at, **store_annotation(at)), "spec": size} for at in range(3)])
     assert "rebind/kw-2" in ids(plan(snapshot, storage_size="200Gi"))
     error = refusal(snapshot, storage_size="200Gi", confirm="")
     assert error.facts["option"] == "confirm" and "restart 3 nodes" in error.msg
@@ -125,9 +120,9 @@ def test_single_replica_cluster_refuses_pause_after():
 
 
 def test_single_replica_cluster_restarts_without_confirmation_if_all_pods_are_down():
-    down = [pod(number, ready=False) for number in range(3)]
     dead = [row(number + 1, number, is_live=False, is_available=False) for number in range(3)]
-    assert "full_stop/kw" in ids(plan(single_replica_cluster(pods=down, nodes=dead), cache="1GiB", confirm=""))
+    state = single_replica_cluster(pods=unready_pods(), nodes=dead)
+    assert "full_stop/kw" in ids(plan(state, cache="1GiB", confirm=""))
 
 
 def test_interrupted_restart_of_a_single_replica_cluster_continues_without_confirmation():
@@ -157,16 +152,11 @@ def test_dead_node_of_a_single_replica_cluster_makes_its_ranges_unavailable():
 
 
 def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node():
-    for task in (
-        ReplaceTask({"name": "kw", "namespace": "db"}, node="1", kubernetes_node="", lost=True),
-        DecommissionTask({"name": "kw", "namespace": "db"}, node="1", state="decommissioned"),
-    ):
+    for task in (ReplaceTask(KW, node="1", lost=True), DecommissionTask(KW, node="1", state="decommissioned")):
         with refused("single_replica"):
             task.plan(context(None, single_replica_cluster(), ONE), is_first=True)
 
 
 def test_status_describes_the_risks_only_for_a_single_replica_cluster():
-    assert (
-        "3 nodes" in describe_risks_of_single_copy(single_replica_cluster())
-        and describe_risks_of_single_copy(live()) == ""
-    )
+    assert "3 nodes" in describe_risks_of_single_copy(single_replica_cluster())
+    assert describe_risks_of_single_copy(live()) == ""

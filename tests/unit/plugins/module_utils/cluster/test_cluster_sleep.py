@@ -5,8 +5,8 @@
 import contextlib
 import json
 from dataclasses import replace
+from functools import partial
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import select_failed_gates
@@ -38,6 +38,7 @@ from .factories import (
     JOURNAL,
     NAMES,
     OLD,
+    THIRD_NODE_DEAD,
     claim,
     engine_health,
     gate_names,
@@ -52,12 +53,11 @@ from .factories import (
     without_engine,
 )
 from .living_world import BROKEN, LivingWorld
-from .runs import context, kill_at_each_write, refused, run_once
+from .runs import KW, context, kill_at_each_write, refused, run_once
 from .single_steps import context_and_server, context_with_settings
 from .stories import NEWER
 
 DEPLOY = {"image": OLD, "security": "insecure"}
-WHO = {"name": "kw", "namespace": "db"}
 
 
 def set_state(world, state, **how):
@@ -68,14 +68,24 @@ def pod_names(world):
     return sorted(name for kind, name in world.objects if kind == "Pod")
 
 
-def read_status(world):
-    return status.read_cluster_info(world, WHO, ModuleCall(who="ann", run_id="r"))  # type: ignore[arg-type]
+def assert_runs_with_nothing_to_do(world, options=DEPLOY):
+    assert pod_names(world) == ["kw-0", "kw-1", "kw-2"] and world.ranges_whole()
+    assert run_once(world, options=options)["steps"] == []
 
 
-def stopped_world(clock):
-    world = LivingWorld(clock)
+def stop(world):
     set_state(world, "stopped")
+    world.writes.clear()
     return world
+
+
+@pytest.fixture
+def stopped(world):
+    return stop(world)
+
+
+def read_status(world):
+    return status.read_cluster_info(world, KW, ModuleCall(who="ann", run_id="r"))
 
 
 def test_stop_ends_all_pods_and_keeps_everything_else(world):
@@ -89,7 +99,7 @@ def test_stop_ends_all_pods_and_keeps_everything_else(world):
 
 def test_stop_keeps_claims_and_lets_each_node_drain(world, monkeypatch):
     """A retention policy would delete the claims. A webhook that forbids the change is asked before any pod ends."""
-    live_set, graces, delete = world["StatefulSet/kw"]["spec"], list[Any](), world.delete
+    live_set, graces, delete = world["StatefulSet/kw"]["spec"], [], world.delete
     live_set["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
 
     def record_grace_period(kind, name, namespace=None, **how):
@@ -116,7 +126,7 @@ def test_stop_keeps_claims_and_lets_each_node_drain(world, monkeypatch):
 )
 def test_start_of_a_stopped_cluster_refuses_a_pod_with_data_of_another_cluster(clock, noted, ignored, named):
     ctx, _client = context_and_server(live(journal=replace(JOURNAL, cluster_id=noted)), clock)
-    ctx.engine = SimpleNamespace(read_cluster_id=lambda pod: "another" if pod == "kw-1" else ID)  # type: ignore[assignment]
+    ctx.engine = SimpleNamespace(read_cluster_id=lambda pod: "another" if pod == "kw-1" else ID)
     with refused("cluster_id", f"^{named} came") if named else contextlib.nullcontext():
         raise_if_pod_has_other_cluster_id(ctx, ignored)
 
@@ -131,62 +141,56 @@ def test_remaining_costs_of_a_stopped_cluster_are_volumes_load_balancer_backups_
 
 def test_start_brings_back_the_same_data(world):
     before = dict(world.stores)
-    set_state(world, "stopped")
-    assert set_state(world, "started")["steps"] == ["start/kw"]
-    assert pod_names(world) == ["kw-0", "kw-1", "kw-2"] and world.ranges_whole() and world.stores == before
-    assert set_state(world, "started")["steps"] == [] and run_once(world, options=DEPLOY)["steps"] == []
+    stop(world)
+    assert set_state(world, "started", check=True)["changed"]
+    assert set_state(world, "started")["steps"] == ["start/kw"] and world.stores == before
+    assert set_state(world, "started")["steps"] == []
+    assert_runs_with_nothing_to_do(world)
 
 
 def test_start_repairs_the_headless_service_before_it_starts_pods(world):
     """No pod becomes ready before it has found the others, and DNS usually leaves out pods that are not ready."""
     world["Service/kw"]["spec"]["publishNotReadyAddresses"] = False
-    set_state(world, "stopped")
-    assert set_state(world, "started")["steps"] == ["repair/Service/kw", "start/kw"]
+    assert set_state(stop(world), "started")["steps"] == ["repair/Service/kw", "start/kw"]
     assert world["Service/kw"]["spec"]["publishNotReadyAddresses"] is True
 
 
-def test_start_of_a_stopped_cluster_first_recreates_the_missing_claim_of_a_local_volume(world):
-    before = dict(world.stores)
-    set_state(world, "stopped")
-    del world.objects["PersistentVolumeClaim", NAMES.claim_name(1)]
-    assert set_state(world, "started")["steps"] == ["free/kw-1", "start/kw"]
-    assert world.ranges_whole() and world.stores == before
+def test_start_of_a_stopped_cluster_first_recreates_the_missing_claim_of_a_local_volume(stopped):
+    before = dict(stopped.stores)
+    del stopped.objects["PersistentVolumeClaim", NAMES.claim_name(1)]
+    assert set_state(stopped, "started")["steps"] == ["free/kw-1", "start/kw"]
+    assert stopped.ranges_whole() and stopped.stores == before
 
 
 @pytest.mark.parametrize(
     ("lost", "gate", "advice"),
     [([1], "nodes_live", "kaiwudb_node=kw-1"), ([0, 1], "claims_kept", "restore a backup into a new cluster")],
 )
-def test_start_is_refused_if_a_pod_would_have_no_data(world, lost, gate, advice):
-    set_state(world, "stopped")
+def test_start_is_refused_if_a_pod_would_have_no_data(stopped, lost, gate, advice):
     for ordinal in lost:
-        del world.objects["PersistentVolumeClaim", NAMES.claim_name(ordinal)]
-        del world.objects["PersistentVolume", NAMES.volume_name(ordinal)]
-    world.writes.clear()
-    with refused(gate, advice, untouched=world):
-        set_state(world, "started")
+        del stopped.objects["PersistentVolumeClaim", NAMES.claim_name(ordinal)]
+        del stopped.objects["PersistentVolume", NAMES.volume_name(ordinal)]
+    with refused(gate, advice, untouched=stopped):
+        set_state(stopped, "started")
 
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("then", ["stopped", "started"])
 def test_killed_stop_can_be_completed_or_undone(clock, before, then):
-    for _at, world in kill_at_each_write(
-        lambda: LivingWorld(clock), lambda world: set_state(world, "stopped"), before=before
-    ):
+    for _at, world in kill_at_each_write(lambda: LivingWorld(clock), stop, before=before):
         set_state(world, then)
         assert len(pod_names(world)) == (3 if then == "started" else 0)
         assert read_status(world)["journal"]["operation"] is None
         set_state(world, "started")
-        assert world.ranges_whole() and run_once(world, options=DEPLOY)["steps"] == []
+        assert_runs_with_nothing_to_do(world)
 
 
 @pytest.mark.parametrize("before", [True, False])
 def test_killed_start_is_completed_by_the_next_one(clock, before):
-    for _at, world in kill_at_each_write(
-        lambda: stopped_world(clock), lambda world: set_state(world, "started"), before=before
-    ):
-        set_state(world, "started")
-        assert len(pod_names(world)) == 3 and world.ranges_whole() and run_once(world, options=DEPLOY)["steps"] == []
+    start = partial(set_state, state="started")
+    for _at, world in kill_at_each_write(lambda: stop(LivingWorld(clock)), start, before=before):
+        start(world)
+        assert_runs_with_nothing_to_do(world)
 
 
 def test_stop_fails_if_a_controller_starts_the_pods_again(world):
@@ -198,11 +202,8 @@ def test_stop_fails_if_a_controller_starts_the_pods_again(world):
     with refused("scaled_meanwhile", "Argo CD"):
         set_state(world, "stopped")
     world.after_request = lambda: None
-    assert (
-        set_state(world, "started") is not None
-        and world.ranges_whole()
-        and run_once(world, options=DEPLOY)["steps"] == []
-    )
+    set_state(world, "started")
+    assert_runs_with_nothing_to_do(world)
 
 
 def test_paused_cluster_is_neither_stopped_nor_started(world):
@@ -212,26 +213,23 @@ def test_paused_cluster_is_neither_stopped_nor_started(world):
         set_state(world, "stopped")
 
 
-def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(world):
-    set_state(world, "stopped")
-    world.writes.clear()
-    with refused("stopped", r"kw was stopped at \S+ by ann.*run playbook start", untouched=world):
-        run_once(world, options=DEPLOY)
-    with refused("stopped", untouched=world):
-        run_once(world, RemovalTask)
+def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(stopped):
+    for options in (DEPLOY, {}):
+        with refused("stopped", r"kw was stopped at \S+ by ann.*run playbook start", untouched=stopped):
+            run_once(stopped, options=options)
+    with refused("stopped", untouched=stopped):
+        run_once(stopped, RemovalTask)
     with refused("stopped", "run playbook start"):
-        list_running_pods_or_fail(world, NAMES)  # type: ignore[arg-type]
+        list_running_pods_or_fail(stopped, NAMES)
 
 
-def test_stopped_cluster_can_be_removed_without_deletion_protection(world):
-    set_state(world, "stopped")
-    run_once(world, RemovalTask, {"deletion_protection": False})
-    assert not world.has("StatefulSet/kw")
+def test_stopped_cluster_can_be_removed_without_deletion_protection(stopped):
+    run_once(stopped, RemovalTask, {"deletion_protection": False})
+    assert not stopped.has("StatefulSet/kw")
 
 
-def test_status_of_a_stopped_cluster_shows_no_fault(world):
-    set_state(world, "stopped")
-    found = read_status(world)
+def test_status_of_a_stopped_cluster_shows_no_fault(stopped):
+    found = read_status(stopped)
     assert "stopped since" in found["status"][0] and found["drift"] == []
     assert found["cluster"]["replicas"] == 3 and found["cluster"]["stopped"].endswith(" by ann")
     text = "\n".join(found["status"])
@@ -247,16 +245,15 @@ def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock):
     world.after_request = lambda: together.add(frozenset(world.images()))
     result = run_once(world, options=OFFLINE)
     assert result["steps"] == ["prepull", "full_stop/kw"] and any("have ended" in line for line in result["progress"])
-    assert world.images() == {NEWER} and world.ranges_whole() and frozenset() in together
-    assert frozenset({OLD, NEWER}) not in together
-    assert run_once(world, options={"image": NEWER})["steps"] == []
+    assert world.images() == {NEWER} and frozenset() in together and frozenset({OLD, NEWER}) not in together
+    assert_runs_with_nothing_to_do(world, {"image": NEWER})
 
 
 def test_killed_offline_upgrade_is_completed_by_running_it_again(clock):
     for _at, world in kill_at_each_write(lambda: LivingWorld(clock), lambda world: run_once(world, options=OFFLINE)):
         run_once(world, options=OFFLINE)
-        assert world.images() == {NEWER} and len(pod_names(world)) == 3 and world.ranges_whole()
-        assert run_once(world, options={"image": NEWER})["steps"] == []
+        assert world.images() == {NEWER}
+        assert_runs_with_nothing_to_do(world, {"image": NEWER})
 
 
 def test_failed_offline_upgrade_returns_to_the_old_image(clock):
@@ -267,9 +264,9 @@ def test_failed_offline_upgrade_returns_to_the_old_image(clock):
 
 
 def stopped_cluster(**more):
-    stopped = statefulset(spec(), replicas=0)
-    stopped["metadata"]["annotations"][STOPPED] = json.dumps({"replicas": 3, "since": "20:00", "who": "ann"})
-    return live(sts=stopped, pods=[], **more)
+    manifest = statefulset(spec(), replicas=0)
+    manifest["metadata"]["annotations"][STOPPED] = json.dumps({"replicas": 3, "since": "20:00", "who": "ann"})
+    return live(sts=manifest, pods=[], **more)
 
 
 def test_diff_of_stop_and_start_shows_the_replicas():
@@ -293,18 +290,16 @@ def test_stop_and_start_are_refused_after_an_interrupted_restart_of_all_nodes():
         plan_cluster_start(spec(), snapshot, PROFILES["kwdb"])
 
 
-STOP, ONE_DEAD = RestartStep("stop/kw", "", "stop"), [row(1, 0), row(2, 1), row(3, 2, is_live=False)]
+STOP, STOPPING = RestartStep("stop/kw", "", "stop"), journal_during("stop")
 
 
 @pytest.mark.parametrize(
     ("snapshot", "failed", "checks_pods"),
     [
-        pytest.param(live(journal=journal_during("stop")), [], True, id="healthy"),
+        pytest.param(live(journal=STOPPING), [], True, id="healthy"),
         pytest.param(without_engine(live()), ["engine_answers"], False, id="no-answer"),
-        pytest.param(live(nodes=ONE_DEAD), ["nodes_live"], True, id="node-is-down"),
-        pytest.param(
-            live(nodes=ONE_DEAD, journal=journal_during("stop")), ["engine_answers"], False, id="after-a-killed-stop"
-        ),
+        pytest.param(live(nodes=THIRD_NODE_DEAD), ["nodes_live"], True, id="node-is-down"),
+        pytest.param(live(nodes=THIRD_NODE_DEAD, journal=STOPPING), ["engine_answers"], False, id="killed-stop"),
     ],
 )
 def test_stop_waits_for_a_dead_node_only_after_an_interrupted_stop(snapshot, failed, checks_pods):
@@ -320,9 +315,9 @@ def test_stop_waits_for_a_running_backup():
 
 def test_stop_closes_its_sql_session_and_waits_until_the_last_pod_has_ended(world):
     world.stuck.add("kw-1")
-    ctx, closed = context(world, options=spec(wait_timeout=10)), list[bool]()
+    ctx, closed = context(world, options=spec(wait_timeout=10)), []
     ctx.refresh_observed_state()
-    ctx.sql_session.close = lambda: closed.append(True)  # type: ignore[method-assign]
+    ctx.sql_session.close = lambda: closed.append(True)
     with refused("timeout", "1 pod still stopping"):
         scale_to_zero_and_wait(ctx, STOP.id)
     assert closed
@@ -342,7 +337,7 @@ def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(cloc
     """Node 3 is down, so ranges lack a replica. That only ends the wait if its pod was known to have lost its data."""
     missing = [f"PersistentVolumeClaim/datadir-{lost_pod}", f"PersistentVolume/db.{lost_pod}"]
     ctx = context_and_server(stopped_cluster(without=missing), clock, wait_timeout=10)[0]
-    ctx.rows, ctx.fixed_health = [*ONE_DEAD, *([] if lost_pod else [row(4, 2)])], engine_health()
+    ctx.rows, ctx.fixed_health = [*THIRD_NODE_DEAD, *([] if lost_pod else [row(4, 2)])], engine_health()
     ctx.client.on_watch = lambda: [ctx.client.put(pod(number)) for number in range(3)]
 
     def cluster_id(name):
@@ -353,11 +348,3 @@ def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(cloc
     with refused(reason) if reason else contextlib.nullcontext():
         start_cluster(ctx, Step("start/kw", ""))
     assert ctx.observed.stopped_since == ""
-
-
-def test_stopped_cluster_refuses_a_deployment_but_can_be_started(clock):
-    world = LivingWorld(clock)
-    run_once(world, SleepTask, state="stopped")
-    with refused("stopped"):
-        run_once(world)
-    assert run_once(world, SleepTask, state="started", check=True)["changed"]

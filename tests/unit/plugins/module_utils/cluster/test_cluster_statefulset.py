@@ -4,9 +4,7 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.revisions import (
-    rolling_update_partition,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     statefulset as statefulset_step,
 )
@@ -16,14 +14,12 @@ from .factories import NEW, live, pod, spec, statefulset
 from .fakes import Client, Clock
 from .runs import context
 from .single_steps import context_and_server
-from .world import World
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
 
 
-def test_new_image_in_the_statefulset_restarts_no_pod(clock, monkeypatch):
+def test_new_image_in_the_statefulset_restarts_no_pod(world, monkeypatch):
     """The StatefulSet controller checks no gates, so the partition of the update stops it."""
-    world = World(clock)
     monkeypatch.setattr(statefulset_step, "wait_until_template_processed", lambda *_what: None)
     ctx = context(world, options=spec(image=NEW))
     ctx.refresh_objects()
@@ -41,7 +37,7 @@ def test_recreated_statefulset_loses_its_partition_only_if_all_pods_match_it(clo
     state = live(sts=statefulset(spec(), partition=3), pods=[pod(0), pod(1, revision=revision)])
     ctx, client = context_and_server(state, clock)
     statefulset_step.complete_statefulset_recreation(ctx)
-    assert rolling_update_partition(client.objects["StatefulSet", "kw"]) == partition
+    assert revisions.rolling_update_partition(client.objects["StatefulSet", "kw"]) == partition
 
 
 def test_statefulset_step_that_keeps_the_pods_waits_until_the_statefulset_is_gone(clock):

@@ -49,12 +49,11 @@ def test_pod_that_failed_before_this_run_is_recreated_once(clock, mended, made):
         client.put(new)
         return True
 
-    client.delete = delete  # type: ignore[method-assign, assignment]
+    client.delete = delete
     if mended:
         wait(ctx, CRASH, NOT_YET, DONE)
     else:
-        error = failure(wait, ctx, CRASH)
-        assert error.reason == "container_crash"
+        assert failure(wait, ctx, CRASH).reason == "container_crash"
     assert ended == ["pod-2"]
     (line,) = ctx.handover.lines
     assert "kw-2" in line and "container_crash" in line
@@ -78,7 +77,7 @@ def test_failed_pod_is_recreated_only_if_that_can_help(clock, verdict, age, stat
     client.put(failed)
     client.fail = {("delete", "Pod"): KubeError(status, "Refused", "no")} if status else {}
     new = {**failed, "metadata": {**failed["metadata"], "uid": "new"}}
-    client.on_watch = lambda: client.put(new) if ctx.handover.lines else None  # type: ignore[assignment, return-value]
+    client.on_watch = lambda: client.put(new) if ctx.handover.lines else None
     error = failure(wait, ctx, verdict)
     assert (error.reason, len(ctx.handover.lines)) == (verdict.never, is_recreated)
     assert clock.now - 1000 == (7 if is_recreated else 3), "a new pod gets the whole time again"
@@ -128,7 +127,7 @@ def test_unscheduled_pod_is_recreated_every_ten_seconds_once_all_its_claims_are_
         client.put({"kind": "PersistentVolumeClaim", "metadata": {"name": name}, "status": {"phase": phases[name]}})
     client.put(waiting)
     deleted_at = []
-    client.delete = lambda *_what, **_how: deleted_at.append(clock.now - 1000)  # type: ignore[method-assign, assignment]
+    client.delete = lambda *_what, **_how: deleted_at.append(clock.now - 1000)
     error = failure(wait, ctx, check_database_container_running(waiting, "kw-2"))
     assert (error.reason, deleted_at) == (("timeout", [10, 21]) if is_recreated else ("unschedulable", []))
 
@@ -146,5 +145,5 @@ def test_controller_is_made_to_retry_the_creation_of_a_pod_once(clock, status, i
 @pytest.mark.parametrize(("container", "expected"), [("", "kaiwudb"), ("mesh-proxy", "mesh-proxy")])
 def test_log_of_a_stuck_pod_is_read_from_the_database_container_by_default(clock, container, expected):
     ctx, client = context(clock)
-    client.logs = lambda _namespace, _pod, name, **_how: f"log of {name}"  # type: ignore[method-assign, assignment, misc]
+    client.logs = lambda _namespace, _pod, name, **_how: f"log of {name}"
     assert read_container_log_tail(ctx, "kw-2", container) == f"log of {expected}"

@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Waits until a condition holds, and errors that end them early."""
 
+import contextlib
 import re
 from dataclasses import replace
 
@@ -13,16 +14,26 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, Timers
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Timers
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
-from .factories import ID, kube_node, live, pod, without_engine
-from .runs import failure
+from .factories import ID, kube_node, live, uninitialized, unready_pods, without_engine
+from .runs import failure, refused
 from .single_steps import NOT_YET, context, in_turn
 
 PULL = Verdict(False, "pod kw-2 cannot start: ImagePullBackOff", "image_pull", 3.0, "kw-2", "kaiwudb")
 CRASH = replace(PULL, never="container_crash", patience=0.0)
+SILENT = Verdict(False, "its Kubernetes node does not answer", "pod_stays", 60.0, "kw-2")
+
+
+@pytest.fixture
+def ctx(clock):
+    return context(clock, wait_timeout=60)[0]
+
+
+def next_call(clock, handover, seconds=5):
+    """Return the context of a call with this time limit that continues the run of the handover."""
+    return context(clock, handover=handover, seconds=seconds, wait_timeout=60)[0]
 
 
 def wait(ctx, *verdicts, **how):
@@ -30,78 +41,57 @@ def wait(ctx, *verdicts, **how):
     wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
 
 
-def test_wait_returns_when_its_condition_holds(clock):
-    ctx, client = context(clock)
+def test_wait_returns_when_its_condition_holds(ctx, clock):
     wait(ctx, DONE)
-    assert clock.now == 1000.0 and client.sent == []
+    assert clock.now == 1000.0 and ctx.client.sent == []
     wait(ctx, NOT_YET, NOT_YET, DONE, poll_seconds=3.0)
-    assert clock.now == 1006.0 and [verb for verb, _kind, _name in client.sent] == ["list", "watch"] * 2
+    assert clock.now == 1006.0 and [verb for verb, _kind, _name in ctx.client.sent] == ["list", "watch"] * 2
     assert ctx.handover.lines == [], "quiet while it is short"
 
 
-def test_long_wait_reports_its_cause_once(clock):
-    ctx, _client = context(clock)
+def test_long_wait_reports_its_cause_once(ctx):
     wait(ctx, *[NOT_YET] * 12, Verdict(False, "another"), DONE)
     assert ctx.handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
 
 
 def test_wait_notices_within_a_minute_that_the_kubernetes_node_of_its_pod_has_failed(clock):
-    ctx, client = context(clock, wait_timeout=600)
-    ctx.observed = live()
+    ctx, client = context(clock)
     failed = clock.now + 40.0
 
-    def fail_node_later():
+    def check_and_fail_node_later():
         if clock.now > failed:
             client.put({"kind": "Node", **kube_node("w3", ready=False)})
+        return DONE if any("w3 is not ready" in line for line in ctx.handover.lines) else NOT_YET
 
-    client.on_watch = fail_node_later
-
-    def judge():
-        named = any("w3 is not ready" in line for line in ctx.handover.lines)
-        return DONE if named else Verdict(False, "pod kw-2 is stopping", pod="kw-2")
-
-    wait_until_done(ctx, judge, "upgrade/kw-2")
+    wait_until_done(ctx, check_and_fail_node_later, "upgrade/kw-2")
     assert clock.now - failed < 30.0
 
 
-def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(clock):
-    ctx, client = context(clock)
-    client.event_list = [{"reason": f"Failed{number}", "message": "said"} for number in range(10)]
-    client.log_text = {True: "old line\nlast line\n", False: "never read"}
-    error = failure(wait, ctx, PULL)
+def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(ctx, clock):
+    ctx.client.event_list = [{"reason": f"Failed{number}", "message": "said"} for number in range(10)]
+    ctx.client.log_text = {True: "old line\nlast line\n", False: "never read"}
+    evidence = {"events": [f"Failed{number}: said" for number in range(2, 10)], "log": ["old line", "last line"]}
+    message = r"ImagePullBackOff.* Last events: Failed7: said; Failed8: said; Failed9: said\. Last log: last line$"
+    with refused("image_pull", message, step="upgrade/kw-2", node="kw-2", waited=3, evidence=evidence):
+        wait(ctx, PULL)
     assert clock.now == 1003.0
-    assert error.reason == "image_pull"
-    assert "ImagePullBackOff" in error.msg
-    assert error.msg.endswith("Last events: Failed7: said; Failed8: said; Failed9: said. Last log: last line")
-    facts = error.facts
-    assert (facts["step"], facts["node"], facts["waited"]) == ("upgrade/kw-2", "kw-2", 3)
-    events = [f"Failed{number}: said" for number in range(2, 10)]
-    assert facts["evidence"] == {"events": events, "log": ["old line", "last line"]}
+
+
+UNSCHEDULABLE = Verdict(False, "4 untolerated taints", "unschedulable", 8.0, "kw-2")
+BAD_PORT = '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "start"\n'
 
 
 @pytest.mark.parametrize(
     ("verdict", "log", "requested", "advice"),
     [
-        (
-            Verdict(False, "4 Insufficient memory", "unschedulable", 8.0, "kw-2"),
-            "",
-            {},
-            "memory=64Gi. .* forget=memory",
-        ),
-        (Verdict(False, "4 untolerated taints", "unschedulable", 8.0, "kw-2"), "", {}, "anti_affinity"),
-        (
-            CRASH,
-            '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "start"\n',
-            {},
-            ": port not specified$",
-        ),
+        (replace(UNSCHEDULABLE, why="4 Insufficient memory"), "", {}, "memory=64Gi. .* forget=memory"),
+        (UNSCHEDULABLE, "", {}, "anti_affinity"),
+        (CRASH, BAD_PORT, {}, ": port not specified$"),
         (CRASH, "ERROR: permission denied", {}, "run_as"),
         (CRASH, "ERROR: permission denied", {"container_security_context": {"runAsUser": 7}}, "last log line"),
     ],
 )
-def test_wait_that_ends_on_a_permanent_pod_failure_names_the_log_error_or_the_option_to_correct(
-    clock, verdict, log, requested, advice
-):
+def test_remedy_for_a_permanent_pod_failure_names_the_log_error_or_the_option(clock, verdict, log, requested, advice):
     ctx, client = context(clock, memory="64Gi", **requested)
     client.log_text[True] = log
     assert re.search(advice, failure(wait, ctx, verdict).remedy)
@@ -116,132 +106,108 @@ def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock, storage,
     assert error.reason == "unschedulable" and until - 1 <= clock.now - 1000.0 <= until
 
 
-def test_wait_starts_its_time_before_giving_up_again_if_the_error_disappears(clock):
+def test_wait_starts_its_time_before_giving_up_again_if_the_error_disappears(ctx):
     """For example, ErrImagePull disappears for a moment and returns."""
-    ctx, _client = context(clock)
     wait(ctx, PULL, PULL, PULL, NOT_YET, PULL, PULL, DONE)
     assert ctx.handover.lines == []
 
 
-def test_permanent_error_ends_the_wait_at_once(clock):
-    ctx, client = context(clock)
-    client.fail["events", "Event"] = KubeError(403, "Forbidden", "no")
-    with pytest.raises(TaskError, match="Correct the cause") as error:
-        wait(ctx, Verdict(False, "gone for good", "of_a_new_kind", 0.0, "kw-1"))
-    assert clock.now == 1000.0 and error.value.facts["evidence"]["events"][0].startswith("could not be read: ")
+def test_permanent_error_ends_the_wait_at_once(ctx, clock):
+    ctx.client.fail["events", "Event"] = KubeError(403, "Forbidden", "may not list events")
+    error = failure(wait, ctx, Verdict(False, "gone for good", "of_a_new_kind", 0.0, "kw-1"))
+    assert clock.now == 1000.0 and error.remedy.startswith("Correct the cause")
+    assert "may not list events" in error.facts["evidence"]["events"][0]
 
 
-def test_wait_continues_after_a_crash_on_a_store_that_the_old_process_still_locks(clock):
+def test_wait_continues_after_a_crash_on_a_store_that_the_old_process_still_locks(ctx):
     """After a pod was deleted by force, the new one crashes until the old process has ended."""
     busy = "could not lock temporary directory /data, may still be in use: IO error: lock: Resource temporarily unavailable"
-    ctx, client = context(clock, wait_timeout=60)
-    client.log_text = {True: f"start\n{busy}\nFailed running start\n", False: ""}
+    ctx.client.log_text[True] = f"start\n{busy}\nFailed running start\n"
     wait(ctx, CRASH, CRASH, NOT_YET, CRASH, DONE)
-    error = failure(wait, ctx, CRASH)
-    assert error.reason == "timeout", "but not for ever"
-    client.log_text[True] = "unknown flag"
-    error = failure(wait, ctx, CRASH)
-    assert error.reason == "container_crash"
+    assert failure(wait, ctx, CRASH).reason == "timeout", "but not for ever"
+    ctx.client.log_text[True] = "unknown flag"
+    assert failure(wait, ctx, CRASH).reason == "container_crash"
 
 
 GONE = 'MountVolume.NewMounter initialization failed for volume "db.kw-2": path "/data/db.kw-2" does not exist'
+MOUNT_ERROR = {"reason": "FailedMount", "message": GONE}
 
 
-@pytest.mark.parametrize(
-    ("event", "reason"),
-    [
-        ({"involvedObject": {"uid": "pod-2"}}, "volume_mount"),
-        ({}, "volume_mount"),
-        ({"message": "timed out"}, "timeout"),
-        ({"involvedObject": {"uid": "of the pod before"}}, "timeout"),
-        ({"reason": "Other"}, "timeout"),
-    ],
-)
-def test_missing_volume_directory_ends_the_wait_with_its_event(clock, event, reason):
-    """Other events do not end it."""
-    ctx, client = context(clock, wait_timeout=60)
-    mount_error = {"reason": "FailedMount", "message": GONE, **event}
-    client.event_list = [{"reason": "Scheduled", "message": "x"}, mount_error]
-    error = failure(wait, ctx, NOT_YET)
-    assert error.reason == reason
-    if reason == "volume_mount":
-        assert GONE in error.msg and "/var/lib/kaiwudb/db.kw-2 on w3 " in error.msg
-        assert SECONDS_BEFORE_REPORT < clock.now - 1000 <= SECONDS_BEFORE_REPORT + 6
+@pytest.mark.parametrize("event", [{"involvedObject": {"uid": "pod-2"}}, {}])
+def test_missing_volume_directory_ends_the_wait_with_its_event(ctx, clock, event):
+    ctx.client.event_list = [{"reason": "Scheduled", "message": "x"}, {**MOUNT_ERROR, **event}]
+    with refused("volume_mount", f"{GONE}.*/var/lib/kaiwudb/db.kw-2 on w3 "):
+        wait(ctx, NOT_YET)
+    assert SECONDS_BEFORE_REPORT < clock.now - 1000 <= SECONDS_BEFORE_REPORT + 6
 
 
-def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(clock):
+@pytest.mark.parametrize("event", [{"message": "timed out"}, {"involvedObject": {"uid": "old"}}, {"reason": "Other"}])
+def test_other_event_or_that_of_an_earlier_pod_does_not_end_the_wait(ctx, event):
+    ctx.client.event_list = [{**MOUNT_ERROR, **event}]
+    assert failure(wait, ctx, NOT_YET).reason == "timeout"
+
+
+def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(ctx):
     """Here, a file may have the name of the directory."""
-    ctx, client = context(clock, wait_timeout=60)
-    client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}})
+    ctx.client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}})
     for message in (GONE, "hostPath type check failed: /data/a is not a directory", "mkdir /data: not a directory"):
-        client.event_list = [{"reason": "FailedMount", "message": message, "involvedObject": {"uid": "helper"}}]
-        error = failure(wait, ctx, Verdict(False, "it is Pending", pod="kw.volume-2"))
-        assert error.reason == "volume_mount" and message in error.msg
+        ctx.client.event_list = [{"reason": "FailedMount", "message": message, "involvedObject": {"uid": "helper"}}]
+        with refused("volume_mount", message):
+            wait(ctx, Verdict(False, "it is Pending", pod="kw.volume-2"))
 
 
-def test_wait_that_is_not_about_one_pod_reads_no_events(clock):
-    ctx, client = context(clock)
+def test_wait_that_is_not_about_one_pod_reads_no_events(ctx):
     wait(ctx, *[Verdict(False, "3 pods are ending")] * 12, DONE)
-    assert ("events", "Event", "") not in client.sent and ctx.handover.lines == ["upgrade/kw-2   3 pods are ending"]
+    assert ("events", "Event", "") not in ctx.client.sent and ctx.handover.lines == ["upgrade/kw-2   3 pods are ending"]
 
 
-def test_wait_without_progress_ends_after_wait_timeout(clock):
-    ctx, _client = context(clock, wait_timeout=60)
-    error = failure(wait, ctx, NOT_YET)
-    assert error.reason == "timeout" and error.facts["waited"] == 62 and error.facts["node"] == "kw-2"
-
-
-UNREADY = [pod(number, ready=False) for number in range(3)]
+def test_wait_without_progress_ends_after_wait_timeout(ctx):
+    with refused("timeout", waited=62, node="kw-2"):
+        wait(ctx, NOT_YET)
 
 
 @pytest.mark.parametrize(
     ("state", "hint"),
     [
-        pytest.param(without_engine(live(pods=UNREADY)), ID, id="no-pod-is-ready"),
-        pytest.param(without_engine(live(pods=UNREADY[:1])), "2 of 3 database nodes", id="majority-is-down"),
-        pytest.param(without_engine(live(pods=UNREADY, journal=Journal(), nodes=[])), "", id="not-initialized"),
-        pytest.param(live(pods=UNREADY), "", id="database-answers"),
+        pytest.param(without_engine(live(pods=unready_pods())), ID, id="no-pod-is-ready"),
+        pytest.param(without_engine(live(pods=unready_pods()[:1])), "2 of 3 database nodes", id="majority-is-down"),
+        pytest.param(uninitialized(), "", id="not-initialized"),
+        pytest.param(live(pods=unready_pods()), "", id="database-answers"),
         pytest.param(without_engine(live()), "", id="pods-are-ready"),
     ],
 )
-def test_timeout_of_a_wait_explains_why_no_pod_of_an_initialized_cluster_serves(clock, state, hint):
-    ctx, _client = context(clock, wait_timeout=10)
+def test_timeout_of_a_wait_explains_why_no_pod_of_an_initialized_cluster_serves(ctx, state, hint):
     ctx.observed = state
     more = failure(wait, ctx, Verdict(False, "no answer")).remedy.partition("to continue.")[2]
     assert hint in more and bool(more) is bool(hint)
 
 
-def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(clock):
+def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(ctx):
     """It also works for an account that may not read Kubernetes nodes."""
-    ctx, client = context(clock)
     shown = []
-    client.on_watch = lambda: shown.append(ctx.run_progress.waits)
-    client.fail["get", "Node"] = KubeError(403, "Forbidden", "no")
+    ctx.client.on_watch = lambda: shown.append(ctx.run_progress.waits)
+    ctx.client.fail["get", "Node"] = KubeError(403, "Forbidden", "no")
     wait(ctx, NOT_YET, replace(NOT_YET, progress="1 of 3 pods ready"), replace(DONE, why="ready"), poll_seconds=11.0)
     assert [*shown, ctx.run_progress.waits] == [NOT_YET.why, "1 of 3 pods ready", ""]
 
 
-def test_wait_that_times_out_names_the_ports_to_allow_if_the_node_reaches_no_peers(clock):
+def test_wait_that_times_out_names_the_ports_to_allow_if_the_node_reaches_no_peers(ctx):
     """For example, a NetworkPolicy blocks all outgoing connections. The pod has no other visible problem."""
-    ctx, client = context(clock, wait_timeout=60)
-    client.log_text[False] = "* WARNING: The server appears to be unable to contact the other nodes in the\n" * 9
-    error = failure(wait, ctx, Verdict(False, "pod kw-2 runs but is not ready", pod="kw-2"))
-    assert "26257 and 27257" in error.msg
+    ctx.client.log_text[False] = "* WARNING: The server appears to be unable to contact the other nodes in the\n" * 9
+    assert "26257 and 27257" in failure(wait, ctx, NOT_YET).msg
 
 
-def test_progress_resets_the_wait_timeout(clock):
-    ctx, _client = context(clock, wait_timeout=60)
+def test_progress_resets_the_wait_timeout(ctx, clock):
     moving = [Verdict(False, f"{number} left") for number in range(40) for _again in range(20)]
     wait(ctx, *moving, DONE)
     assert clock.now == 1000.0 + 2 * len(moving)
 
 
-def test_alternating_errors_do_not_reset_the_wait_timeout(clock):
+def test_alternating_errors_do_not_reset_the_wait_timeout(ctx):
     """Neither does an error whose text changes at each read, for example because it contains a port."""
     silent_again = [Verdict(False, "SQL does not answer"), Verdict(False, "a gate refuses", kind="gate 3")]
     ports = [Verdict(False, f"no node answers: read 10.0.0.7:{port}", kind="silence") for port in range(40000, 40500)]
     for verdicts in (silent_again * 250, ports):
-        ctx, _client = context(clock, wait_timeout=60)
         error = failure(wait, ctx, *verdicts)
         assert error.reason == "timeout" and error.facts["waited"] <= 64
 
@@ -256,10 +222,9 @@ def test_next_call_continues_wait_timeout_of_the_same_step(clock):
     assert ctx.handover.waiting == known
     assert "apply" not in [verb for verb, _kind, _name in client.sent], "it dies with the run, so it is written nowhere"
     clock.now += 58
-    following, _client = context(clock, handover=ctx.handover, seconds=5, wait_timeout=60)
-    error = failure(wait, following, NOT_YET)
-    assert error.reason == "timeout" and error.facts["waited"] == 63
-    other, _client = context(clock, handover=ctx.handover, seconds=5, wait_timeout=60)
+    with refused("timeout", waited=63):
+        wait(next_call(clock, ctx.handover), NOT_YET)
+    other = next_call(clock, ctx.handover)
     wait(other, DONE)
     assert other.handover.waiting == known, "an earlier wait of the step, which is done, leaves the timers alone"
     with pytest.raises(CallTimeOver):
@@ -267,40 +232,32 @@ def test_next_call_continues_wait_timeout_of_the_same_step(clock):
     assert other.handover.waiting["step"] == "upgrade/kw-1" and other.handover.waiting["since"] == 1.7e9 + 1063.0
 
 
+def wait_in_short_calls(clock, verdict, seconds):
+    """Wait in calls with this time limit until the wait fails. Return its error and its progress lines."""
+    handover = None
+    for _call in range(20):
+        ctx = next_call(clock, handover, seconds)
+        with contextlib.suppress(CallTimeOver):
+            return failure(wait, ctx, verdict), ctx.handover.lines
+        handover = ctx.handover
+    return pytest.fail("the wait does not end")
+
+
 def test_wait_over_many_calls_is_reported_once_and_times_out(clock):
     """Each call is shorter than the time before the first report."""
-    handover = Handover()
-    for _call in range(12):
-        ctx, _client = context(clock, handover=handover, seconds=5, wait_timeout=60)
-        with pytest.raises(CallTimeOver):
-            wait(ctx, NOT_YET)
-        handover = ctx.handover
-    assert handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
-    ctx, _client = context(clock, handover=handover, seconds=5, wait_timeout=60)
-    error = failure(wait, ctx, NOT_YET)
-    assert error.reason == "timeout" and 60 <= error.facts["waited"] < 70
+    error, lines = wait_in_short_calls(clock, NOT_YET, seconds=5)
+    assert lines == ["upgrade/kw-2   pod kw-2 is Pending"]
+    assert error.reason == "timeout" and 60 <= error.facts["waited"] < 70 and clock.now >= 1060
 
 
 def test_time_before_a_wait_gives_up_is_counted_over_several_calls(clock):
-    silent = Verdict(False, "its Kubernetes node does not answer", "pod_stays", 60.0, "kw-2")
-    began, handover = clock.now, Handover()
-    for _call in range(10):
-        ctx, _client = context(clock, seconds=20.0, handover=handover)
-        try:
-            wait(ctx, silent)
-        except CallTimeOver:
-            handover = ctx.handover
-        except TaskError as error:
-            assert error.reason == "pod_stays" and 60 <= clock.now - began < 70
-            return
-    pytest.fail("it was never believed")
+    error, _lines = wait_in_short_calls(clock, SILENT, seconds=20)
+    assert error.reason == "pod_stays" and 1060 <= clock.now < 1070
 
 
-def test_time_before_giving_up_starts_again_in_the_next_wait(clock):
-    ctx, _client = context(clock)
-    silent = Verdict(False, "its Kubernetes node does not answer", "pod_stays", 60.0, "kw-2")
+def test_time_before_giving_up_starts_again_in_the_next_wait(ctx):
     for _wait in range(2):
-        wait(ctx, *[silent] * 40, DONE)
+        wait(ctx, *[SILENT] * 40, DONE)
     assert ctx.handover.timers == Timers()
 
 
@@ -316,32 +273,17 @@ def test_second_wait_of_the_same_step_gets_the_full_timeout(clock):
     assert clock.now - began > 60 and error.facts["waited"] < 65
 
 
-def test_wait_reports_the_progress_of_several_pods_when_it_changes(clock):
-    ctx, _client = context(clock)
-
-    def progress_verdict(done):
+def test_wait_reports_the_progress_of_several_pods_when_it_changes(ctx):
+    def progress(done):
         return Verdict(False, f"pod kw-{done} is Pending", progress=f"{done} of 5 pods ready")
 
-    wait(
-        ctx,
-        progress_verdict(1),
-        progress_verdict(1),
-        progress_verdict(2),
-        progress_verdict(3),
-        progress_verdict(3),
-        progress_verdict(3),
-        progress_verdict(4),
-        DONE,
-        poll_seconds=2.0,
-    )
-    wait(ctx, progress_verdict(4), *[NOT_YET] * 4, DONE, poll_seconds=1.0)
+    wait(ctx, *map(progress, (1, 1, 2, 3, 3, 3, 4)), DONE, poll_seconds=2.0)
+    wait(ctx, progress(4), *[NOT_YET] * 4, DONE, poll_seconds=1.0)
     # Not reported: 1, where the wait began, 3, which came within five seconds of 2, and verdicts without a count.
     assert ctx.handover.lines == [f"upgrade/kw-2   {done} of 5 pods ready" for done in (2, 4)]
 
 
-def test_wait_ends_if_another_run_takes_over_the_lock(clock):
-    ctx, _client = context(clock)
+def test_wait_ends_if_another_run_takes_over_the_lock(ctx):
     ctx.find_lock_taker = lambda: "eve/9"
-    error = failure(wait, ctx, NOT_YET)
-    assert error.reason == "lock_lost"
-    assert "eve/9" in error.msg
+    with refused("lock_lost", "eve/9"):
+        wait(ctx, NOT_YET)
