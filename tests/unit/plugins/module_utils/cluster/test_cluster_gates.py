@@ -5,27 +5,15 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption, scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import remove as removal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.cluster_version import (
-    check_before_finalizing_upgrade,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
     Gate,
     mark_waived_gates,
     select_failed_gates,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.initialize import (
-    check_before_initialization,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.replace import check_before_replacement
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_node import (
-    PodDiagnosis,
-    Replacement,
-)
 
-from .factories import engine_health, gate, gate_names, live, observed, store
+from .factories import gate, gate_names
 
 
 def test_only_failed_and_waivable_gates_are_waived():
@@ -51,26 +39,8 @@ def test_gate_is_formatted_for_the_plan_and_for_the_module_result():
     assert replace(found, waived=True).to_progress_entry() == {"name": "space", "holds": True, "text": "3 (≤ 2)"}
 
 
-def test_gate_catalog_contains_every_gate():
-    found = [
-        *scale.check_before_scale_in(live(4), engine_health(stores=[store(1), store(4)]), 4, "kw-3"),
-        *scale.check_node_is_empty(engine_health(), 4),
-        *check_before_replacement(live(), engine_health(), Replacement("kw-2"), PodDiagnosis("store", "x")),
-        *check_before_initialization(observed()),
-        *check_before_finalizing_upgrade(live(), engine_health(), None),
-        disruption.check_pods_have_volumes(live()),
-        disruption.build_gate_from_restart_obstacles({}),
-        disruption.check_majority_without_node(live(), engine_health(), 1),
-        removal.check_removal_confirmed("kw", "kw"),
-        removal.check_deletion_protection([], is_enabled=True),
-    ]
-    # These gates query the API server or the database.
-    elsewhere = {"version_path", "series_readable", "setting_lasts", "image_pullable", "template_expected"}
-    assert {item.name for item in found} | elsewhere == set(gate_catalog.BY_NAME)
+def test_every_gate_rule_has_a_unique_name_steps_and_a_description():
     assert len(gate_catalog.BY_NAME) == len(gate_catalog.GATE_RULES)
-
-
-def test_every_gate_rule_has_steps_and_a_description():
     for rule in gate_catalog.GATE_RULES:
         assert rule.before and rule.text and not rule.text.endswith("."), rule.name
         assert rule.name.replace("_", "").isalpha(), rule.name

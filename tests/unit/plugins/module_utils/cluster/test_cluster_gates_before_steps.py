@@ -20,6 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     RestartStep,
     Step,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_node import (
     PodDiagnosis,
     Replacement,
@@ -27,7 +28,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from .factories import NAMES, spec_for
+from .factories import spec_for
 from .living_world import LivingWorld
 from .runs import context, do_step, failure, killed, refused, run_once
 from .stories import NEW, NEWER
@@ -81,15 +82,11 @@ ASKED = {
 def prepare_step(kind, world):
     """Return a step of this kind for kw-3, the last of four pods, and change the cluster so that the step is needed."""
     name, pod, node = f"{kind}/kw-3", "kw-3", "w4"
-    claim, volume = (
-        world["PersistentVolumeClaim/" + NAMES.claim_name(3)],
-        world["PersistentVolume/" + NAMES.volume_name(3)],
-    )
+    claim, volume = world["PersistentVolumeClaim/datadir-kw-3"], world["PersistentVolume/db.kw-3"]
     if kind in ("upgrade", "reconfigure", "revert", "security", "full_stop", "stop"):
         options = {"security": ("security",), "upgrade": (), "revert": (), "stop": ()}.get(kind, ("cache",))
-        return RestartStep(
-            name, "", pod=pod, options=options, pre_pull=(node,) if "image" in ASKED[kind] and kind != "revert" else ()
-        )
+        pre_pull = (node,) if kind in ("upgrade", "full_stop") else ()
+        return RestartStep(name, "", pod=pod, options=options, pre_pull=pre_pull)
     if kind == "finalize":
         return ReleaseVersionStep(kind, "")
     if kind == "decommission":
@@ -101,9 +98,8 @@ def prepare_step(kind, world):
     if kind in ("decommission_lost", "release_volume", "drained"):
         world.node_dies(node, gone=True)
         gone = Replacement(pod, (4,), (4,), claim["metadata"]["uid"], volume["metadata"]["uid"])
-        return ReplaceStep(
-            name, "", pod=pod, local=True, lost_node=gone, loss=PodDiagnosis("node_gone", "it is gone", node), ids=(4,)
-        )
+        loss = PodDiagnosis("node_gone", "it is gone", node)
+        return ReplaceStep(name, "", pod=pod, local=True, lost_node=gone, loss=loss, ids=(4,))
     if kind == "reclaim":
         claim["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
     if kind in ("rebind", "renew"):
@@ -181,6 +177,11 @@ def test_step_checks_exactly_the_gates_listed_for_its_kind(kind, clock, monkeypa
         with contextlib.suppress(TaskError):
             do_step(ctx, step)
         assert tuple(map(set, recorder.names)) == tuple(map(set, GATES[kind]))
+
+
+def test_gate_catalog_has_exactly_the_gates_that_are_checked():
+    elsewhere = {"confirmed", "protected", "series_readable", "setting_lasts"}  # before a removal, or for some releases
+    assert {name for first, again in GATES.values() for name in first + again} | elsewhere == set(gate_catalog.BY_NAME)
 
 
 @pytest.mark.parametrize("requested", [{"image": NEWER}, {"cache": "1GiB"}], ids=["upgrade", "reconfigure"])

@@ -16,20 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import initialize
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
-from .factories import (
-    ID,
-    JOURNAL,
-    claim,
-    gate,
-    gate_sentence,
-    live,
-    observed,
-    pod,
-    row,
-    uninitialized,
-    unready_pods,
-    volume,
-)
+from .factories import ID, JOURNAL, claim, live, observed, pod, row, uninitialized, unready_pods, volume
 from .runs import do_step, refused
 from .single_steps import STORE, THREE_ROWS, Engine, context, context_and_server
 
@@ -138,9 +125,9 @@ def test_pod_that_crashes_before_initialization_is_reported_as_a_crash(clock):
     ],
 )
 def test_initialisation_is_refused_by_its_gate_on_any_evidence_of_an_earlier_one(state, trace):
-    found = check_before_initialization(state)
-    assert gate(found, "never_initialised") == (trace or "no trace", "no trace", not trace)
-    assert not trace or f"({trace})" in gate_sentence(found, "never_initialised")
+    (gate,) = check_before_initialization(state)
+    assert (gate.value, gate.limit, gate.holds) == (trace or "no trace", "no trace", not trace)
+    assert gate.name == "never_initialised" and (not trace or f"({trace})" in gate.sentence)
 
 
 def test_initialization_waits_for_running_pods_before_init_and_for_serving_pods_after_it(clock):

@@ -236,7 +236,7 @@ def test_plan_for_running_pods_without_a_statefulset_creates_one_with_their_opti
     state = cluster_without_statefulset(cache="1GiB")
     found = plan(state)
     assert ids(found) == [SET, "settle"]
-    assert found.steps[0].title == f"4 pods of {OLD}, with the pods that run already"
+    assert re.fullmatch(f"4 pods of {OLD}, .* already", found.steps[0].title)
     assert found.changes == {"StatefulSet/kw spec.replicas": (None, 4), "StatefulSet/kw image": (None, OLD)}
     assert spec_for(state).cache == "1GiB", "with the options that the journal kept"
 

@@ -27,8 +27,8 @@ W1, W2, W3 = map(node_with_memory, ("w1", "w2", "w3"))
 CLAIM = {**claim(2), "spec": {"volumeName": "pv-2"}}
 
 
-def gate_on(*nodes, seen=None, refuse="", **requested):
-    """Return gate place_kept before all pods restart with these options, or without any with a new image.
+def place_gate(*nodes, seen=None, refuse="", **requested):
+    """Return gate place_kept before all pods restart with these options; by default with a new image.
 
     The account may not read objects of the kind C(refuse).
     """
@@ -42,31 +42,31 @@ def gate_on(*nodes, seen=None, refuse="", **requested):
 
 
 def test_restart_is_refused_if_the_node_of_a_later_pod_is_cordoned():
-    found = gate_on(node_with_memory("w1", cordoned=True))
+    found = place_gate(node_with_memory("w1", cordoned=True))
     assert (found.value, found.holds, found.makes_run_wait) == ("1", False, False)
     assert found.sentence.startswith("kw-0 ") and "kubectl uncordon w1" in found.sentence
-    assert gate_on().holds
+    assert place_gate().holds
 
 
 def test_restart_is_refused_after_a_new_taint_or_a_removed_label():
     new = node_with_memory("w3", taints=[{"key": "dedicated", "value": "web", "effect": "NoSchedule"}])
-    assert "dedicated:NoSchedule" in gate_on(new).sentence
+    assert "dedicated:NoSchedule" in place_gate(new).sentence
     nodes = node_with_memory("w3", disk="hdd"), node_with_memory("w2", disk="ssd"), node_with_memory("w1", disk="ssd")
-    assert "node_selector={'disk': 'ssd'}" in gate_on(*nodes, node_selector={"disk": "ssd"}).sentence
+    assert "node_selector={'disk': 'ssd'}" in place_gate(*nodes, node_selector={"disk": "ssd"}).sentence
 
 
 def test_gate_that_a_pod_can_be_scheduled_again_waits_for_a_kubernetes_node_that_is_not_ready():
-    found = gate_on(node_with_memory("w3", ready=False))
+    found = place_gate(node_with_memory("w3", ready=False))
     assert not found.holds and found.makes_run_wait
 
 
 @pytest.mark.parametrize("memory", ["64Gi", "26Gi"])
 def test_restart_is_refused_if_no_node_has_the_requested_memory(memory):
-    found = gate_on(W1, W2, W3, memory=memory, cache="1GiB")
+    found = place_gate(W1, W2, W3, memory=memory, cache="1GiB")
     assert found.value == "3" and not found.makes_run_wait
     assert "25.0 GiB" in found.sentence and f"{memory[:2]}.0 GiB" in found.sentence
     assert f"memory={memory}" in found.sentence and "forget=memory" in found.sentence
-    assert gate_on(W1, W2, W3, memory="24Gi").holds
+    assert place_gate(W1, W2, W3, memory="24Gi").holds
 
 
 def other_pod_requesting(memory, **status):
@@ -76,21 +76,21 @@ def other_pod_requesting(memory, **status):
 
 def test_restart_is_refused_if_larger_requests_do_not_fit_beside_other_pods():
     nodes = [W3, other_pod_requesting("20Gi")]
-    found = gate_on(*nodes, memory="8Gi")
+    found = place_gate(*nodes, memory="8Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "8.0 GiB"]
-    assert gate_on(*nodes, memory="5Gi").holds
-    assert gate_on(W3, other_pod_requesting("20Gi", phase="Succeeded"), memory="8Gi").holds
-    assert gate_on(*nodes, memory="8Gi", refuse="Pod").holds, "only the size of the node is known"
-    assert gate_on(*nodes).holds, "what it has already is free once it has ended"
+    assert place_gate(*nodes, memory="5Gi").holds
+    assert place_gate(W3, other_pod_requesting("20Gi", phase="Succeeded"), memory="8Gi").holds
+    assert place_gate(*nodes, memory="8Gi", refuse="Pod").holds, "only the size of the node is known"
+    assert place_gate(*nodes).holds, "what it has already is free once it has ended"
 
 
 def test_restart_is_allowed_if_only_pods_of_lower_priority_take_the_room():
     seen = live()
     seen.pods["kw-2"]["spec"]["priority"] = 1000
-    assert gate_on(W3, other_pod_requesting("20Gi"), seen=seen, memory="8Gi").holds
+    assert place_gate(W3, other_pod_requesting("20Gi"), seen=seen, memory="8Gi").holds
     equal = other_pod_requesting("20Gi")
     equal["spec"]["priority"] = 1000
-    assert not gate_on(W3, equal, seen=seen, memory="8Gi").holds
+    assert not place_gate(W3, equal, seen=seen, memory="8Gi").holds
 
 
 def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added():
@@ -99,21 +99,21 @@ def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added():
     given = {"key": "dedicated", "operator": "Exists"}
     seen = live()
     seen.pods["kw-2"]["spec"]["tolerations"] = [given]
-    assert gate_on(kept, seen=seen).holds
-    assert gate_on(kept, seen=seen, memory="8Gi").holds
+    assert place_gate(kept, seen=seen).holds
+    assert place_gate(kept, seen=seen, memory="8Gi").holds
     seen.statefulset_or_raise["spec"]["template"]["spec"]["tolerations"] = [given]
-    assert not gate_on(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
+    assert not place_gate(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
 
 
 def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node():
     seen = live(options=spec(tolerations=[{"operator": "Exists"}]))
-    assert gate_on(node_with_memory("w3", cordoned=True), seen=seen).holds
+    assert place_gate(node_with_memory("w3", cordoned=True), seen=seen).holds
 
 
 def test_refusal_of_a_pod_that_cannot_be_scheduled_again_masks_secrets_in_pod_overrides():
     container = {"name": "beside", "image": "x", "env": [{"name": "DB_PASSWORD", "value": "correct horse"}]}
     overrides = {"spec": {"nodeSelector": {"disk": "ssd"}, "containers": [container]}}
-    sentence = gate_on(W3, pod_overrides=overrides).sentence
+    sentence = place_gate(W3, pod_overrides=overrides).sentence
     assert "Correct pod_overrides={" in sentence and "DB_PASSWORD" in sentence and "horse" not in sentence
 
 
@@ -139,19 +139,19 @@ def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods():
         made["spec"]["nodeName"] = "w1"
         made["spec"]["containers"][0]["resources"] = {"requests": {"memory": "4Gi"}}
     seen = live(options=spec(anti_affinity="preferred"), pods=shared)
-    assert gate_on(W1, *shared, seen=seen, memory="8Gi").holds
-    found = gate_on(W1, *shared, seen=seen, memory="10Gi")
+    assert place_gate(W1, *shared, seen=seen, memory="8Gi").holds
+    found = place_gate(W1, *shared, seen=seen, memory="10Gi")
     assert re.findall(r"[\d.]+ GiB", found.sentence)[:3] == ["25.0 GiB", "20.0 GiB", "10.0 GiB"]
 
 
 def test_restart_is_allowed_if_nodes_cannot_be_read():
-    found = gate_on(node_with_memory("w1", cordoned=True), refuse="Node")
+    found = place_gate(node_with_memory("w1", cordoned=True), refuse="Node")
     assert found.holds and found.format_gate_line() == "place_kept nodes may not be read (≤ 0)"
 
 
 def test_cordoned_node_of_a_missing_pod_does_not_prevent_a_restart():
     down = live(pods=[pod(0), pod(1)])
-    assert gate_on(node_with_memory("w3", cordoned=True), seen=down).holds
+    assert place_gate(node_with_memory("w3", cordoned=True), seen=down).holds
 
 
 def test_restart_is_allowed_if_the_volume_can_move_to_another_node():
@@ -160,12 +160,12 @@ def test_restart_is_allowed_if_the_volume_can_move_to_another_node():
     volume = {"kind": "PersistentVolume", "metadata": {"name": "pv-2"}, "spec": {"nodeAffinity": disk}}
     seen = live(extra=[CLAIM])
     home = node_with_memory("w3", cordoned=True, zone="a")
-    assert not gate_on(home, volume, node_with_memory("w4", zone="a"), seen=seen).holds, "its zone has another label"
+    assert not place_gate(home, volume, node_with_memory("w4", zone="a"), seen=seen).holds, "another zone label"
     other = node_with_memory("w4")
     other["metadata"]["labels"]["zone"] = "a"
-    assert gate_on(home, volume, other, seen=seen).holds
+    assert place_gate(home, volume, other, seen=seen).holds
     other["metadata"]["name"] = "w2"
-    assert not gate_on(home, volume, other, seen=seen).holds, "kw-1 is there"
+    assert not place_gate(home, volume, other, seen=seen).holds, "kw-1 is there"
 
 
 @pytest.mark.parametrize(("used", "holds"), [("13", True), ("14", False)])
@@ -215,4 +215,4 @@ def test_pod_is_not_ended_if_the_quota_has_no_room_to_schedule_all_pods_again():
 def test_other_pods_on_the_node_only_count_if_a_request_grows(memory, holds):
     seen = live()
     seen.pods["kw-2"]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "1", "memory": "4Gi"}}
-    assert gate_on(W3, other_pod_requesting("24Gi"), seen=seen, cpu="1", memory=memory).holds is holds
+    assert place_gate(W3, other_pod_requesting("24Gi"), seen=seen, cpu="1", memory=memory).holds is holds

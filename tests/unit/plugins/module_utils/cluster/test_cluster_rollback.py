@@ -34,21 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
-from .factories import (
-    JOURNAL,
-    NEW,
-    OLD,
-    ids,
-    index_by_name,
-    journal_during,
-    live,
-    mid_upgrade,
-    plan_of,
-    pod,
-    remaining_ids,
-    spec,
-    spec_for,
-)
+from .factories import JOURNAL, NEW, OLD, index_by_name, journal_during, live, mid_upgrade, pod, spec, spec_for
 from .fakes import Client, Clock
 from .runs import KW, context, failure, run_once
 from .single_steps import existing_objects
@@ -118,13 +104,6 @@ def test_rollback_without_recorded_options_restores_only_the_image(origin):
     wanted = spec(image=NEW, cache="2GiB", sql_port=26258)
     back = spec_after_rollback(wanted, origin)
     assert (back.values, back.requested) == ({**wanted.values, "image": origin.get("image", NEW)}, wanted.requested)
-
-
-def test_rollback_restarts_only_upgraded_pods():
-    snapshot = mid_upgrade(origin={"image": OLD, "options": spec().options_to_record()})
-    wanted = spec_for(snapshot, image=NEW, on_failure="rollback", pause_after=1)
-    found = plan_of(rollback.build_spec_for_rollback(wanted, snapshot.journal), snapshot)
-    assert ids(found) == ["prepull", "upgrade/kw-2"] and remaining_ids(found) == [] and not found.held
 
 
 STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")

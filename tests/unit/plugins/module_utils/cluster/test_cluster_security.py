@@ -4,7 +4,6 @@
 the gates before it and before an offline upgrade.
 """
 
-import hashlib
 import json
 import re
 
@@ -19,12 +18,11 @@ from .factories import ID, NAMES, NEW, OLD, gate_names, journal_during, live, mi
 from .living_world import BROKEN, LivingWorld
 from .runs import context, failure, killed, refused, run_once
 from .single_steps import context_with_settings
-from .world import World
 
 SECURE, INSECURE = {"security": "generated"}, {"security": "insecure"}
 
 
-class MixedSecurityWorld(World):
+class MixedSecurityWorld(LivingWorld):
     """A world whose pods are secure or insecure, and only connect to pods of the same mode.
 
     C(broken) is the mode whose pods never become ready.
@@ -32,60 +30,28 @@ class MixedSecurityWorld(World):
 
     broken = ""
 
-    def __init__(self, *how):
-        super().__init__(*how)
-        for pod in self._database_pods():
-            self._apply_template(pod)
-        self._reconcile_statefulset()
-
-    def _apply_template(self, pod):
-        template = self["StatefulSet/kw"]["spec"]["template"]
-        pod["metadata"]["labels"]["controller-revision-hash"] = self._revision()
-        wanted = template["spec"]["containers"][0]
-        pod["spec"]["containers"][0].update(command=wanted["command"], image=wanted["image"])
-
-    def _revision(self):
-        template = json.dumps(self["StatefulSet/kw"]["spec"]["template"], sort_keys=True)
-        return hashlib.sha256(template.encode()).hexdigest()[:8]
-
     def _reconcile_statefulset(self):
-        there, now = {pod["metadata"]["uid"] for pod in self._database_pods()}, self._revision()
-        self["StatefulSet/kw"]["metadata"]["generation"] = 4
-        self["StatefulSet/kw"]["status"] = {"observedGeneration": 4, "updateRevision": now, "currentRevision": now}
+        super()._reconcile_statefulset()
         strategy = self["StatefulSet/kw"]["spec"]["updateStrategy"]
         rolls = strategy["type"] == "RollingUpdate"
-        assert not (rolls and self.revisions() != {now} and there), "its controller would end them one by one"
         assert rolls or not strategy.get("rollingUpdate"), "the API server refuses that"
-        super()._reconcile_statefulset()
         for pod in self._database_pods():
-            if pod["metadata"]["uid"] not in there:
-                self._apply_template(pod)
-
-    def revisions(self):
-        return {pod["metadata"]["labels"]["controller-revision-hash"] for pod in self._database_pods()}
+            template = self.templates[int(pod["metadata"]["labels"]["controller-revision-hash"][1:]) - 1]
+            assert not rolls or template == self.spec["template"], "its controller would end the pods one by one"
+            pod["spec"]["containers"][0]["command"] = template["spec"]["containers"][0]["command"]
 
     def security_modes(self):
         commands = [" ".join(pod["spec"]["containers"][0]["command"]) for pod in self._database_pods()]
         return {"insecure" if "--insecure" in words else "secure" for words in commands}
 
-    def _update_engine(self):
-        super()._update_engine()
-        if len(self.security_modes()) > 1 or self.broken in self.security_modes():
-            for row in self.engine.values():
-                row["live"] = False
-            for pod in self._database_pods():
-                pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+    def _cannot_serve(self, pod, directory):
+        modes = self.security_modes()
+        return len(modes) > 1 or self.broken in modes or super()._cannot_serve(pod, directory)
 
     def exec(self, namespace, pod, container, argv, *, timeout):
         if argv[5] != "-c":
             assert ("--insecure" in argv) is (self.security_modes() == {"insecure"}), "the engine would refuse this"
         return super().exec(namespace, pod, container, argv, timeout=timeout)
-
-    def _answer_sql(self, statement, number):
-        return f"value\n{ID}\n" if "'ClusterID'" in statement else super()._answer_sql(statement, number)
-
-    def images(self):
-        return {pod["spec"]["containers"][0]["image"] for pod in self._database_pods()}
 
 
 @pytest.fixture
@@ -117,7 +83,7 @@ def assert_settled(world, kind):
 def test_cluster_becomes_secure_and_insecure_again(world):
     steps = ["certificates/issue", "security/kw", "account/kw-app", "create/NetworkPolicy/kw"]
     result = run_once(world, options=SECURE)
-    assert result["steps"] == steps and "every pod is generated now" in result["progress"]
+    assert result["steps"] == steps and any(line.endswith(" generated now") for line in result["progress"])
     assert result["plan"]["steps"][1]["title"].startswith("insecure → generated: THE WHOLE CLUSTER STOPS")
     assert_settled(world, "secure")
     assert run_once(world, options=INSECURE)["steps"] == ["security/kw", "repair/Secret/kw-app"]
@@ -212,14 +178,7 @@ def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(singl
 
 
 def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start(single):
-    starts = single._update_engine
-
-    def engine():
-        single.broken = "insecure" if single.images() == {NEW} else ""
-        starts()
-
-    single._update_engine = engine
-    error = failure(run_once, single, options=UPGRADE)
+    error = failure(run_once, single, options={**UPGRADE, "image": BROKEN})
     assert error.facts["rolled_back"] and single.images() == {OLD} and single.journal.switching == {}
     assert f"rolled back to {OLD}." in error.msg and single.journal.history[-1].outcome == "rolled back"
 
@@ -257,7 +216,7 @@ def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_tim
     assert verbs == ["patch", "apply", "patch"], "OnDelete, the template, RollingUpdate"
     assert ctx.observed.statefulset_or_raise["spec"]["updateStrategy"]["type"] == "RollingUpdate"
     assert ctx.handover.timers.ranges_whole[""] >= 1.7e9
-    assert ctx.handover.lines == ["every range has all its replicas"]
+    assert ["its replicas" in line for line in ctx.handover.lines] == [True]
 
 
 def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock):

@@ -206,7 +206,7 @@ def test_stop_fails_if_a_controller_starts_the_pods_again(world):
     assert_runs_with_nothing_to_do(world)
 
 
-def test_paused_cluster_is_neither_stopped_nor_started(world):
+def test_paused_cluster_is_not_stopped(world):
     run_once(world, options={"paused": True})
     world.writes.clear()
     with refused("paused", untouched=world):

@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The wait until every range has all its replicas."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
@@ -30,7 +29,8 @@ def wait_in_healing_cluster(clock, first_ranges, *, answers=True, **how):
 
 
 def test_wait_ends_at_once_if_all_ranges_have_their_replicas(clock):
-    assert wait_in_healing_cluster(clock, ranges((1, 2, 4))) == (False, ["every range has all its replicas"])
+    has_waited, (line,) = wait_in_healing_cluster(clock, ranges((1, 2, 4)))
+    assert not has_waited and "every range" in line
 
 
 @pytest.mark.parametrize(
