@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Runs modules in the process of the tests, from their arguments to the JSON that they print. This saves the start of a Python for each call.
+"""Fixtures that run modules and playbooks: against an API server without nodes, or in a namespace of the kind cluster.
 
-It also creates Kubernetes nodes for an API server that has none.
+Modules run in the process of the tests, from their arguments to the JSON that they print. This saves the start of a
+Python for each call.
 """
 
 from __future__ import annotations
@@ -20,8 +21,20 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
+
+sys.path.insert(0, str(Path(__file__).parent / "kind"))
+import kindlab  # pylint: disable=wrong-import-position
 
 Call = Callable[..., dict[str, Any]]
+UTILS = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils"
+
+
+@pytest.fixture(scope="module")
+def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[kindlab.Place]:
+    """Yield a namespace of the kind cluster with an account. Everything in it is deleted afterwards."""
+    with kindlab.temporary_place(tmp_path_factory.mktemp("place")) as mine:
+        yield mine
 
 
 @pytest.fixture(scope="session")
@@ -104,24 +117,35 @@ def as_far(call: Call) -> Call:
     return run
 
 
+@pytest.fixture
+def deploy_with_example_role(as_far: Call, api_user: Any, api_namespace: str) -> Call:
+    """Return a function like `as_far` for the cluster kw. It has exactly the rights of the example's Role."""
+    user = api_user(yaml.safe_load((kindlab.REPO / "examples/rbac/role.yml").read_text(encoding="utf-8"))["rules"])
+    known = {"name": "kw", "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1", "storage": "dynamic"}
+    return lambda step="create/StatefulSet/kw", **options: as_far(step, kubeconfig=str(user), **known, **options)
+
+
 @pytest.fixture(scope="module")
 def admin(plain_api: Any) -> Any:
-    client = importlib.import_module("ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client")
-    return client.Client({"kubeconfig": str(plain_api.kubeconfig)})
+    return importlib.import_module(f"{UTILS}._kube.client").Client({"kubeconfig": str(plain_api.kubeconfig)})
+
+
+@pytest.fixture
+def secret(admin: Any, api_namespace: str) -> Call:
+    """Return `secret(name)`, which returns the texts of a Secret in the test's namespace; {} if it does not exist."""
+    decode = importlib.import_module(f"{UTILS}._kube.secrets").decode_secret
+    return lambda name: decode(admin.get("Secret", name, api_namespace))
 
 
 @pytest.fixture(scope="module")
 def workers(admin: Any) -> Iterator[list[str]]:
     """Create three Kubernetes nodes that the API server considers ready."""
-    names = ["w1", "w2", "w3"]
+    names, ready = ["w1", "w2", "w3"], {"conditions": [{"type": "Ready", "status": "True"}]}
     for name in names:
-        admin.create(
-            {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}}}
-        )
+        metadata = {"name": name, "labels": {"kubernetes.io/hostname": name}}
+        admin.create({"apiVersion": "v1", "kind": "Node", "metadata": metadata})
         admin.patch("Node", name, None, {"spec": {"taints": None}})  # the API server taints a node without a kubelet
-        admin.patch(
-            "Node", name, None, {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}, subresource="status"
-        )
+        admin.patch("Node", name, None, {"status": ready}, subresource="status")
     yield names
     for name in names:
         admin.delete("Node", name)

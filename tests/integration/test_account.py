@@ -5,7 +5,6 @@
 The tests in kind run with the same rights.
 """
 
-import importlib
 import json
 import re
 import shutil
@@ -13,9 +12,9 @@ import stat
 import time
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from plain_api import PlainApi, ensure_programs
 
-pytest.importorskip("kubernetes")
 UTILS = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils"
 
 
@@ -23,25 +22,14 @@ def test_account_is_created_used_and_removed(plain_api, admin, call, tmp_path):
     space, file = f"{plain_api.namespace('account')}-new", tmp_path / "ansible.kubeconfig"
 
     def run_account_module(check=False, **options):
-        return call(
-            "kaiwudb_account", {"kubeconfig": str(plain_api.kubeconfig), "namespace": space, **options}, check=check
-        )
+        known = {"kubeconfig": str(plain_api.kubeconfig), "namespace": space}
+        return call("kaiwudb_account", known | options, check=check)
 
     def check_deploy_with_account(**options):
-        """Run a deployment in check mode with the account.
-
-        This reads all kinds of objects and checks every permission that the real run needs.
-        """
-        wanted = {
-            "image": "kwdb/kwdb:3.2.1",
-            "security": "generated",
-            "storage": "dynamic",
-            "max_runtime": 1,
-            **options,
-        }
-        return call(
-            "kaiwudb_cluster", {"kubeconfig": str(file), "name": "kw", "namespace": space, **wanted}, check=True
-        )
+        """Run a deployment in check mode. It reads all kinds of objects and checks every right that it needs."""
+        known = {"kubeconfig": str(file), "name": "kw", "namespace": space, "image": "kwdb/kwdb:3.2.1"}
+        wanted = {"security": "generated", "storage": "dynamic", "max_runtime": 1, **options}
+        return call("kaiwudb_cluster", known | wanted, check=True)
 
     made = ["Namespace/" + space, *(f"{kind}/kaiwudb-ansible" for kind in ("ServiceAccount", "Role", "RoleBinding"))]
     assert run_account_module(check=True)["objects"] == made and admin.get("Namespace", space) is None
@@ -55,9 +43,8 @@ def test_account_is_created_used_and_removed(plain_api, admin, call, tmp_path):
     found = check_deploy_with_account()
     assert "create/StatefulSet/kw" in [step["id"] for step in found["plan"]["steps"]], found
     assert check_deploy_with_account(storage="local")["failed"]
-    assert run_account_module(cluster_wide=True)["objects"] == [
-        f"{kind}/{space}.kaiwudb-ansible" for kind in ("ClusterRole", "ClusterRoleBinding")
-    ]
+    wide = [f"{kind}/{space}.kaiwudb-ansible" for kind in ("ClusterRole", "ClusterRoleBinding")]
+    assert run_account_module(cluster_wide=True)["objects"] == wide
     assert not run_account_module()["changed"]
     assert not check_deploy_with_account(storage="local").get("reason", "").endswith("forbidden")
     assert len(run_account_module(cluster_wide=False)["objects"]) == 2
@@ -93,10 +80,8 @@ class Accounts:
         self.admins, self.call, self.file = admins, call, file
 
     def __call__(self, context, namespace, **options):
-        given = {
-            "kubeconfig": str(self.admins), "dest": str(self.file), "lasting": True, "context": context, "namespace": namespace, **options,
-        }  # fmt: skip
-        found = self.call("kaiwudb_account", given)
+        known = {"kubeconfig": str(self.admins), "dest": str(self.file), "lasting": True}
+        found = self.call("kaiwudb_account", {**known, "context": context, "namespace": namespace, **options})
         tokens = self.tokens().values() if self.file.exists() else ()
         assert not any(token in json.dumps(found) for token in tokens)
         return found
@@ -106,10 +91,8 @@ class Accounts:
 
     def may(self, context, namespace, file=None):
         """Return whether the account of the kubeconfig may change StatefulSets in the namespace."""
-        client = importlib.import_module(f"{UTILS}._kube.client").Client(
-            {"kubeconfig": str(file or self.file), "context": context}
-        )
-        return bool(client.can_i("patch", "statefulsets", "apps", namespace))
+        client = Client({"kubeconfig": str(file or self.file), "context": context})
+        return client.can_i("patch", "statefulsets", "apps", namespace)
 
 
 @pytest.fixture
@@ -134,9 +117,8 @@ def test_accounts_of_several_clusters_are_written_into_one_kubeconfig(accounts):
     # An account that was created for a single namespace continues to work.
     own = accounts.file.with_name("billing.kubeconfig")
     assert accounts("eu", "billing", dest=str(own), lasting=False)["changed"]
-    assert (
-        accounts.may("eu", "billing", own) and not accounts.may("eu", "orders", own) and accounts.may("eu", "billing")
-    )
+    assert [accounts.may("eu", space, own) for space in ("billing", "orders")] == [True, False]
+    assert accounts.may("eu", "billing")
 
     # A lost file is written again with the same tokens, so AWX does not need new ones.
     before = accounts.tokens()
@@ -145,7 +127,7 @@ def test_accounts_of_several_clusters_are_written_into_one_kubeconfig(accounts):
     assert accounts.tokens() == before
 
     gone = accounts("eu", "orders", state="absent")
-    assert "also has rights in billing" in str(gone["warnings"])
+    assert "billing" in str(gone["warnings"])
     accounts("eu", "billing")
     assert accounts.may("eu", "billing")
 

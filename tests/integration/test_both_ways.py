@@ -48,6 +48,7 @@ PLAY = """
                   rest=rest, late=late, beside=beside, each=each) | to_json }}
 """
 WAYS = ("here", "modules")
+VARYING = r"Clusters there: [^.]*|ways-\w+|\d{4}-\d\d-\d\dT[\d:.]+Z|[0-9a-f]{8}-[0-9a-f-]{27}|\b\d+(\.\d+)? s\b"
 
 
 @pytest.fixture(scope="module")
@@ -84,11 +85,7 @@ def normalize(value):
     if isinstance(value, list):
         return [normalize(item) for item in value]
     if isinstance(value, str):
-        return re.sub(
-            r"Clusters there: [^.]*|ways-\w+|\d{4}-\d\d-\d\dT[\d:.]+Z|[0-9a-f]{8}-[0-9a-f-]{27}|\b\d+(\.\d+)? s\b",
-            "·",
-            value,
-        )
+        return re.sub(VARYING, "·", value)
     return value
 
 

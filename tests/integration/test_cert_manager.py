@@ -6,10 +6,8 @@ The test issues the certificates instead of cert-manager's controller.
 """
 
 from datetime import datetime, timezone
-from pathlib import Path
+from functools import partial
 
-import pytest
-import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret, encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
@@ -18,11 +16,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 )
 from custom_kinds import CERT_MANAGER, custom_kinds
 
-pytest.importorskip("kubernetes")
-pytest.importorskip("cryptography")
-
-REPO = Path(__file__).resolve().parents[2]
-ROLE = yaml.safe_load((REPO / "examples/rbac/role.yml").read_text(encoding="utf-8"))["rules"]
 CERTIFICATES = ["kw-ca", "kw-node", "kw-root"]
 
 
@@ -44,46 +37,30 @@ def issue_certificates(client, namespace):
                 CertificateAndKey(authority, signer["tls.key"]), wanted["commonName"], dns=wanted.get("dnsNames", ()), ips=wanted.get("ipAddresses", ()),
                 server="server auth" in usages, client="client auth" in usages, days=days, now=now,
             )  # fmt: skip
-        secret = {"name": wanted["secretName"], "namespace": namespace, **wanted["secretTemplate"]}
+        metadata = {"name": wanted["secretName"], "namespace": namespace, **wanted["secretTemplate"]}
         pair = {"tls.crt": made.certificate, "tls.key": made.key, "ca.crt": authority}
-        client.apply(
-            {
-                "apiVersion": "v1",
-                "kind": "Secret",
-                "type": "kubernetes.io/tls",
-                "metadata": secret,
-                "data": encode_secret(pair),
-            }
-        )
+        secret = {"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/tls", "metadata": metadata}
+        client.apply({**secret, "data": encode_secret(pair)})
         ready = {"type": "Ready", "status": "True", "observedGeneration": asked["metadata"]["generation"]}
         client.patch("Certificate", name, namespace, {"status": {"conditions": [ready]}}, subresource="status")
 
 
-def test_cert_manager_objects_are_created_updated_and_deleted(bring, api_user, admin, api_namespace, as_far):
-    """The user has exactly the rights of the example's Role."""
-    user = api_user(ROLE)
-
-    def run(security, until="create/StatefulSet/kw", **options):
-        base = {"kubeconfig": str(user), "name": "kw", "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1"}
-        return as_far(until, **base, security=security, storage="dynamic", **options)
-
-    def read_secret(name):
-        return decode_secret(admin.get("Secret", name, api_namespace))
-
-    refused = run("cert_manager")
-    assert refused.get("reason") == "cert_manager_missing" and "Nothing was changed" in refused["msg"], refused
+def test_cert_manager_objects_are_created_updated_and_deleted(
+    bring, deploy_with_example_role, admin, api_namespace, secret
+):
+    deploy = partial(deploy_with_example_role, security="cert_manager")
+    refused = deploy()
+    assert (refused.get("reason"), refused["changed"]) == ("cert_manager_missing", False), refused
     bring(custom_kinds(*CERT_MANAGER))
-    waits = run("cert_manager", "issuance/kw")
+    waits = deploy("issuance/kw")
     assert {f"create/Certificate/{name}" for name in CERTIFICATES} <= set(waits["steps"]), waits
     issue_certificates(admin, api_namespace)
-    made = run("cert_manager")
-    assert made["steps"] == ["certificates/issue"], made
-    assert read_secret("kw-certificates")["node.key"] == read_secret("kw-node-tls")["tls.key"]
-    assert run("cert_manager")["steps"] == []
+    assert deploy()["steps"] == ["certificates/issue"]
+    assert secret("kw-certificates")["node.key"] == secret("kw-node-tls")["tls.key"]
+    assert deploy()["steps"] == []
     issue_certificates(admin, api_namespace)  # this renews all certificates, with a new CA
-    ends = ["create", "initialize", "reconfigure", "finalize"]
-    assert "certificates/replace" in run("cert_manager", operations=ends)["steps"]
-    assert read_secret("kw-certificates")["node.key"] == read_secret("kw-node-tls")["tls.key"]
-    off = run("generated")
+    assert "certificates/replace" in deploy(operations=["create", "initialize", "reconfigure", "finalize"])["steps"]
+    assert secret("kw-certificates")["node.key"] == secret("kw-node-tls")["tls.key"]
+    off = deploy(security="generated")
     assert {f"delete/Certificate/{name}" for name in CERTIFICATES} <= set(off["steps"]), off
-    assert [read_secret(f"{name}-tls") for name in CERTIFICATES] == [{}] * 3
+    assert [secret(f"{name}-tls") for name in CERTIFICATES] == [{}] * 3

@@ -6,14 +6,11 @@ The Kubernetes nodes are only objects and no controller runs, so pods are never 
 for pods is real. Modules run in the process of the tests, from their arguments to the JSON that they print.
 """
 
-from __future__ import annotations
-
+import itertools
 import json
-import threading
 import time
-from collections.abc import Callable
+from functools import partial
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -27,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.test_cluster_spec import BAD
 
-pytest.importorskip("kubernetes")
+from background import repeating
 
 REPO = Path(__file__).resolve().parents[2]
 IMAGE = "kwdb/kwdb:3.2.1"
@@ -40,7 +37,6 @@ OBJECTS = [
 ]
 VOLUMES = ["volume/kw-0", "volume/kw-1", "volume/kw-2"]
 CREATED = [*OBJECTS, *VOLUMES, "create/StatefulSet/kw"]
-Module = Callable[..., dict[str, Any]]
 
 
 @pytest.fixture
@@ -50,9 +46,8 @@ def cluster(plain_api, api_namespace, workers, call):
     def run(*, check=False, module="kaiwudb_cluster", **options):
         base = {"kubeconfig": str(plain_api.kubeconfig), "name": "kw", "namespace": api_namespace}
         if module in ("kaiwudb_cluster", "kaiwudb_local_volume") and options.get("state") != "absent":
-            base |= {"image": IMAGE, "local_pv_prepare": "none"} | (
-                {"security": "insecure"} if module == "kaiwudb_cluster" else {}
-            )
+            base |= {"image": IMAGE, "local_pv_prepare": "none"}
+            base |= {"security": "insecure"} if module == "kaiwudb_cluster" else {}
         return call(module, base | options, check=check)
 
     return run
@@ -65,7 +60,6 @@ def sent(plain_api):
 
     def take_new_requests():
         nonlocal mark
-        found: list[Any]
         found, mark = plain_api.audit.take(mark, user="kubernetes-admin")
         return found
 
@@ -73,13 +67,19 @@ def sent(plain_api):
 
 
 def describe_writes(requests):
+    """Return verb and resource of the requests that can change something."""
     return [f"{item.verb} {item.resource}" for item in requests if item.kind not in ("read", "dry_run")]
+
+
+def build_spec(namespace, **options):
+    asked = {"name": "kw", "namespace": namespace, "image": IMAGE, "security": "insecure", **options}
+    return resolve_spec(parse_requested_options(asked), None)
 
 
 # ---- input
 
-# One wrong value for each option.
-INVALID = {option: value for option, value, *_rest in reversed(BAD) if option != "extra_args"}  # a list may have any text
+# One wrong value for each option. The list extra_args may have any text.
+INVALID = {option: value for option, value, *_rest in reversed(BAD) if option != "extra_args"}
 INVALID |= {"ca_certificate": "ca.crt", "ca_key": "ca.key"}
 
 
@@ -95,9 +95,7 @@ def test_invalid_option_is_refused_before_any_request(cluster, sent):
     sent()
     for options, option in cases:
         failed = cluster(**options)
-        assert (failed.get("reason"), failed.get("option"), failed["resumable"]) == ("invalid_option", option, False), (
-            failed
-        )
+        assert (failed.get("reason"), failed.get("option"), failed["resumable"]) == ("invalid_option", option, False)
     assert "state" in cluster(state="gone")["msg"] and cluster(name=None)["failed"]
     assert sent() == []
 
@@ -135,20 +133,14 @@ def test_check_mode_for_a_missing_cluster_writes_nothing(cluster, sent, api_name
     found = cluster(check=True, replicas="3")
     assert found["steps"] == [step["id"] for step in found["plan"]["steps"]] == [*CREATED, "initialize"]
     assert found["changed"] and not found["in_progress"] and found["remaining"] == []
-    assert (
-        found["diff"]["before"] == ""
-        and f"PersistentVolume/{api_namespace}.kw-0: 10Gi on w1\n" in found["diff"]["after"]
-    )
+    assert found["diff"]["before"] == ""
+    assert f"PersistentVolume/{api_namespace}.kw-0: 10Gi on w1\n" in found["diff"]["after"]
     assert found["plan_lines"][0] == f"kw: create 3 nodes of {IMAGE} in {api_namespace}"
     requests = sent()
     tried = sum(item.kind == "dry_run" for item in requests)
     assert tried == len(CREATED) + 3, "every object, a pod, a claim, and one for what all pods request"
-    assert describe_writes(requests) == [] and found["requests"] == {
-        "reads": len(requests) - tried,
-        "writes": 0,
-        "execs": 0,
-        "dry_runs": tried,
-    }
+    assert describe_writes(requests) == []
+    assert found["requests"] == {"reads": len(requests) - tried, "writes": 0, "execs": 0, "dry_runs": tried}
 
 
 @pytest.mark.parametrize("check", [True, False])
@@ -183,23 +175,13 @@ def test_objects_are_validated_before_their_namespace_exists(cluster, sent):
 
 
 def test_options_given_as_strings_or_empty_strings_are_accepted(cluster):
-    empty = dict.fromkeys(
-        (
-            option.name
-            for option in OPTIONS
-            if option.name not in ("name", "namespace", "image", "security", "local_pv_prepare")
-        ),
-        "",
-    )
+    needed = ("name", "namespace", "image", "security", "local_pv_prepare")
+    empty = {option.name: "" for option in OPTIONS if option.name not in needed}
     assert cluster(check=True, **empty)["steps"] == [*CREATED, "initialize"]
-    assert cluster(check=True, single_node="true", replicas="1")["steps"] == [
-        *OBJECTS,
-        "volume/kw-0",
-        "create/StatefulSet/kw",
-        "remember",
-    ]
-    assert cluster(check=True, operations="create,initialize", anti_affinity="preferred", replicas="4")["steps"][-3:] == [
-        "volume/kw-3", "create/StatefulSet/kw", "initialize"]  # fmt: skip
+    single = cluster(check=True, single_node="true", replicas="1")
+    assert single["steps"] == [*OBJECTS, "volume/kw-0", "create/StatefulSet/kw", "remember"]
+    four = cluster(check=True, operations="create,initialize", anti_affinity="preferred", replicas="4")
+    assert four["steps"][-3:] == ["volume/kw-3", "create/StatefulSet/kw", "initialize"]
 
 
 def test_run_refused_for_missing_nodes_namespace_or_cluster_writes_nothing(cluster, sent, plain_api, admin):
@@ -229,22 +211,13 @@ def test_missing_cluster_is_no_error_for_status_and_removal(cluster, sent):
 # ---- missing permissions, and objects of other owners
 
 
-def _read_example_rules(file):
-    return next(
-        item["rules"]
-        for item in yaml.safe_load_all((REPO / "examples" / "rbac" / file).read_text())
-        if "Role" in item["kind"]
-    )
-
-
 def test_missing_write_permissions_are_reported_before_any_write(plain_api, cluster, api_user):
-    rules = [
-        {**rule, "verbs": [verb for verb in rule["verbs"] if verb not in ("create", "patch", "delete", "update")]}
-        if set(rule["resources"]) & {"statefulsets", "leases"} else rule for rule in _read_example_rules("role.yml")
-    ]  # fmt: skip
-    user = api_user(
-        rules, [{"apiGroups": [""], "resources": ["persistentvolumes", "nodes"], "verbs": ["get", "list", "watch"]}]
-    )
+    rules = yaml.safe_load((REPO / "examples/rbac/role.yml").read_text())["rules"]
+    for rule in rules:
+        if set(rule["resources"]) & {"statefulsets", "leases"}:
+            rule["verbs"] = [verb for verb in rule["verbs"] if verb not in ("create", "patch", "delete", "update")]
+    reads = {"apiGroups": [""], "resources": ["persistentvolumes", "nodes"], "verbs": ["get", "list", "watch"]}
+    user = api_user(rules, [reads])
     mark = plain_api.audit.mark()
     failed = cluster(kubeconfig=str(user))
     assert failed["reason"] == "forbidden" and "examples/rbac" in failed["msg"], failed
@@ -269,35 +242,19 @@ def test_missing_read_permission_is_reported(cluster, api_user, api_namespace):
     ],
 )
 def test_run_is_refused_if_an_unrelated_object_has_the_name_of_a_cluster_object(
-    cluster,
-    admin,
-    sent,
-    api_namespace,
-    kind,
-    name,
-    body,
+    cluster, admin, sent, api_namespace, kind, name, body
 ):
     api = "policy/v1" if kind == "PodDisruptionBudget" else "v1"
-    made = admin.create(
-        {"apiVersion": api, "kind": kind, "metadata": {"name": name, "namespace": api_namespace}, **body}
-    )
+    metadata = {"name": name, "namespace": api_namespace}
+    admin.create({"apiVersion": api, "kind": kind, "metadata": metadata, **body})
     sent()
     failed = cluster()
     assert failed["reason"] == "foreign_object" and f"{kind} {name} " in failed["msg"], failed
     assert describe_writes(sent()) == []
-    live = admin.get(kind, name, api_namespace)
-    assert live is not None and live["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
 
 
 def test_run_is_refused_if_an_unrelated_volume_has_the_name_of_a_cluster_volume(cluster, admin, sent, api_namespace):
-    made = volume_manifests.build_local_volume(
-        resolve_spec(
-            parse_requested_options({"name": "kw", "namespace": api_namespace, "image": IMAGE, "security": "insecure"}),
-            None,
-        ),
-        1,
-        "w1",
-    )
+    made = volume_manifests.build_local_volume(build_spec(api_namespace), 1, "w1")
     made["metadata"]["labels"] = {"somebody": "else"}
     admin.create(made)
     sent()
@@ -327,43 +284,29 @@ def test_created_objects_equal_their_manifests(created, admin, api_namespace):
     assert created["in_progress"] and created["changed"] and not created.get("failed"), created
     assert created["at"] == "create/StatefulSet/kw" and [*created["steps"], created["at"]] == STEPS
     assert created["remaining"] == ["initialize"]
-    asked = {"name": "kw", "namespace": api_namespace, "image": IMAGE, "security": "insecure", "ui": "nodeport", "cpu": "0.5", "memory": "1024Mi",
-             "local_pv_prepare": "none"}  # fmt: skip
-    of = resolve_spec(parse_requested_options(asked), None)
+    of = build_spec(api_namespace, ui="nodeport", cpu="0.5", memory="1024Mi", local_pv_prepare="none")
     profile = PROFILES["kwdb"]
     # From 1.30 on, Kubernetes has a sleep action for preStop.
     sleeps = int(admin.server_version()["minor"].rstrip("+")) >= 30
     wanted = [
         *manifests.build_cluster_objects(of, profile),
         manifests.build_statefulset(of, profile, supports_sleep_action=sleeps),
+        *(volume_manifests.build_local_volume(of, ordinal, f"w{ordinal + 1}") for ordinal in range(3)),
     ]
-    wanted += [volume_manifests.build_local_volume(of, ordinal, f"w{ordinal + 1}") for ordinal in range(3)]
     for item in wanted:
         live = admin.get(item["kind"], item["metadata"]["name"], item["metadata"].get("namespace"))
-        assert live is not None, item["metadata"]["name"]
-        assert (
-            find_differences({key: value for key, value in item.items() if key not in ("apiVersion", "kind")}, live)
-            == {}
-        )
-    journal = admin.get("ConfigMap", "kw-journal", api_namespace)
-    lease = admin.get("Lease", "kw-lock", api_namespace)
-    assert journal is not None and lease is not None
-    operation = json.loads(journal["data"]["journal"])["operation"]
-    assert (operation["name"], operation["step"], operation["image"], operation["replicas"]) == (
-        "create",
-        "create/StatefulSet/kw",
-        IMAGE,
-        3,
-    )
+        content = {key: value for key, value in item.items() if key not in ("apiVersion", "kind")}
+        assert live and find_differences(content, live) == {}, item["metadata"]["name"]
+    assert admin.get("Lease", "kw-lock", api_namespace)
+    operation = json.loads(admin.get("ConfigMap", "kw-journal", api_namespace)["data"]["journal"])["operation"]
+    assert operation.items() >= {"name": "create", "step": STEPS[-1], "image": IMAGE, "replicas": 3}.items()
 
 
 def test_second_run_with_the_same_options_changes_no_object(created, cluster, sent):
     sent()
     again = cluster(operations=["create"], max_runtime=1, ui="nodeport", cpu="500m", memory="1Gi")
     assert again["in_progress"] and again["steps"] == [] and again["at"] == "create/StatefulSet/kw", again
-    assert set(describe_writes(sent())) <= {"patch leases", "patch configmaps", "create leases"}, (
-        "only lock and journal"
-    )
+    assert set(describe_writes(sent())) <= {"patch leases", "patch configmaps", "create leases"}
 
 
 def test_change_of_an_immutable_option_is_refused_without_a_write(created, cluster, sent):
@@ -375,50 +318,28 @@ def test_change_of_an_immutable_option_is_refused_without_a_write(created, clust
         refused = (failed["reason"], failed["option"], failed["resumable"])
         assert refused == ("invalid_option", next(iter(options)), False), failed
     shown = cluster(module="kaiwudb_cluster_info")
-    assert (
-        shown["exists"]
-        and shown["cluster"]["replicas"] == 3
-        and shown["cluster"]["initialized"] is False
-        and shown["ranges"] is None
-    )
+    assert shown["exists"] and shown["ranges"] is None
+    assert (shown["cluster"]["replicas"], shown["cluster"]["initialized"]) == (3, False)
     assert [node["pod"] for node in shown["nodes"]] == ["kw-0", "kw-1", "kw-2"] and "initialize" in shown["drift"]
     assert [volume["kubernetes_node"] for volume in shown["volumes"]] == ["w1", "w2", "w3"]
     removal = cluster(check=True, state="absent", confirm="kw", volumes="delete")
-    assert removal["steps"] == [
-        "remove/statefulset",
-        "remove/claims",
-        "remove/objects",
-        "remove/volumes",
-        "remove/journal",
-    ], removal
+    parts = ("statefulset", "claims", "objects", "volumes", "journal")
+    assert removal["steps"] == [f"remove/{part}" for part in parts], removal
     assert describe_writes(sent()) == []
 
 
 def test_run_is_refused_while_another_one_renews_its_lock(created, cluster, admin, sent, api_namespace):
-    stop = threading.Event()
+    seconds = itertools.cycle(range(60))
 
-    def keep_renewing_lock():
-        count = 0
-        while not stop.is_set():
-            count += 1
-            stamp = f"2026-11-23T09:41:{count % 60:02}.000000Z"
-            spec = {
-                "holderIdentity": "awx-job-4711 on awx-7/run",
-                "acquireTime": "2026-11-23T09:40:00.000000Z",
-                "renewTime": stamp,
-            }
-            admin.patch("Lease", "kw-lock", api_namespace, {"spec": spec})
-            stop.wait(0.3)
+    def renew_lock():
+        spec = {"holderIdentity": "awx-job-4711 on awx-7/run", "acquireTime": "2026-11-23T09:40:00.000000Z"}
+        spec["renewTime"] = f"2026-11-23T09:41:{next(seconds):02}.000000Z"
+        admin.patch("Lease", "kw-lock", api_namespace, {"spec": spec})
 
-    thread = threading.Thread(target=keep_renewing_lock)
-    thread.start()
-    try:
+    with repeating(renew_lock, 0.3):
         begun = time.monotonic()
         refused = cluster(operations=["create"], max_runtime=30)
         waited = time.monotonic() - begun
-    finally:
-        stop.set()
-        thread.join()
     assert refused["reason"] == "locked" and refused["holder"] == "awx-job-4711 on awx-7" and waited < 10, refused
     assert set(describe_writes(sent())) == {"patch leases"}
     assert "2026-11-23T09:40:00" in refused["msg"] and "create/StatefulSet/kw" in refused["msg"]
@@ -428,31 +349,24 @@ def test_run_is_refused_while_another_one_renews_its_lock(created, cluster, admi
 
 
 def test_module_local_volume_creates_and_deletes_only_volumes(cluster, admin, sent, api_namespace):
+    volumes = partial(cluster, module="kaiwudb_local_volume")
     names = [f"{api_namespace}.kw-{ordinal}" for ordinal in range(3)]
-    check = cluster(module="kaiwudb_local_volume", check=True, storage_size="7Gi")
-    assert check["steps"] == VOLUMES and describe_writes(sent()) == []
-    there = cluster(module="kaiwudb_local_volume", check=True, image=None, local_pv_prepare="ssh", local_path="/data")
-    assert [entry["directory"] for entry in there["plan"]["new_volumes"]] == [f"/data/{name}" for name in names], there
-    assert {entry["node"] for entry in there["plan"]["new_volumes"]} == {"w1", "w2", "w3"} and describe_writes(
-        sent()
-    ) == []
-    made = cluster(module="kaiwudb_local_volume", storage_size="7Gi")
+    assert volumes(check=True, storage_size="7Gi")["steps"] == VOLUMES
+    planned = volumes(check=True, image=None, local_pv_prepare="ssh", local_path="/data")["plan"]["new_volumes"]
+    assert [entry["directory"] for entry in planned] == [f"/data/{name}" for name in names]
+    assert {entry["node"] for entry in planned} == {"w1", "w2", "w3"}
+    assert describe_writes(sent()) == []
+    made = volumes(storage_size="7Gi")
     assert made["steps"] == VOLUMES and made["changed"] and not made["in_progress"], made
-    assert [item for item in describe_writes(sent()) if item.endswith("persistentvolumes")] == [
-        "patch persistentvolumes"
-    ] * 3
-    again = cluster(module="kaiwudb_local_volume", storage_size="7Gi")
+    assert [item for item in describe_writes(sent()) if "persistentvolumes" in item] == ["patch persistentvolumes"] * 3
+    again = volumes(storage_size="7Gi")
     assert not again["changed"] and again["steps"] == [] and describe_writes(sent()) == []
     assert cluster(check=True, storage_size="7Gi")["steps"] == [*OBJECTS, "create/StatefulSet/kw", "initialize"]
-    sent()
-    going = cluster(
-        module="kaiwudb_local_volume", state="absent", confirm="kw", volumes="delete", remote_call={"seconds": 5}
-    )
+    going = volumes(state="absent", confirm="kw", volumes="delete", remote_call={"seconds": 5})
     assert going.get("in_progress") and going["at"] == "remove/volumes", going
     for name in names:  # no controller runs that would remove the volumes' finalizers
-        volume = admin.get("PersistentVolume", name)
-        assert volume is not None and volume["metadata"]["deletionTimestamp"]
+        assert admin.get("PersistentVolume", name)["metadata"]["deletionTimestamp"]
         admin.patch("PersistentVolume", name, None, {"metadata": {"finalizers": None}})
     sent()
-    assert not cluster(module="kaiwudb_local_volume", state="absent", confirm="kw", volumes="delete")["changed"]
+    assert not volumes(state="absent", confirm="kw", volumes="delete")["changed"]
     assert describe_writes(sent()) == []

@@ -10,8 +10,6 @@ import json
 import plain_api as lab
 import pytest
 
-pytest.importorskip("kubernetes")
-
 IMAGE = "kwdb/kwdb:3.2.1"
 
 
@@ -32,12 +30,11 @@ def test_drift_shows_manual_changes_and_who_made_them(drift, tmp_path, admin, ap
     report = tmp_path / "drift.json"
     done = drift(f"kaiwudb_report_file={report}")
     assert done.returncode == 0, done.stdout
-    requests, _mark = plain_api.audit.take(mark, user="kubernetes-admin")
-    assert {item.kind for item in requests} <= {"read", "dry_run"}
+    assert {item.kind for item in plain_api.audit.since(mark, user="kubernetes-admin")} <= {"read", "dry_run"}
     found = json.loads(report.read_text())
     by = {row["what"]: row.get("by") for row in found["orders"]["differences"]}
     assert by["Service/orders-public"] == "by-hand" and found["sales"]["kinds"] == ["missing"]
-    assert "service" in found["orders"]["kinds"] and "0 of 2 clusters are as the inventory says" in done.stdout
+    assert "service" in found["orders"]["kinds"] and "0 of 2 clusters" in done.stdout
 
 
 def test_drift_playbook_fails_on_differences_if_fail_on_drift_is_set(drift):

@@ -13,7 +13,6 @@ import contextlib
 import json
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import time
@@ -24,11 +23,12 @@ import pytest
 
 pytest.importorskip("ansible_runner")
 REPO = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(REPO / "tests" / part) for part in ("bench", "lab", "lab/apiserver")]
+sys.path.insert(0, str(REPO / "tests" / "bench"))
 from fleet import NAME, Fleet, namespace  # noqa: E402
-from measure import Unmeasured, list_process_tree  # noqa: E402
+from measure import Unmeasured  # noqa: E402
 from plain_api import kubectl  # noqa: E402
 
+from background import kill_process_tree, running  # noqa: E402
 from local.cluster import reserve_port, until  # noqa: E402
 
 CLUSTERS, SLICES = map(int, os.environ.get("KAIWUDB_SLICES", "8/2").split("/"))
@@ -47,9 +47,8 @@ class Mesh(contextlib.ExitStack):
 
     def form(self):
         port = self.enter_context(reserve_port()).getsockname()[1]
-        self._start(
-            "controller", f"filename={self.home / 'control'}", "--tcp-listener", "bindaddr=127.0.0.1", f"port={port}"
-        )
+        listener = ("--tcp-listener", "bindaddr=127.0.0.1", f"port={port}")
+        self._start("controller", f"filename={self.home / 'control'}", *listener)
         work = ["--work-command", "worktype=ansible-runner", f"command={RUNNER}", "params=worker"]
         for name in (f"node-{number}" for number in range(SLICES)):
             self.nodes[name] = self._start(name, "--tcp-peer", f"address=127.0.0.1:{port}", *work)
@@ -79,21 +78,7 @@ class Mesh(contextlib.ExitStack):
     def _start(self, name, *words):
         argv = [str(RECEPTOR), "--node", f"id={name}", f"datadir={self.home / name}", "--log-level", "error"]
         argv += ["--control-service", "service=control", *words]
-        with (self.home / f"{name}.log").open("wb") as log:
-            process = subprocess.Popen(argv, env=self.env, stdout=log, stderr=log)
-        self.callback(kill_process_tree, process)
-        return process
-
-
-def kill_process_tree(process):
-    """Kill a process with all its descendants.
-
-    A process group is not enough, because ansible-runner starts Ansible in a new session.
-    """
-    for pid in list_process_tree(process.pid):
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGKILL)
-    process.wait()
+        return self.enter_context(running(argv, self.home / f"{name}.log", env=self.env))
 
 
 class Slice:
@@ -111,15 +96,12 @@ class Slice:
         pipe = {"stdout": subprocess.PIPE, "env": mesh.env}
         # Few forks, so that an execution node can fail before it has started all clusters.
         forks = f"--forks {min(5, len(hosts) // 2)}"
-        sent = subprocess.Popen([RUNNER, "transmit", here, "--playbook", "deploy.yml", "--cmdline", forks], **pipe)
-        self.worker = subprocess.Popen(mesh.worker(number), stdin=sent.stdout, **pipe)
-        self.end = subprocess.Popen(
-            [RUNNER, "process", self.known], stdin=self.worker.stdout, stdout=subprocess.DEVNULL, env=mesh.env
-        )
-        for stream in (sent.stdout, self.worker.stdout):  # the other processes use them now
-            assert stream is not None
+        self.sent = subprocess.Popen([RUNNER, "transmit", here, "--playbook", "deploy.yml", "--cmdline", forks], **pipe)
+        self.worker = subprocess.Popen(mesh.worker(number), stdin=self.sent.stdout, **pipe)
+        process = [RUNNER, "process", self.known]
+        self.end = subprocess.Popen(process, stdin=self.worker.stdout, stdout=subprocess.DEVNULL, env=mesh.env)
+        for stream in (self.sent.stdout, self.worker.stdout):  # the other processes use them now
             stream.close()
-        self.sent = sent
 
     def done(self):
         """Return the number of clusters whose results the controller has received."""
@@ -146,44 +128,28 @@ def test_relaunched_awx_job_changes_every_cluster_only_once(fleet, tmp_path):
     inventory = json.loads(fleet.inventory(CLUSTERS).read_text())["all"]
     # This restarts nothing and writes one Service of each cluster.
     inventory["vars"]["kaiwudb_monitoring"] = "annotations"
+    namespaces, mark = {namespace(number) for number in range(CLUSTERS)}, fleet.api.audit.mark()
+
+    def count_service_writes():
+        requests = fleet.api.audit.since(mark, user="kubernetes-admin")
+        return Counter(item.namespace for item in requests if (item.kind, item.resource) == ("write", "services"))
+
     with Mesh(tmp_path, fleet.env) as mesh:
         if RECEPTOR:
             mesh.form()
-        told = lose_a_slice_and_relaunch(fleet, mesh, inventory)
-    print(f"\n{told}")
+        *others, lost = slices = [Slice(number, mesh, inventory) for number in range(SLICES)]
+        assert set().union(*(each.hosts for each in slices)) == namespaces
+        while lost.done() < len(lost.hosts) // 3:
+            assert lost.worker.poll() is None
+            time.sleep(0.1)
+        mesh.lose(lost)
+        assert not lost.succeeded()
+        assert all(each.succeeded() for each in others)
+        assert len(count_service_writes()) < CLUSTERS
 
-
-def lose_a_slice_and_relaunch(fleet, mesh, inventory):
-    mark, began = fleet.api.audit.mark(), time.monotonic()
-    slices = [Slice(number, mesh, inventory) for number in range(SLICES)]
-    assert set().union(*(each.hosts for each in slices)) == {namespace(number) for number in range(CLUSTERS)}
-    lost = slices[-1]
-    while lost.done() < len(lost.hosts) // 3:
-        assert lost.worker.poll() is None
-        time.sleep(0.1)
-    mesh.lose(lost)
-    assert not lost.succeeded()
-    assert all(each.succeeded() for each in slices[:-1])
-    first = time.monotonic() - began
-    written = count_service_writes(fleet, mark)
-    assert len(written) < CLUSTERS
-
-    again = [Slice(number, mesh, inventory) for number in range(SLICES)]
-    assert all(each.succeeded() for each in again)
-    assert count_service_writes(fleet, mark) == {namespace(number): 1 for number in range(CLUSTERS)}
-    way = "receptor" if RECEPTOR else "a pipe"
-    return (
-        f"{len(written)} of {CLUSTERS} clusters in {SLICES} slices over {way} were done in {first:.0f} s, when a node was lost; "
-        f"launched again, all were in {time.monotonic() - began - first:.0f} s"
-    )
-
-
-def count_service_writes(fleet, mark):
-    """Count the writes to the Service of each cluster."""
-    requests = fleet.api.audit.take(mark, user="kubernetes-admin")[0]
-    return Counter(
-        request.namespace for request in requests if (request.kind, request.resource) == ("write", "services")
-    )
+        again = [Slice(number, mesh, inventory) for number in range(SLICES)]
+        assert all(each.succeeded() for each in again)
+        assert count_service_writes() == dict.fromkeys(namespaces, 1)
 
 
 def test_alert_playbook_replaces_a_node_only_after_kubernetes_reports_its_machine_as_lost(fleet):

@@ -10,19 +10,16 @@ import os
 import re
 import shutil
 import subprocess
-import threading
-from collections.abc import Callable, Mapping
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
 import pytest
 import yaml
 
-pytest.importorskip("kubernetes")
+from background import output_of, serving
 
 EXAMPLE = Path(__file__).resolve().parents[2] / "examples" / "gitops"
 PASSWORD, TOKEN = "a-password-of-the-store", "a-token-of-the-store"
-Job = Callable[[Path, Mapping[str, str], str], int]
 
 
 def run_shell(lines, here, env):
@@ -51,11 +48,8 @@ def run_github_workflow(here, env, event):
     After a failure only steps with `!cancelled()` run.
     """
     workflow = yaml.safe_load((here / ".github/workflows/clusters.yml").read_text())
-    known = {
-        "secrets.KUBECONFIG": Path(env["KUBECONFIG_FILE"]).read_text(),
-        "github.token": TOKEN,
-        "github.event.number": "3",
-    }
+    kubeconfig = Path(env["KUBECONFIG_FILE"]).read_text()
+    known = {"secrets.KUBECONFIG": kubeconfig, "github.token": TOKEN, "github.event.number": "3"}
     handed = here.parent / "handed-on"
     handed.touch()
     env = {
@@ -86,23 +80,14 @@ def comments():
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self):
             text = self.rfile.read(int(self.headers["Content-Length"]))
-            known = TOKEN in (
-                self.headers.get("PRIVATE-TOKEN"),
-                (self.headers.get("Authorization") or "").removeprefix("Bearer "),
-            )
+            known = self.headers["PRIVATE-TOKEN"] == TOKEN or self.headers["Authorization"] == f"Bearer {TOKEN}"
             if known:
                 posted.append((self.path, json.loads(text)["body"]))
             self.send_response(201 if known else 401)
             self.end_headers()
 
-        def log_message(self, *_):
-            """Print nothing."""
-
-    server = HTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield f"http://127.0.0.1:{server.server_port}", posted
-    server.shutdown()
-    server.server_close()
+    with serving(Handler) as url:
+        yield url, posted
 
 
 @pytest.mark.skipif(not shutil.which("jq"), reason="jq is needed, as in the examples")
@@ -114,23 +99,11 @@ def comments():
     ],
 )
 def test_merge_request_gets_a_plan_and_a_merge_starts_the_rollout(
-    job,
-    path,
-    tmp_path,
-    comments,
-    plain_api,
-    api_namespace,
-    admin,
-    workers,
+    job, path, tmp_path, comments, plain_api, api_namespace, admin, workers
 ):
     here, (server, posted) = tmp_path / "checkout", comments
-    env = {
-        **os.environ,
-        "ANSIBLE_NOCOLOR": "1",
-        "SERVER": server,
-        "KUBECONFIG_FILE": str(plain_api.kubeconfig),
-        "REPORTS_PASSWORD": PASSWORD,
-    }
+    env = {**os.environ, "ANSIBLE_NOCOLOR": "1", "SERVER": server, "REPORTS_PASSWORD": PASSWORD}
+    env["KUBECONFIG_FILE"] = str(plain_api.kubeconfig)
     git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.com", "-C", str(here)]
     shutil.copytree(EXAMPLE, here)
     variables = {
@@ -138,32 +111,25 @@ def test_merge_request_gets_a_plan_and_a_merge_starts_the_rollout(
         "kaiwudb_waves": [1, "100%"], "kaiwudb_max_runtime": 10,
         "kaiwudb_users": [{"name": "reports", "password": "{{ lookup('ansible.builtin.env', 'REPORTS_PASSWORD') }}"}],
     }  # fmt: skip
-    (here / "clusters.yml").write_text(
-        json.dumps({"kaiwudb": {"vars": variables, "hosts": {"canary": {}, "orders": {}}}})
-    )
-    for words in (["init", "-q", "-b", "main"], ["add", "."], ["commit", "-qm", "Two clusters"]):
-        subprocess.run([*git, *words], check=True, timeout=30)
+    inventory = {"kaiwudb": {"vars": variables, "hosts": {"canary": {}, "orders": {}}}}
+    (here / "clusters.yml").write_text(json.dumps(inventory))
+    for words in (["init", "-b", "main"], ["add", "."], ["commit", "-m", "Two clusters"]):
+        output_of(*git, *words)
 
     assert job(here, env, "pull_request") == 0
     ((where, comment),) = posted
-    assert where == path and re.findall(r"(?m)^(\d) +(\w+) +would: create", comment) == [
-        ("1", "canary"),
-        ("2", "orders"),
-    ]
+    assert where == path
+    assert re.findall(r"(?m)^(\d) +(\w+) +would: create", comment) == [("1", "canary"), ("2", "orders")]
     assert "+user/reports password: (set)" in comment, comment
     assert not [secret for secret in (PASSWORD, TOKEN, plain_api.token) if secret in comment]
     assert admin.list("StatefulSet", api_namespace)[0] == []
 
     # Pods never run here, so the first wave does not end, and the second one never starts.
     assert job(here, env, "push") != 0
-    assert {
-        item["metadata"]["labels"]["app.kubernetes.io/instance"] for item in admin.list("Service", api_namespace)[0]
-    } == {"canary"}
+    services = admin.list("Service", api_namespace)[0]
+    assert {item["metadata"]["labels"]["app.kubernetes.io/instance"] for item in services} == {"canary"}
     assert len(posted) == 1
-    tracked = subprocess.run(
-        [*git, "grep", "-lE", f"{PASSWORD}|{plain_api.token}"], capture_output=True, text=True, check=False
-    )
-    assert tracked.returncode == 1, tracked.stdout
+    assert subprocess.call([*git, "grep", "-lE", f"{PASSWORD}|{plain_api.token}"]) == 1
 
 
 @pytest.mark.skipif(not shutil.which("kubectl"), reason="kubectl builds the manifests, as Argo CD and Flux do")
@@ -173,8 +139,7 @@ def test_job_manifest_for_argocd_and_flux_changes_only_when_the_inventory_change
     shutil.copytree(EXAMPLE.parent / "argocd-flux", here)
 
     def kustomize():
-        text = subprocess.run(["kubectl", "kustomize", here], capture_output=True, check=True, timeout=30).stdout
-        return {item["kind"]: item for item in yaml.safe_load_all(text)}
+        return {item["kind"]: item for item in yaml.safe_load_all(output_of("kubectl", "kustomize", here))}
 
     first = kustomize()
     mounted = first["Job"]["spec"]["template"]["spec"]["volumes"][0]["configMap"]["name"]

@@ -9,7 +9,6 @@ import secrets
 import socket
 import subprocess
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -23,14 +22,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 
-pytest.importorskip("kubernetes")
-
 PLUGIN = "plugin: kaiwudb.kubernetes.clusters\n"
 SECONDS = 5
 MARK = secrets.token_hex(2)  # a unique mark, because other tests leave clusters on the same server
 ORDERS, SALES = f"orders-{MARK}", f"sales-{MARK}"
 HERE = f"namespaces: [{ORDERS}, {SALES}]\n"
-Run = Callable[..., subprocess.CompletedProcess[str]]
 
 
 def create_cluster_objects(admin, name, *, ready, journal):
@@ -100,20 +96,14 @@ def test_context_that_does_not_answer_causes_one_warning(inventory):
 
 def test_inventory_host_has_variables_of_its_cluster(inventory, plain_api):
     mark = plain_api.audit.mark()
-    options = (
-        "contexts: [plain]\ngroups: {busy: kaiwudb_live.operation is not none}\ncompose: {pods: kaiwudb_live.ready}\n"
-    )
-    known = json.loads(inventory(options, "--list").stdout)
+    options = "groups: {busy: kaiwudb_live.operation is not none}\ncompose: {pods: kaiwudb_live.ready}\n"
+    known = json.loads(inventory(f"contexts: [plain]\n{options}", "--list").stdout)
     assert len(plain_api.audit.take(mark, user="kubernetes-admin")[0]) == 2
     assert SALES in known["busy"]["hosts"] and ORDERS not in known["busy"]["hosts"]
     sales = known["_meta"]["hostvars"][SALES]
-    assert {key: value for key, value in sales.items() if key != "kaiwudb_live"} == {
-        "kaiwudb_name": SALES,
-        "kaiwudb_namespace": SALES,
-        "kaiwudb_context": "plain",
-        "pods": 2,
-    }
-    assert sales["kaiwudb_live"] == {
+    live = sales.pop("kaiwudb_live")
+    assert sales == {"kaiwudb_name": SALES, "kaiwudb_namespace": SALES, "kaiwudb_context": "plain", "pods": 2}
+    assert live == {
         "health": "degraded",
         "replicas": 3,
         "ready": 2,
@@ -136,13 +126,8 @@ def test_inventory_host_has_variables_of_its_cluster(inventory, plain_api):
 
 def test_playbook_needs_no_variables_besides_the_dynamic_inventory(inventory):
     """If the inventory names a kubeconfig, the one of the environment is not needed, either."""
-    done = inventory(
-        "contexts: [plain]\nkubeconfigs: [kubeconfig]\n",
-        "kaiwudb.kubernetes.deploy",
-        "--check",
-        f"--limit={ORDERS}",
-        program="ansible-playbook",
-    )
+    words = ("kaiwudb.kubernetes.deploy", "--check", f"--limit={ORDERS}")
+    done = inventory("contexts: [plain]\nkubeconfigs: [kubeconfig]\n", *words, program="ansible-playbook")
     assert "[WARNING]" not in done.stderr and "this collection has no variable" not in done.stdout + done.stderr
     assert done.returncode == 0, done.stdout + done.stderr
 

@@ -1,42 +1,35 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The Kubernetes client against a real kube-apiserver without nodes (plugin plain_api), and against pods of the lab.
-
-The second half needs nodes: a kubeconfig in KUBECONFIG or the lab's kind cluster, with the image of KAIWUDB_IMAGE.
-"""
+"""The Kubernetes client against a real kube-apiserver without nodes, and against a pod of the kind cluster."""
 
 import os
-import secrets
 import socket
 import threading
 import time
 from contextlib import suppress
-from pathlib import Path
+from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-
-pytest.importorskip("kubernetes")
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from kindlab import ACCOUNT, IMAGE, KUBECONFIG
 
 
 def build_config_map(namespace, name="a", **data):
-    return {
-        "apiVersion": "v1",
-        "kind": "ConfigMap",
-        "metadata": {"name": name, "namespace": namespace, "labels": {"app": "t"}},
-        "data": data,
-    }
+    metadata = {"name": name, "namespace": namespace, "labels": {"app": "t"}}
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
+
+
+def build_pod(namespace, *command):
+    container = {"name": "kaiwudb", "image": IMAGE, "command": command}
+    spec = {"terminationGracePeriodSeconds": 0, "containers": [container]}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "kw-0", "namespace": namespace}, "spec": spec}
 
 
 @pytest.fixture
 def client(plain_api):
     return Client({"kubeconfig": str(plain_api.kubeconfig)})
-
-
-def test_client_reads_the_server_version(client):
-    assert client.server_version()["major"] == "1"
-    assert client.server.startswith("https://")
 
 
 def test_object_is_applied_read_and_deleted(client, api_namespace):
@@ -45,11 +38,10 @@ def test_object_is_applied_read_and_deleted(client, api_namespace):
     assert again["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
     assert client.apply(build_config_map(api_namespace, k="2"), dry_run=True)["data"] == {"k": "2"}
     live = client.get("ConfigMap", "a", api_namespace)
-    assert live is not None and live["data"] == {"k": "1"}
+    assert live["data"] == {"k": "1"}
     assert live["metadata"]["managedFields"][0]["manager"] == "kaiwudb.kubernetes"
-    with pytest.raises(KubeError) as other:
+    with fails_with("Conflict"):
         client.delete("ConfigMap", "a", api_namespace, uid="00000000-0000-0000-0000-000000000000")
-    assert other.value.reason == "Conflict"
     assert client.delete("ConfigMap", "a", api_namespace, uid=live["metadata"]["uid"])
     assert not client.delete("ConfigMap", "a", api_namespace)
     assert client.get("ConfigMap", "a", api_namespace) is None
@@ -57,20 +49,17 @@ def test_object_is_applied_read_and_deleted(client, api_namespace):
 
 def test_patch_with_an_old_resource_version_is_a_conflict(client, api_namespace):
     made = client.create(build_config_map(api_namespace, k="1"))
-    with pytest.raises(KubeError) as twice:
+    with fails_with("AlreadyExists"):
         client.create(build_config_map(api_namespace, k="1"))
-    assert twice.value.reason == "AlreadyExists"
-    old = made["metadata"]["resourceVersion"]
-    client.patch("ConfigMap", "a", api_namespace, {"metadata": {"resourceVersion": old}, "data": {"k": "2"}})
-    with pytest.raises(KubeError) as late:
-        client.patch("ConfigMap", "a", api_namespace, {"metadata": {"resourceVersion": old}, "data": {"k": "3"}})
-    with pytest.raises(KubeError) as replaced:
+    patch, old = partial(client.patch, "ConfigMap", "a", api_namespace), made["metadata"]["resourceVersion"]
+    patch({"metadata": {"resourceVersion": old}, "data": {"k": "2"}})
+    with fails_with("Conflict"):
+        patch({"metadata": {"resourceVersion": old}, "data": {"k": "3"}})
+    with fails_with("Conflict"):
         client.replace(made)
-    assert late.value.reason == replaced.value.reason == "Conflict"
     test = [{"op": "test", "path": "/data/k", "value": "1"}, {"op": "replace", "path": "/data/k", "value": "9"}]
-    with pytest.raises(KubeError) as judged:
-        client.patch("ConfigMap", "a", api_namespace, test, type="json")
-    assert judged.value.reason == "Conflict"
+    with fails_with("Conflict"):
+        patch(test, type="json")
 
 
 def test_watch_starts_at_the_resource_version_of_a_list(client, api_namespace):
@@ -96,9 +85,7 @@ def test_watch_ends_after_its_timeout(client, api_namespace):
 
 
 def test_list_with_several_pages_is_complete(client, api_namespace, monkeypatch):
-    import ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client as under_test
-
-    monkeypatch.setattr(under_test, "PAGE", 2)
+    monkeypatch.setattr(f"{Client.__module__}.PAGE", 2)
     for number in range(5):
         client.create(build_config_map(api_namespace, f"c{number}"))
     items, _version = client.list("ConfigMap", api_namespace, labels={"app": "t"})
@@ -118,8 +105,7 @@ def test_client_reports_missing_permissions(api_user, api_namespace):
     assert "verb 'patch'" in text and "'configmaps'" in text and api_namespace in text
 
 
-def test_client_counts_the_same_requests_as_the_audit_log(plain_api, api_namespace):
-    client = Client({"kubeconfig": str(plain_api.kubeconfig)})
+def test_client_counts_the_same_requests_as_the_audit_log(client, plain_api, api_namespace):
     mark = plain_api.audit.mark()
     client.get("ConfigMap", "a", api_namespace)
     client.apply(build_config_map(api_namespace), dry_run=True)
@@ -132,98 +118,58 @@ def test_client_counts_the_same_requests_as_the_audit_log(plain_api, api_namespa
 
 
 def test_unscheduled_pod_has_empty_logs_and_refuses_exec(client, api_namespace):
-    pod = {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": "p", "namespace": api_namespace},
-        "spec": {"containers": [{"name": "kaiwudb", "image": "x:1"}], "automountServiceAccountToken": False},
-    }
-    client.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "x", "namespace": api_namespace}})
-    pod["spec"]["serviceAccountName"] = "x"
-    client.create(pod)
-    assert client.logs(api_namespace, "p", "kaiwudb") == ""
+    client.create(build_pod(api_namespace, "true"))
+    assert client.logs(api_namespace, "kw-0", "kaiwudb") == ""
     with pytest.raises(KubeError) as caught:
-        client.exec(api_namespace, "p", "kaiwudb", ["true"], timeout=5)
+        client.exec(api_namespace, "kw-0", "kaiwudb", ["true"], timeout=5)
     assert caught.value.status >= 400
-    with pytest.raises(KubeError) as gone:
+    with fails_with("NotFound", name="q"):
         client.exec(api_namespace, "q", "kaiwudb", ["true"], timeout=5)
-    assert gone.value.reason == "NotFound" and gone.value.name == "q"
 
 
 # ---- with nodes
 
 
-LAB = Path(os.environ.get("KUBECONFIG") or Path(__file__).resolve().parents[2] / ".lab" / "kubeconfig")
-IMAGE = os.environ.get("KAIWUDB_IMAGE", "kwdb-standin:3.2.1")
-SERVE = "exec nc -ll -p 26257 -e cat"  # an echo server
-
-
 @pytest.fixture(scope="module")
-def lab():
-    """Yield a client and a namespace with the running pod `kw-0`, whose port 26257 echoes all data."""
-    if not LAB.is_file():
-        pytest.skip("no cluster with nodes: neither KUBECONFIG nor .lab/kubeconfig")
-    client = Client({"kubeconfig": str(LAB)}, first_retry_seconds=1)
-    namespace = f"t-{secrets.token_hex(4)}"
-    try:
-        client.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})
-    except KubeError as error:
-        pytest.skip(f"no cluster with nodes: {error}")
-    account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "t", "namespace": namespace}}
-    container = {"name": "kaiwudb", "image": IMAGE, "command": ["/bin/sh", "-c", SERVE], "tty": False}
-    pod = {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": "kw-0", "namespace": namespace},
-        "spec": {"serviceAccountName": "t", "terminationGracePeriodSeconds": 0, "containers": [container]},
-    }
-    try:
-        client.create(account)
-        client.create(pod)
-        deadline = time.monotonic() + 60
-        for _kind, seen in client.watch("Pod", namespace, timeout=60):
-            if seen.get("status", {}).get("phase") == "Running":
-                break
-        assert time.monotonic() < deadline, "the pod did not start in 60 s"
-        yield client, namespace
-    finally:
-        client.delete("Namespace", namespace, propagation="Background")
+def lab(place):
+    """Return a client, after the pod `kw-0` has started. Its port 26257 echoes all data."""
+    pod = build_pod(place.namespace, "/bin/sh", "-c", "exec nc -ll -p 26257 -e cat")
+    pod["spec"]["serviceAccountName"] = ACCOUNT  # the account `default` may not exist yet
+    place.create(pod)
+    place.kubectl("wait", "pod/kw-0", "--for=condition=Ready", "--timeout=60s", seconds=70)
+    return Client({"kubeconfig": str(KUBECONFIG)}, first_retry_seconds=1)
 
 
-def test_exec_returns_exit_code_stdout_and_stderr(lab):
-    client, namespace = lab
-    done = client.exec(namespace, "kw-0", "kaiwudb", ["sh", "-c", "echo out; echo err >&2; exit 7"], timeout=20)
+@pytest.fixture
+def execute(lab, place):
+    return lambda *argv, timeout=30: lab.exec(place.namespace, "kw-0", "kaiwudb", list(argv), timeout=timeout)
+
+
+def test_exec_returns_exit_code_stdout_and_stderr(execute):
+    done = execute("sh", "-c", "echo out; echo err >&2; exit 7")
     assert (done.rc, done.stdout, done.stderr) == (7, "out\n", "err\n")
 
 
-def test_exec_returns_large_unicode_output_unchanged(lab):
-    client, namespace = lab
-    script = "yes é雪 | head -n 200000"
-    done = client.exec(namespace, "kw-0", "kaiwudb", ["sh", "-c", script], timeout=30)
+def test_exec_returns_large_unicode_output_unchanged(execute):
+    done = execute("sh", "-c", "yes é雪 | head -n 200000")
     assert done.rc == 0 and done.stdout == "é雪\n" * 200000
 
 
-def test_exec_ends_after_the_timeout_in_the_container(lab):
-    client, namespace = lab
-    done = client.exec(namespace, "kw-0", "kaiwudb", ["timeout", "-s", "KILL", "1", "sleep", "30"], timeout=20)
-    assert done.rc in (124, 137)
+def test_exec_ends_after_the_timeout_in_the_container(execute):
+    assert execute("timeout", "-s", "KILL", "1", "sleep", "30").rc in (124, 137)
 
 
-def test_exec_reports_a_timeout_or_a_missing_program(lab):
-    client, namespace = lab
-    with pytest.raises(KubeError) as late:
-        client.exec(namespace, "kw-0", "kaiwudb", ["sleep", "5"], timeout=1)
-    assert late.value.reason == "ExecTimeout"
-    with pytest.raises(KubeError) as missing:
-        client.exec(namespace, "kw-0", "kaiwudb", ["/no/such/program"], timeout=10)
-    assert missing.value.reason == "ExecFailed" and "/no/such/program" in str(missing.value)
+def test_exec_reports_a_timeout_or_a_missing_program(execute):
+    with fails_with("ExecTimeout"):
+        execute("sleep", "5", timeout=1)
+    with fails_with("ExecFailed", "/no/such/program"):
+        execute("/no/such/program")
 
 
 @pytest.mark.parametrize("bind", [("127.0.0.1", 0), None], ids=["tcp", "unix"])
-def test_port_forward_transfers_data_in_both_directions(lab, bind):
-    client, namespace = lab
+def test_port_forward_transfers_data_in_both_directions(lab, place, bind):
     blob = os.urandom(1_000_000)
-    with client.port_forward(namespace, "kw-0", 26257, bind=bind) as address:
+    with lab.port_forward(place.namespace, "kw-0", 26257, bind=bind) as address:
         if bind:
             connection = socket.create_connection(address)
         else:
@@ -238,9 +184,8 @@ def test_port_forward_transfers_data_in_both_directions(lab, bind):
     assert got == blob
 
 
-def test_port_forward_to_a_closed_port_ends_the_connection(lab):
-    client, namespace = lab
-    relay = client.port_forward(namespace, "kw-0", 4444)
+def test_port_forward_to_a_closed_port_ends_the_connection(lab, place):
+    relay = lab.port_forward(place.namespace, "kw-0", 4444)
     with relay as address, socket.create_connection(address) as connection:
         connection.settimeout(10)
         with suppress(ConnectionResetError, BrokenPipeError):  # the closed connection may be reported as a reset

@@ -14,42 +14,21 @@ from pathlib import Path
 
 import pytest
 
-pytest.importorskip("cryptography")
+from background import output_of
 
 COMPARE = Path(__file__).parent / "kubectl" / "compare.py"
 OWN_NETWORK = ("unshare", "--map-root-user", "--net", "--mount")
 
 
 @pytest.mark.parametrize(("count", "seed"), [(80, 1), pytest.param(1500, 2, marks=pytest.mark.thorough)])
-def test_client_uses_the_same_server_user_and_proxy_as_kubectl(count, seed, capsys):
+def test_client_uses_the_same_server_user_and_proxy_as_kubectl(count, seed):
     kubectl = shutil.which("kubectl", path=f"{os.environ.get('KAIWUDB_LAB_BIN', '')}:{os.environ['PATH']}")
     assert kubectl, "kubectl is needed"
     # If this user may not create a network namespace, only loopback addresses can be tested. NO_PROXY does not apply to them.
-    own = (
-        shutil.which("unshare")
-        and subprocess.run([*OWN_NETWORK, "true"], capture_output=True, check=False).returncode == 0
-    )
-    done = subprocess.run(
-        [
-            *(OWN_NETWORK if own else ()),
-            sys.executable,
-            COMPARE,
-            f"--count={count}",
-            f"--seed={seed}",
-            "--kubectl",
-            kubectl,
-        ],
-        capture_output=True,
-        text=True,
-        check=False,
-        env={**os.environ, "PYTHONPATH": os.pathsep.join(path for path in sys.path if path)},
-    )
-    assert done.returncode == 0, done.stderr
-    found = json.loads(done.stdout)
-    unequal = found.pop("unequal")
-    with capsys.disabled():
-        print(f"\nkubectl and the collection: {found}, unequal: {len(unequal)}")
-    assert not unequal, (
-        f"cases {[item['case'] for item in unequal]} (compare.py --cases); the first: {json.dumps(unequal[0], indent=1)}"
-    )
+    own = OWN_NETWORK if shutil.which("unshare") and subprocess.call([*OWN_NETWORK, "true"]) == 0 else ()
+    argv = [*own, sys.executable, COMPARE, f"--count={count}", f"--seed={seed}", f"--kubectl={kubectl}"]
+    env = {**os.environ, "PYTHONPATH": os.pathsep.join(path for path in sys.path if path)}
+    found = json.loads(output_of(*argv, seconds=2400, env=env))
+    cases = [item["case"] for item in found["unequal"]]
+    assert not cases, f"see compare.py --cases; the first: {json.dumps(found['unequal'][0], indent=1)}"
     assert found["equal"] > count / 3

@@ -13,7 +13,7 @@ import pytest
 
 SECONDS = 5  # time limit for each mistake
 GOOD = {
-    "kaiwudb_namespace": "SPACE", "kaiwudb_image": "kwdb/kwdb:3.2.1", "kaiwudb_security": "insecure", "kaiwudb_local_path": "/data",
+    "kaiwudb_image": "kwdb/kwdb:3.2.1", "kaiwudb_security": "insecure", "kaiwudb_local_path": "/data",
     "kaiwudb_max_runtime": 3,  # pods never start here, so a mistake that is not refused must not wait for them
 }  # fmt: skip
 # By host: the wrong variables (None: left out), the expected reason, and names and values that the message must contain.
@@ -39,7 +39,7 @@ MISTAKES = {
     "no-kubeconfig": ({"kaiwudb_kubeconfig": "/nowhere/config"}, "api_configinvalid", ("/nowhere/config",)),
     "other-server": ({"kaiwudb_expect_server": "https://eu-1:6443"}, "api_wrongserver", ("https://eu-1:6443",)),
     "no-server": ({"kaiwudb_host": "https://127.0.0.1:9"}, "api_connectionfailed", ("127.0.0.1:9",)),
-    "no-cluster": ({"kaiwudb_operations": "scale_out"}, "no_cluster", ("no-cluster")),
+    "no-cluster": ({"kaiwudb_operations": "scale_out"}, "no_cluster", ("no-cluster",)),
 }  # fmt: skip
 
 
@@ -50,12 +50,9 @@ def errors_by_host(play, plain_api, workers, tmp_path_factory):
     `seconds` is the duration of the whole run, and `left` are objects that it has created.
     """
     place, space = tmp_path_factory.mktemp("mistakes"), plain_api.namespace("mistakes")
+    good = GOOD | {"kaiwudb_namespace": space, "kaiwudb_kubeconfig": str(plain_api.kubeconfig)}
     hosts = {
-        host: {
-            key: space if value == "SPACE" else value
-            for key, value in (GOOD | {"kaiwudb_kubeconfig": str(plain_api.kubeconfig)} | wrong).items()
-            if value is not None
-        }
+        host: {key: value for key, value in (good | wrong).items() if value is not None}
         for host, (wrong, _reason, _says) in MISTAKES.items()
     }
     (place / "inventory.yml").write_text(json.dumps({"kaiwudb": {"hosts": hosts}}))

@@ -3,9 +3,7 @@
 """The hosts that the playbooks treat as clusters, and the examples in the roles' READMEs, which must run unchanged."""
 
 import re
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
@@ -27,8 +25,6 @@ all:
   hosts: {mail: }
   children: {kaiwudb: {hosts: {orders: }}}
 """
-MAIL = "all: {hosts: {mail: }}"
-Play = Callable[..., Any]
 
 
 @pytest.mark.parametrize(
@@ -47,7 +43,7 @@ def test_playbooks_run_only_for_hosts_that_are_clusters(play, tmp_path, inventor
 
 
 def test_inventory_without_clusters_is_refused_with_an_explanation(play, tmp_path):
-    (tmp_path / "hosts.yml").write_text(MAIL)
+    (tmp_path / "hosts.yml").write_text("all: {hosts: {mail: }}")
     done = play("-i", tmp_path / "hosts.yml", "kaiwudb.kubernetes.deploy")
     assert done.returncode and "No host of this run is a KaiwuDB cluster" in done.stdout
 
@@ -57,13 +53,11 @@ def test_inventory_without_clusters_is_refused_with_an_explanation(play, tmp_pat
 
 def read_readme_examples():
     """Return every example of the roles' READMEs, by role and number."""
-    found = {}
-    for page in sorted((REPO / "roles").glob("*/README.md")):
-        for number, text in enumerate(
-            re.findall(r"^```yaml[^\n]*\n(.*?)^```$", page.read_text(), re.MULTILINE | re.DOTALL)
-        ):
-            found[f"{page.parent.name}-{number}"] = text
-    return found
+    return {
+        f"{page.parent.name}-{number}": text
+        for page in sorted((REPO / "roles").glob("*/README.md"))
+        for number, text in enumerate(re.findall(r"(?ms)^```yaml[^\n]*\n(.*?)^```$", page.read_text()))
+    }
 
 
 def test_examples_in_role_readmes_are_valid_playbooks(play, tmp_path):

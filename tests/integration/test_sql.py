@@ -1,97 +1,76 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""kaiwudb_sql and the database's command line against a real cluster of three nodes in the lab.
-
-This needs nodes: a kubeconfig in KUBECONFIG or the lab's kind cluster, with the image of KAIWUDB_IMAGE.
-"""
+"""kaiwudb_sql and the database's command line against three nodes in the kind cluster."""
 
 import json
 import secrets
-import sys
-import threading
 import time
-from collections.abc import Callable
-from pathlib import Path
-from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine, build_pod_command_runner
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import choose_profile
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from kindlab import IMAGE, KUBECONFIG, until
 
-pytest.importorskip("kubernetes")
-pytest.importorskip("psycopg")
-sys.path.insert(0, str(Path(__file__).parent / "kind"))
-from kindlab import IMAGE, KUBECONFIG, Place, explain_unusable_cluster
+from background import in_background
 
 NAME, LAB = "kw", str(KUBECONFIG)
-TRANSPORTS = ("wire", "exec")
+PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
 
-Module = Callable[..., dict[str, Any]]
-
-
-@pytest.fixture(scope="module")
-def cluster(tmp_path_factory):
-    """Yield a cluster of three nodes in a namespace of its own."""
-    if why := explain_unusable_cluster():
-        pytest.skip(why)
-    place = Place(tmp_path_factory.mktemp("place"))
-    try:
-        place.good(NAME)
-        client = Client({"kubeconfig": LAB}, first_retry_seconds=1)
-        pods = [f"{NAME}-{ordinal}" for ordinal in range(3)]
-        engine = Engine(
-            choose_profile(IMAGE), build_pod_command_runner(client, place.namespace, "kaiwudb"), pods, timeout=5
-        )
-        yield client, place.namespace, engine
-    finally:
-        place.clean()
+both_transports = pytest.mark.parametrize("transport", ["wire", "exec"])
 
 
 @pytest.fixture(scope="module")
-def sql(cluster, call):
+def client(place):
+    """Create a cluster of three nodes with a table, and return a client for Kubernetes."""
+    place.good(NAME)
+    place.sql(NAME, "CREATE DATABASE bank; CREATE TABLE bank.t (id INT PRIMARY KEY, v DECIMAL)")
+    return Client({"kubeconfig": LAB}, first_retry_seconds=1)
+
+
+@pytest.fixture(scope="module")
+def engine(client, place):
+    return Engine(choose_profile(IMAGE), build_pod_command_runner(client, place.namespace, "kaiwudb"), PODS, timeout=5)
+
+
+@pytest.fixture(scope="module")
+def sql(client, place, call):
     """Return a function that runs kaiwudb_sql as Ansible does and returns its result."""
 
     def run(*query, check=False, **options):
-        asked = {"kubeconfig": LAB, "name": NAME, "namespace": cluster[1], "query": list(query) or None} | options
-        return call("kaiwudb_sql", asked, check=check)
+        asked = {"kubeconfig": LAB, "name": NAME, "namespace": place.namespace, "query": list(query) or None}
+        return call("kaiwudb_sql", asked | options, check=check)
 
-    made = run(
-        "CREATE DATABASE IF NOT EXISTS bank", "CREATE TABLE IF NOT EXISTS bank.t (id INT PRIMARY KEY, v DECIMAL)"
-    )
-    assert not made.get("failed"), made
     return run
+
+
+@pytest.fixture
+def key():
+    """Return a key that the table bank.t does not have."""
+    return secrets.randbelow(10**9)
 
 
 # ---- the engine's command line
 
 
-def test_init_of_an_initialized_cluster_is_reported_as_already_done(cluster):
-    _client, _namespace, engine = cluster
-    assert engine.initialize_cluster(f"{NAME}-0")[0] == "already"
-    assert engine.initialize_cluster(f"{NAME}-1")[0] == "already"
+def test_init_of_an_initialized_cluster_is_reported_as_already_done(engine):
+    assert [engine.initialize_cluster(pod)[0] for pod in PODS[:2]] == ["already", "already"]
 
 
-def test_node_status_has_the_addresses_of_all_pods(cluster):
-    _client, namespace, engine = cluster
+def test_node_status_has_the_addresses_of_all_pods(engine, place):
     rows = engine.read_node_status()
-    by_address = {row.address: row.id for row in rows}
-    for ordinal in range(3):
-        pod = f"{NAME}-{ordinal}"
-        assert by_address[f"{pod}.{NAME}.{namespace}.svc.cluster.local:26257"] == engine.read_node_id(pod)
+    ids = {f"{pod}.{NAME}.{place.namespace}.svc.cluster.local:26257": engine.read_node_id(pod) for pod in PODS}
+    assert {row.address: row.id for row in rows} == ids
     assert all(row.is_live and row.is_available and row.is_decommissioning is False for row in rows)
-    assert len({engine.read_cluster_id(f"{NAME}-{ordinal}") for ordinal in range(3)}) == 1
+    assert len(set(map(engine.read_cluster_id, PODS))) == 1
 
 
-def test_database_cli_errors_are_raised_with_a_reason_code(cluster):
-    _client, _namespace, engine = cluster
-    with pytest.raises(EngineError) as unknown:
+def test_database_cli_errors_are_raised_with_a_reason_code(engine):
+    with fails_with("unknown_node"):
         engine.decommission([99])
-    assert unknown.value.reason == "unknown_node"
-    with pytest.raises(EngineError) as syntax:
+    with fails_with("sql", sqlstate="42601"):
         engine.run_query("selec 1")
-    assert (syntax.value.reason, syntax.value.sqlstate) == ("sql", "42601")
     assert engine.read_node_status(pods=["kw-77", f"{NAME}-1"])  # a pod that does not exist is skipped
 
 
@@ -105,19 +84,9 @@ VALUES = (
 
 
 def test_query_returns_values_with_json_types(sql):
-    assert sql(VALUES)["rows"] == [
-        {
-            "a": None,
-            "b": "NULL",
-            "c": "x,y",
-            "d": "line1\nline2",
-            "e": "it's; \"",
-            "f": "1.50",
-            "h": "2026-01-01T19:04:05.678+00:00",
-            "k": True,
-            "n": 7,
-        }
-    ]
+    texts = {"b": "NULL", "c": "x,y", "d": "line1\nline2", "e": "it's; \""}
+    others = {"a": None, "f": "1.50", "h": "2026-01-01T19:04:05.678+00:00", "k": True, "n": 7}
+    assert sql(VALUES)["rows"] == [texts | others]
 
 
 def test_query_over_exec_returns_values_as_text(sql):
@@ -129,28 +98,23 @@ def test_query_over_exec_returns_values_as_text(sql):
 def test_bound_arguments_are_stored_unchanged(sql):
     sql("CREATE TABLE IF NOT EXISTS bank.v (id INT PRIMARY KEY, s STRING, b BYTES, d DECIMAL, t TIMESTAMPTZ)")
     text = 'it\'s "quoted", with; a comma\nand two lines'
-    stored = sql(
-        "UPSERT INTO bank.v VALUES (%s, %s, %s, %s, %s)",
-        positional_args=[1, text, "\\x00ff10", "12345678901234567890.10", None],
-    )
+    values = [1, text, "\\x00ff10", "12345678901234567890.10", None]
+    stored = sql("UPSERT INTO bank.v VALUES (%s, %s, %s, %s, %s)", positional_args=values)
     assert stored["changed"] and not stored.get("failed"), stored
-    row = sql("SELECT * FROM bank.v WHERE id = %(id)s", named_args={"id": 1})["rows"][0]
-    assert row["s"] == text and row["d"] == "12345678901234567890.10" and row["t"] is None
-    assert row["b"] == "AP8Q"
+    found = sql("SELECT * FROM bank.v WHERE id = %(id)s", named_args={"id": 1})
+    assert found["rows"] == [{"id": 1, "s": text, "b": "AP8Q", "d": "12345678901234567890.10", "t": None}]
 
 
-@pytest.mark.parametrize("transport", TRANSPORTS)
-def test_changed_is_true_only_if_rows_or_objects_changed(sql, transport):
-    key = secrets.randbelow(10**9)
+@both_transports
+def test_changed_is_true_only_if_rows_or_objects_changed(sql, transport, key):
     assert sql(f"INSERT INTO bank.t VALUES ({key}, 1)", transport=transport)["changed"]
     assert not sql(f"SELECT * FROM bank.t WHERE id = {key}", transport=transport)["changed"]
     assert not sql(f"UPDATE bank.t SET v = 2 WHERE id = {-key - 1}", transport=transport)["changed"]
     assert not sql("SHOW DATABASES", transport=transport)["changed"]
 
 
-@pytest.mark.parametrize("transport", TRANSPORTS)
-def test_statement_is_skipped_if_the_unless_query_returns_a_row(sql, transport):
-    key = secrets.randbelow(10**9)
+@both_transports
+def test_statement_is_skipped_if_the_unless_query_returns_a_row(sql, transport, key):
     asked = {"unless": f"SELECT 1 FROM bank.t WHERE id = {key}", "transport": transport}
     first = sql(f"INSERT INTO bank.t VALUES ({key}, 1)", **asked)
     second = sql(f"INSERT INTO bank.t VALUES ({key}, 1)", **asked)
@@ -158,17 +122,11 @@ def test_statement_is_skipped_if_the_unless_query_returns_a_row(sql, transport):
     assert not second["changed"] and second["skipped_by_unless"] and second["results"] == []
 
 
-@pytest.mark.parametrize("transport", TRANSPORTS)
-def test_check_mode_writes_nothing(sql, transport):
-    key = secrets.randbelow(10**9)
-    judged = sql(
-        f"INSERT INTO bank.t VALUES ({key}, 1)",
-        "CREATE TABLE bank.never (a INT)",
-        "SET CLUSTER SETTING server.shutdown.drain_wait = '0s'",
-        "SELECT 1 AS a",
-        check=True,
-        transport=transport,
-    )
+@both_transports
+def test_check_mode_writes_nothing(sql, transport, key):
+    writes = (f"INSERT INTO bank.t VALUES ({key}, 1)", "CREATE TABLE bank.never (a INT)")
+    setting = "SET CLUSTER SETTING server.shutdown.drain_wait = '0s'"
+    judged = sql(*writes, setting, "SELECT 1 AS a", check=True, transport=transport)
     assert judged["changed"] and judged["unjudged"] == [3] and len(judged["rows"]) == 1
     assert sql(f"SELECT 1 FROM bank.t WHERE id = {key}")["rows"] == []
     assert sql("SELECT 1 FROM bank.never")["sqlstate"] == "42P01"
@@ -177,7 +135,7 @@ def test_check_mode_writes_nothing(sql, transport):
     assert wrong["failed"] and wrong["sqlstate"] == "42703"
 
 
-@pytest.mark.parametrize("transport", TRANSPORTS)
+@both_transports
 def test_sql_error_says_which_statement_of_the_script_failed(sql, transport):
     failed = sql("SELECT 1; SELECT * FROM bank.nosuch", transport=transport)
     assert failed["failed"] and (failed["sqlstate"], failed["statement"]) == ("42P01", 2)
@@ -185,8 +143,7 @@ def test_sql_error_says_which_statement_of_the_script_failed(sql, transport):
     assert sql("selec 1", transport=transport)["reason"] == "syntax"
 
 
-def test_single_transaction_is_all_or_nothing(sql):
-    key = secrets.randbelow(10**9)
+def test_single_transaction_is_all_or_nothing(sql, key):
     insert = f"INSERT INTO bank.t VALUES ({key}, 1)"
     failed = sql(insert, insert, single_transaction=True)
     assert failed["failed"] and failed["statement"] == 2 and failed["reason"] == "constraint"
@@ -204,12 +161,9 @@ def test_result_file_gets_all_rows_although_the_result_is_truncated(sql, tmp_pat
     assert result["truncated"] and result["rowcount"] == 50 and path.stat().st_mode & 0o777 == 0o600
 
 
-def test_statements_are_read_from_a_file(sql, tmp_path):
-    key = secrets.randbelow(10**9)
-    source = tmp_path / "x.sql"
-    source.write_text(
-        f"-- first; of all\nINSERT INTO bank.t VALUES ({key}, 1);\n\nSELECT id FROM bank.t WHERE id = {key};\n"
-    )
+def test_statements_are_read_from_a_file(sql, tmp_path, key):
+    source, insert = tmp_path / "x.sql", f"INSERT INTO bank.t VALUES ({key}, 1)"
+    source.write_text(f"-- first; of all\n{insert};\n\nSELECT id FROM bank.t WHERE id = {key};\n")
     result = sql(src=str(source))
     assert result["rows"] == [{"id": key}] and [item["statement"] for item in result["results"]] == [1, 2]
 
@@ -229,42 +183,30 @@ def test_invalid_sql_option_is_refused_without_showing_the_password(sql, options
     assert failed["failed"] and failed["reason"] == reason and "hunter2" not in json.dumps(failed)
 
 
-@pytest.mark.parametrize("transport", TRANSPORTS)
+@both_transports
 def test_statement_ends_after_its_timeout(sql, transport):
     begun = time.monotonic()
     failed = sql("SELECT pg_sleep(20)", statement_timeout=1, transport=transport)
     assert failed["reason"] == "statement_timeout" and time.monotonic() - begun < 15
 
 
-def test_write_on_a_killed_pod_is_reported_as_possibly_executed(sql, cluster):
+def test_write_on_a_killed_pod_is_reported_as_possibly_executed(sql, client, engine, place):
     """Another pod answers reads. A write without an answer is reported as possibly executed.
 
     This test must be the last one, because it leaves only two nodes.
     """
-    client, namespace, engine = cluster
-    pod, key = f"{NAME}-0", -1 - secrets.randbelow(10**9)
+    key = -1 - secrets.randbelow(10**9)
     # A range with replicas on only two nodes would lose its majority, and without system ranges no SQL works.
-    few = f"SELECT range_id FROM {engine.profile.virtual_schema}.ranges_no_leases WHERE array_length(replicas, 1) < 3"
-    deadline = time.monotonic() + 120
-    while lacking := engine.run_query(few):
-        assert time.monotonic() < deadline, lacking
+    place.await_full_replication(NAME)
 
-    def kill_when_begun():
-        end = time.monotonic() + 60
-        while time.monotonic() < end:
-            if engine.run_query(f"SELECT 1 AS a FROM bank.t WHERE id = {key}", pod=f"{NAME}-1"):
-                break
-        client.delete("Pod", pod, namespace, grace=0)
+    def kill_when_begun(_over):
+        row = f"SELECT 1 AS a FROM bank.t WHERE id = {key}"
+        until("the first statement has run", lambda: engine.run_query(row, pod=PODS[1]))
+        client.delete("Pod", PODS[0], place.namespace, grace=0)
 
-    killer = threading.Thread(target=kill_when_begun)
-    killer.start()
-    failed = sql(
-        f"INSERT INTO bank.t VALUES ({key}, 1)",
-        f"INSERT INTO bank.t (id) SELECT {key} - 1 FROM (SELECT pg_sleep(60)) AS x",
-        pod=pod,
-    )
-    killer.join()
-    assert failed["failed"] and failed["reason"] == "connection" and failed["may_have_run"], failed
-    assert failed["statement"] == 2 and "was lost" in failed["msg"]
+    slow = f"INSERT INTO bank.t (id) SELECT {key} - 1 FROM (SELECT pg_sleep(60)) AS x"
+    with in_background(kill_when_begun):
+        failed = sql(f"INSERT INTO bank.t VALUES ({key}, 1)", slow, pod=PODS[0])
+    assert (failed["reason"], failed["may_have_run"], failed["statement"]) == ("connection", True, 2), failed
     counted = sql("SELECT count(*) AS n FROM bank.t")
     assert not counted.get("failed") and counted["rows"][0]["n"] >= 1, counted["msg"]

@@ -10,33 +10,24 @@ import stat
 import tarfile
 from pathlib import Path
 
-import pytest
-
-pytest.importorskip("kubernetes")
-
 PASSWORD = "correct-horse-battery"
 
 
 def read_archive(path):
     with tarfile.open(path) as archive:
-        return {item.name.partition("/")[2]: archive.extractfile(item).read().decode() for item in archive}  # type: ignore[union-attr]
+        return {item.name.partition("/")[2]: archive.extractfile(item).read().decode() for item in archive}
 
 
 def test_support_bundle_is_created_with_full_normal_and_minimal_permissions(
-    plain_api, api_namespace, api_user, workers, call,
-    as_far, tmp_path
-):  # fmt: skip
+    plain_api, api_namespace, api_user, workers, call, as_far, tmp_path
+):
     def create_bundle(kubeconfig, check=False, **options):
         base = {"kubeconfig": str(kubeconfig), "name": "kw", "namespace": api_namespace, "dest": str(tmp_path)}
         return call("kaiwudb_support_bundle", base | options, check=check)
 
     everything = plain_api.kubeconfig
-    wanted = {
-        "image": "kwdb/kwdb:3.2.1",
-        "security": "generated",
-        "local_pv_prepare": "none",
-        "env": {"DB_PASSWORD": PASSWORD},
-    }
+    wanted = {"image": "kwdb/kwdb:3.2.1", "security": "generated", "local_pv_prepare": "none"}
+    wanted["env"] = {"DB_PASSWORD": PASSWORD}
     made = as_far("create/StatefulSet/kw", kubeconfig=str(everything), name="kw", namespace=api_namespace, **wanted)
     assert not made.get("failed"), made
 
@@ -46,17 +37,8 @@ def test_support_bundle_is_created_with_full_normal_and_minimal_permissions(
     assert made["changed"] and made["files"] == would["files"], made
     assert stat.S_IMODE(Path(made["dest"]).stat().st_mode) == 0o600
     files = read_archive(made["dest"])
-    assert (
-        set(files)
-        == set(made["files"])
-        >= {
-            "README.txt",
-            "report.html",
-            "status.txt",
-            "kubernetes/StatefulSet.json",
-            "kubernetes/PersistentVolume.json",
-        }
-    )
+    objects = {"kubernetes/StatefulSet.json", "kubernetes/PersistentVolume.json"}
+    assert set(files) == set(made["files"]) >= {"README.txt", "report.html", "status.txt", *objects}
     assert "kw-certificates" in files["kubernetes/Secret.json"] and made["headline"] == "Not initialised yet"
     assert not [path for path, text in files.items() if PASSWORD in text or "PRIVATE KEY" in text]
 

@@ -6,9 +6,8 @@ from __future__ import annotations
 
 import functools
 import json
-import subprocess
-import sys
 from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -16,54 +15,25 @@ import plain_api as lab
 import pytest
 from custom_kinds import CERT_MANAGER, custom_kinds
 
-REPO = Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(REPO / "tests" / "integration" / "kind"))
+from background import running
+
 PROGRAM = lab.BIN / "cert-manager"
 OURS = "kaiwudb.kubernetes/of-a-test"
 
 
 class CertManager:
-    """A running cert-manager for one namespace or for all. Use as a context manager.
+    """A cert-manager for one namespace or for all."""
 
-    At the end its kinds are deleted with all their objects.
-    """
-
-    def __init__(self, kubeconfig: Path, log: Path, namespace: str = "") -> None:
+    def __init__(self, kubeconfig: Path, log: Path, namespace: str) -> None:
         self.kubectl = functools.partial(lab.kubectl, kubeconfig)
         self._argv = [PROGRAM, f"--kubeconfig={kubeconfig}", f"--namespace={namespace}"]
-        self._log = log
-        self._process: subprocess.Popen[bytes] | None = None
-
-    def __enter__(self) -> CertManager:
-        kinds = custom_kinds(*CERT_MANAGER)
-        names = [item["metadata"]["name"] for item in kinds["items"]]
-        there = json.loads(self.kubectl("get", "crd", "--output=json"))["items"]
-        if any(item["metadata"]["name"] in names and OURS not in item["metadata"].get("labels", {}) for item in there):
-            pytest.skip("this Kubernetes cluster has a cert-manager of its own, whose kinds are not a test's to remove")
-        for item in kinds["items"]:
-            item["metadata"]["labels"] = {OURS: ""}
-        try:
-            self.kubectl("apply", "--server-side", "-f", "-", stdin=kinds)
-            self.kubectl("wait", "--for=condition=Established", *(f"crd/{name}" for name in names))
-            self.start()
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
-
-    def __exit__(self, *_exc: object) -> None:
-        self.stop()
-        self.kubectl("delete", "crd", f"--selector={OURS}")
+        self._log, self._running = log, ExitStack()
 
     def start(self) -> None:
-        with self._log.open("ab") as said:
-            self._process = subprocess.Popen(self._argv, stdout=said, stderr=said, preexec_fn=lab.die_with_parent)
+        self._running.enter_context(running(self._argv, self._log))
 
     def stop(self) -> None:
-        if self._process:
-            self._process.kill()
-            self._process.wait()
-            self._process = None
+        self._running.close()
 
     def make(self, kind: str, name: str, namespace: str, spec: dict[str, Any]) -> None:
         metadata = {"name": name, **({"namespace": namespace} if namespace else {})}
@@ -72,17 +42,30 @@ class CertManager:
 
     def renew(self, namespace: str, *names: str) -> None:
         """Request a renewal like `cmctl renew`, without waiting for it."""
-        told = {
-            "type": "Issuing",
-            "status": "True",
-            "reason": "ManuallyTriggered",
-            "message": "Certificate re-issuance manually triggered",
-        }
+        told = {"type": "Issuing", "status": "True", "reason": "ManuallyTriggered", "message": "by a test"}
         patch = json.dumps([{"op": "add", "path": "/status/conditions/-", "value": told}])
+        words = ("--subresource=status", "--type=json", f"--patch={patch}")
         for name in names:
-            self.kubectl(
-                "-n", namespace, "patch", "certificate", name, "--subresource=status", "--type=json", f"--patch={patch}"
-            )
+            self.kubectl("-n", namespace, "patch", "certificate", name, *words)
+
+
+@contextmanager
+def run_cert_manager(kubeconfig: Path, log: Path, namespace: str = "") -> Iterator[CertManager]:
+    """Install cert-manager's kinds and start it. At the end the kinds are deleted with all their objects."""
+    manager, kinds = CertManager(kubeconfig, log, namespace), custom_kinds(*CERT_MANAGER)
+    names = [f"crd/{item['metadata']['name']}" for item in kinds["items"]]
+    if "certificates.cert-manager.io" in manager.kubectl("get", "crd", f"--selector=!{OURS}", "--output=name"):
+        pytest.skip("this Kubernetes cluster has a cert-manager of its own, whose kinds are not a test's to remove")
+    for item in kinds["items"]:
+        item["metadata"]["labels"] = {OURS: ""}
+    try:
+        manager.kubectl("apply", "--server-side", "-f", "-", stdin=kinds)
+        manager.kubectl("wait", "--for=condition=Established", *names)
+        manager.start()
+        yield manager
+    finally:
+        manager.stop()
+        manager.kubectl("delete", "crd", f"--selector={OURS}")
 
 
 @pytest.fixture(scope="session")
@@ -98,8 +81,8 @@ def plain_api() -> Iterator[lab.PlainApi]:
 
 
 @pytest.fixture(scope="session")
-def cert_manager() -> type[CertManager]:
-    """Return the class CertManager, or skip the tests if cert-manager was not built."""
+def cert_manager() -> Any:
+    """Return the function run_cert_manager, or skip the tests if cert-manager was not built."""
     if not PROGRAM.exists():
         pytest.skip("no .lab/bin/cert-manager: tests/lab/env/run cert-manager builds it")
-    return CertManager
+    return run_cert_manager

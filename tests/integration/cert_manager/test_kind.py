@@ -14,21 +14,10 @@ from contextlib import contextmanager
 
 import psycopg
 import pytest
-from kindlab import KUBECONFIG, Place, explain_unusable_cluster, program, until
+from kindlab import KUBECONFIG, program, until
 
 NAME = "issued"
 SECURITY = {"security": "cert_manager"}
-
-
-@pytest.fixture(scope="module")
-def place(tmp_path_factory):
-    if why := explain_unusable_cluster():
-        pytest.skip(why)
-    mine = Place(tmp_path_factory.mktemp("place"))
-    try:
-        yield mine
-    finally:
-        mine.clean()
 
 
 @pytest.fixture(scope="module")
@@ -81,16 +70,13 @@ def test_pods_use_the_certificate_that_cert_manager_issued(running_cert_manager,
     issued = place.secret(f"{NAME}-node-tls")["tls.crt"]
     assert [read_served_certificate(place, pod) for pod in place.pods(NAME)] == [issued] * 3
     assert read_rows_as_application(place, tmp_path) == [(1,)]
-    again = place.good(NAME, **SECURITY)
-    assert again.steps == [] and again.writes == []
+    place.assert_settled(NAME, **SECURITY)
 
 
 def test_renewed_certificate_reaches_every_pod_without_a_restart(running_cert_manager, place, tmp_path):
     pods, before = place.uids(NAME), place.secret(f"{NAME}-node-tls")["tls.crt"]
     running_cert_manager.renew(place.namespace, f"{NAME}-node", f"{NAME}-root")
-    assert place.good(NAME, **SECURITY).steps[-1:] == [
-        "certificates/replace"
-    ]  # cert-manager may have finished before the run checked
+    assert place.good(NAME, **SECURITY).steps[-1:] == ["certificates/replace"]  # a wait may come before it
     issued = place.secret(f"{NAME}-node-tls")["tls.crt"]
     assert issued != before and [read_served_certificate(place, pod) for pod in pods] == [issued] * 3
     assert place.uids(NAME) == pods and read_rows_as_application(place, tmp_path) == [(1,)]
@@ -98,7 +84,7 @@ def test_renewed_certificate_reaches_every_pod_without_a_restart(running_cert_ma
 
 def test_cluster_removal_deletes_its_cert_manager_objects(running_cert_manager, place):
     """No Certificate may remain, because cert-manager would create its Secret again."""
-    place.good(NAME, security=None, state="absent", confirm=NAME, deletion_protection="false", volumes="wipe")
+    place.remove(NAME, security=None, volumes="wipe")
     kinds = "secrets,issuers.cert-manager.io,certificates.cert-manager.io"
     assert [item["metadata"]["name"] for item in place.get(kinds) if item["metadata"]["name"].startswith(NAME)] == []
     until("its requests went with their certificates", lambda: not place.get("certificaterequests.cert-manager.io"))

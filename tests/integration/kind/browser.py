@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import base64
 import itertools
 import json
 import os
@@ -52,11 +51,6 @@ class Tab:
 
     def text(self) -> str:
         return str(self.value("document.body ? document.body.innerText : ''"))
-
-    def picture(self, path: Path) -> None:
-        """Save a screenshot of the whole page."""
-        shot = self.ask("Page.captureScreenshot", captureBeyondViewport=True)
-        path.write_bytes(base64.b64decode(shot["data"]))
 
 
 class Browser:

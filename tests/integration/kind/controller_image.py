@@ -18,6 +18,8 @@ from pathlib import Path
 
 from kindlab import REPO
 
+from background import output_of
+
 PYTHON = Path(sys.executable).resolve()
 PROGRAM = f'#!/bin/sh\nexec {PYTHON} -m ansible playbook "$@"\n'
 ENVIRONMENT = {
@@ -31,9 +33,8 @@ def build_python_image(name: str, root: Path) -> None:
     `root` is an empty directory for its files.
     """
     _copy_python(root)
-    found = ctypes.util.find_library("pq")
-    told = subprocess.run(["/sbin/ldconfig", "-p"], capture_output=True, text=True, check=True).stdout
-    library = Path(re.findall(rf"{re.escape(str(found))} .* => (\S+)", told)[0])  # Debian: libpq5
+    found, known = ctypes.util.find_library("pq"), output_of("/sbin/ldconfig", "-p")
+    library = Path(re.findall(rf"{re.escape(str(found))} .* => (\S+)", known)[0])  # Debian: libpq5
     for path in (library, *_find_libraries([library]), Path("/sbin/ldconfig"), Path("/etc/ld.so.cache")):
         _copy(path, root)
     (root / "bin" / "python3").symlink_to(PYTHON)
@@ -44,9 +45,7 @@ def build_ansible_image(name: str, root: Path, collections: Path) -> None:
     """Build an image with Ansible and this collection, and load it into every node of the kind cluster."""
     _copy_python(root)
     wanted = ["ansible-core", "-r", str(REPO / "requirements.txt")]
-    subprocess.run(
-        [sys.executable, "-m", "pip", "install", "-q", "--target", str(root / "packages"), *wanted], check=True
-    )
+    output_of(sys.executable, "-m", "pip", "install", "--target", root / "packages", *wanted, seconds=900)
     for path in _find_libraries([*(root / "packages").rglob("*.so")]):
         if not path.is_relative_to(root):  # a package may bring libraries
             _copy(path, root)
@@ -64,13 +63,12 @@ def _copy_python(root: Path) -> None:
     busybox = shutil.which("busybox")
     assert busybox, "needs busybox (Debian: busybox-static)"
     _copy(Path(busybox), root, Path("bin/busybox"))
-    for tool in subprocess.run([busybox, "--list"], capture_output=True, text=True, check=True).stdout.split():
+    for tool in output_of(busybox, "--list").split():
         if tool != "busybox":
             (root / "bin" / tool).symlink_to("busybox")
     library = Path(sysconfig.get_path("stdlib"))
-    shutil.copytree(
-        library, root / library.relative_to("/"), ignore=shutil.ignore_patterns("test", "__pycache__", "*-packages")
-    )
+    unused = shutil.ignore_patterns("test", "__pycache__", "*-packages")
+    shutil.copytree(library, root / library.relative_to("/"), ignore=unused)
     shutil.copytree("/usr/lib/locale", root / "usr" / "lib" / "locale")
     _copy(PYTHON, root)
     for path in _find_libraries([PYTHON, *library.rglob("*.so")]):

@@ -19,11 +19,12 @@ import secrets
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 from kubernetes import config
 
@@ -34,6 +35,7 @@ from audit import AuditLog, program  # noqa: E402  # pylint: disable=wrong-impor
 from plain_api import KUBECTL_ENV  # noqa: E402  # pylint: disable=wrong-import-position
 from processes import Process, Result  # noqa: E402  # pylint: disable=wrong-import-position
 
+from background import output_of  # noqa: E402  # pylint: disable=wrong-import-position
 from local.cluster import until  # noqa: E402  # pylint: disable=wrong-import-position
 
 KUBECONFIG = Path(os.environ.get("KUBECONFIG") or LAB / "kubeconfig")
@@ -47,6 +49,15 @@ STANDIN = "standin" in IMAGE
 KWBASE = ("timeout", "20", "/kaiwudb/bin/kwbase")
 ACCOUNT = "kaiwudb-ansible"  # the name in the comment of the shipped Role
 MODULE = "kaiwudb.kubernetes.kaiwudb_cluster"
+INFO = "kaiwudb.kubernetes.kaiwudb_cluster_info"
+SQL = "kaiwudb.kubernetes.kaiwudb_sql"
+REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
+DECOMMISSION = "kaiwudb.kubernetes.kaiwudb_node_decommission"
+VOLUMES = "kaiwudb.kubernetes.kaiwudb_local_volume"
+
+needs_docker = pytest.mark.skipif(not shutil.which("docker"), reason="reaches the kind nodes through Docker")
+needs_stand_in = pytest.mark.skipif(not STANDIN, reason="needs releases or faults that only the stand-in has")
+runs_alone = pytest.mark.skipif("PYTEST_XDIST_WORKER" in os.environ, reason="changes the workers: run it alone")
 
 Object = dict[str, Any]
 
@@ -60,6 +71,10 @@ def kubectl(*words: str, stdin: str | Object | None = None, check: bool = True, 
     )  # fmt: skip
     assert not check or done.returncode == 0, f"kubectl {' '.join(words)}: {done.stderr}"
     return done.stdout
+
+
+def admin_kubeconfig() -> Object:
+    return dict(json.loads(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=json")))
 
 
 # Kinds that tests read often. They are read directly, because starting kubectl takes time.
@@ -170,7 +185,7 @@ class Place:
         return self._write_kubeconfig(name)
 
     def _write_kubeconfig(self, name: str) -> Path:
-        admin = yaml.safe_load(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=yaml"))
+        admin = admin_kubeconfig()
         token = kubectl("create", "token", name, "--namespace", self.namespace, "--duration=2h").strip()
         mine = {
             **admin, "users": [{"name": name, "user": {"token": token}}], "current-context": "the-context",
@@ -184,11 +199,8 @@ class Place:
     # ---- the collection, as a user calls it
 
     def environment(self, collections: Path | None = None, **more: str) -> dict[str, str]:
-        kept = {
-            key: value
-            for key, value in os.environ.items()
-            if not key.startswith(("ANSIBLE_", "K8S_AUTH_", "KUBECONFIG", "PYTEST"))
-        }
+        foreign = ("ANSIBLE_", "K8S_AUTH_", "KUBECONFIG", "PYTEST")
+        kept = {key: value for key, value in os.environ.items() if not key.startswith(foreign)}
         python = self.python()
         return kept | {
             "PATH": f"{Path(python).parent}:{os.environ['PATH']}", "ANSIBLE_COLLECTIONS_PATH": str(collections or self.collections),
@@ -241,6 +253,14 @@ class Place:
         assert result.data.get("reason") == reason, f"{result.data.get('reason')}: {result.msg}"
         return result
 
+    def assert_settled(self, name: str, **how: Any) -> None:
+        """Check that a run has no steps and writes nothing."""
+        result = self.good(name, **how)
+        assert (result.steps, result.writes) == ([], [])
+
+    def remove(self, name: str, **how: Any) -> Result:
+        return self.good(name, state="absent", confirm=name, deletion_protection="false", **how)
+
     def kill_when(self, name: str, what: str, reached: Callable[[], Any], *, pause: float = 0.1, **how: Any) -> bool:
         """Kill a run as soon as `reached` returns True, and release its lock.
 
@@ -281,23 +301,19 @@ class Place:
 
         A new node needs tens of seconds until it has its replicas.
         """
-
         said = ""
 
         def try_check_mode() -> Result | None:
             nonlocal said
             result = self.run(name, check=True, **how)
-            said = result.msg
-            assert (
-                not result.failed or result.data.get("gates") or result.data.get("reason", "").startswith("ranges_")
-            ), result.msg
+            said, reason = result.msg, result.data.get("reason", "")
+            assert not result.failed or result.data.get("gates") or reason.startswith("ranges_"), said
             return None if result.failed else result
 
         try:
-            found: Result = until(f"{name}: no gate refuses", try_check_mode, 120, 1)
+            return until(f"{name}: no gate refuses", try_check_mode, 120, 1)
         except AssertionError as error:
             raise AssertionError(f"{error}; last: {said}\n{self.told(name)}") from error
-        return found
 
     def await_full_replication(self, name: str) -> None:
         """Wait until every range has three replicas.
@@ -365,13 +381,19 @@ class Place:
 
     def journal(self, name: str) -> Object:
         found = self.get("configmap", f"{name}-journal")
-        data: Object = json.loads(found["data"]["journal"]) if found else {}
-        return data
+        return json.loads(found["data"]["journal"]) if found else {}
+
+    def claim(self, name: str, ordinal: int) -> Any:
+        return self.get("persistentvolumeclaim", f"datadir-{name}-{ordinal}")
+
+    def template_size(self, name: str) -> str:
+        """Return the size in the StatefulSet's template for claims."""
+        template = self.get("statefulset", name)["spec"]["volumeClaimTemplates"][0]
+        return template["spec"]["resources"]["requests"]["storage"]
 
     def volume(self, name: str, ordinal: int) -> Object:
         """Return the volume of this ordinal, or an empty dictionary if there is none."""
-        found: Object = self.get("persistentvolume", f"{self.namespace}.{name}-{ordinal}") or {}
-        return found
+        return self.get("persistentvolume", f"{self.namespace}.{name}-{ordinal}") or {}
 
     def kube_node_of_volume(self, name: str, ordinal: int) -> str:
         """Return the Kubernetes node that the volume of this ordinal is bound to."""
@@ -393,16 +415,17 @@ class Place:
         return lost
 
     def await_dead(self, name: str, ordinal: int) -> None:
-        until(
-            f"the engine sees that {name}-{ordinal} is dead",
-            lambda: self.row_of(name, ordinal).get("is_live") == "false",
-        )
+        until(f"{name}-{ordinal} counts as dead", lambda: self.row_of(name, ordinal).get("is_live") == "false")
 
     def exec(self, pod: str, *argv: str, check: bool = True) -> str:
         return self.kubectl("exec", pod, "--container=kaiwudb", "--", *argv, check=check)
 
     def sql(self, name: str, statement: str, ordinal: int = 0) -> str:
         return self.exec(f"{name}-{ordinal}", *KWBASE, "sql", "--insecure", "--format=csv", f"--execute={statement}")
+
+    def first_row(self, name: str, query: str) -> str:
+        """Return the first row of a query as CSV."""
+        return self.sql(name, query).splitlines()[1]
 
     def node_rows(self, name: str) -> list[dict[str, str]]:
         """Return the rows of `node status --decommission`, by column."""
@@ -415,8 +438,7 @@ class Place:
         return max(rows, key=lambda row: int(row["id"]), default={})
 
     def node_id(self, name: str, ordinal: int) -> int:
-        row: dict[str, str] = until(f"the engine knows {name}-{ordinal}", lambda: self.row_of(name, ordinal))
-        return int(row["id"])
+        return int(until(f"the engine knows {name}-{ordinal}", lambda: self.row_of(name, ordinal))["id"])
 
     def holder(self, name: str) -> str:
         """Return who holds the cluster's lock. Empty if nobody does."""
@@ -456,6 +478,18 @@ class Place:
             on_node(node, "rmdir", str(Path(self.local_path).parent), check=False)
 
 
+@contextmanager
+def temporary_place(home: Path, **how: Any) -> Iterator[Place]:
+    """Yield a Place, and delete everything in it afterwards. Skip the tests if the cluster cannot run them."""
+    if why := explain_unusable_cluster():
+        pytest.skip(why)
+    place = Place(home, **how)
+    try:
+        yield place
+    finally:
+        place.clean()
+
+
 def workers() -> dict[str, str]:
     """Return the addresses of the Kubernetes nodes that run pods, by name.
 
@@ -463,10 +497,10 @@ def workers() -> dict[str, str]:
     """
     nodes = json.loads(kubectl("get", "nodes", "--selector=!node-role.kubernetes.io/control-plane", "--output=json"))
     return {
-        node["metadata"]["name"]: next(
-            item["address"] for item in node["status"]["addresses"] if item["type"] == "InternalIP"
-        )
+        node["metadata"]["name"]: item["address"]
         for node in nodes["items"]
+        for item in reversed(node["status"]["addresses"])  # the first one wins
+        if item["type"] == "InternalIP"
     }
 
 
@@ -487,9 +521,7 @@ def on_node(node: str, *argv: str, check: bool = True) -> str:
 
 def start_worker(node: str) -> None:
     """Start a stopped kind node, and wait until it is ready and its pods reach the others."""
-    script = REPO / "tests" / "lab" / "kind" / "start-worker"
-    done = subprocess.run([script, node], capture_output=True, text=True, timeout=240, check=False)
-    assert done.returncode == 0, done.stderr
+    output_of(REPO / "tests" / "lab" / "kind" / "start-worker", node, seconds=240)
 
 
 def default_class() -> Object | None:
@@ -501,12 +533,15 @@ def default_class() -> Object | None:
 
 def store_identity_of(obj: Object) -> Object:
     """Return the cluster and the node whose store is on a claim or volume, from its annotation. Empty without one."""
-    noted: Object = json.loads(obj["metadata"].get("annotations", {}).get(FINGERPRINT, "{}"))
-    return noted
+    return json.loads(obj["metadata"].get("annotations", {}).get(FINGERPRINT, "{}"))
+
+
+def bind_to_node(node: str) -> Object:
+    """Return the nodeAffinity of a volume on this Kubernetes node."""
+    rule = {"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}
+    return {"required": {"nodeSelectorTerms": [{"matchExpressions": [rule]}]}}
 
 
 def node_of(volume: Object) -> str:
     """Return the Kubernetes node that a volume is bound to."""
-    rule = volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"][0]["matchExpressions"][0]
-    name: str = rule["values"][0]
-    return name
+    return volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"][0]["matchExpressions"][0]["values"][0]

@@ -6,10 +6,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from kindlab import Place, Result
+from kindlab import REPLACE, Place, Result
 
 NAME = "kw"
-REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
 ROWS = 200
 
 
@@ -32,7 +31,7 @@ def expect_refused_replacement(place: Place, reason: str, ordinal: int, **how: A
 
 
 def assert_all_rows_exist(place: Place) -> None:
-    counted = place.sql(NAME, "SELECT count(*), sum(balance) FROM bank.accounts").splitlines()[1]
+    counted = place.first_row(NAME, "SELECT count(*), sum(balance) FROM bank.accounts")
     assert counted == f"{ROWS},{sum(number * 7 for number in range(ROWS))}"
 
 

@@ -15,12 +15,13 @@ import sys
 import tempfile
 import time
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from multiprocessing import forkserver
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 from unittest import mock
+
+from background import signal_process_tree
 
 if TYPE_CHECKING:
     from audit import Request
@@ -127,15 +128,8 @@ class Process:
             self._process = Forked(argv, environment, cwd, self.log)
             return
         with self.log.open("wb") as log:
-            self._process = subprocess.Popen(
-                argv,
-                env=environment,
-                cwd=cwd,
-                stdout=log,
-                stderr=subprocess.STDOUT,
-                stdin=subprocess.DEVNULL,
-                start_new_session=True,
-            )
+            streams: Object = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
+            self._process = subprocess.Popen(argv, env=environment, cwd=cwd, start_new_session=True, **streams)
 
     @property
     def running(self) -> bool:
@@ -146,25 +140,17 @@ class Process:
         return self.log.read_text(errors="replace")
 
     def kill(self) -> None:
-        """Send SIGKILL to ansible and all its descendants.
-
-        They have several sessions, so a process group is not enough.
-        """
+        """Send SIGKILL to ansible and all its descendants."""
         self.sleep()  # so that none of them starts another process meanwhile
-        self._signal(signal.SIGKILL)
+        signal_process_tree(self._process.pid, signal.SIGKILL)
         self._process.wait(10)
 
     def sleep(self) -> None:
         """Stop all processes of the run until `wake` is called, as if the machine was suspended."""
-        self._signal(signal.SIGSTOP)
+        signal_process_tree(self._process.pid, signal.SIGSTOP)
 
     def wake(self) -> None:
-        self._signal(signal.SIGCONT)
-
-    def _signal(self, number: int) -> None:
-        for pid in [self._process.pid, *_descendants(self._process.pid)]:
-            with suppress(ProcessLookupError):
-                os.kill(pid, number)
+        signal_process_tree(self._process.pid, signal.SIGCONT)
 
     def wait(self, seconds: float = 300) -> Result:
         try:
@@ -173,15 +159,6 @@ class Process:
             self.kill()
             raise AssertionError(f"ansible did not end within {seconds:g} s:\n{self.output[-3000:]}") from None
         return Result(parse_task_result(self.output), self.output, time.monotonic() - self.started)
-
-
-def _descendants(pid: int) -> list[int]:
-    found = []
-    with suppress(FileNotFoundError, ProcessLookupError):
-        for task in Path(f"/proc/{pid}/task").iterdir():
-            for child in (task / "children").read_text().split():
-                found += [int(child), *_descendants(int(child))]
-    return found
 
 
 def parse_task_result(output: str) -> Object:

@@ -5,12 +5,10 @@
 One cluster was created from plain manifests, and one has the objects of a typical Helm chart.
 """
 
-import json
+import copy
 import shutil
 import socket
-import subprocess
-import sys
-import threading
+from contextlib import contextmanager
 from datetime import datetime, timezone
 from types import SimpleNamespace
 
@@ -22,17 +20,18 @@ from kindlab import (
     IMAGE,
     KUBECONFIG,
     KWBASE,
-    REPO,
+    SQL,
     UPGRADE_IMAGE,
+    bind_to_node,
     is_ready,
     kubectl,
     on_node,
     program,
     until,
     workers,
-)  # fmt: skip
+)
 
-sys.path.insert(0, str(REPO / "tests" / "lab"))
+from background import output_of, repeating
 from workload import Options, Workload
 
 HELM = program("helm")
@@ -125,13 +124,12 @@ def create_unmanaged_cluster(place, text, login="--insecure", *, release=""):
     for ordinal, worker in enumerate(list(workers())[:3]):
         path = f"{place.local_path}/pv{ordinal}"
         on_node(worker, "mkdir", "-p", path)
-        where = {"key": "kubernetes.io/hostname", "operator": "In", "values": [worker]}
         volume = {
             "apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": f"{place.namespace}-pv{ordinal}", "labels": {"made-by": place.namespace}},
             "spec": {
                 "capacity": {"storage": "10Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": place.namespace,
                 "persistentVolumeReclaimPolicy": "Retain", "local": {"path": path},
-                "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [where]}]}},
+                "nodeAffinity": bind_to_node(worker),
             },
         }  # fmt: skip
         place.create(volume)
@@ -151,8 +149,7 @@ def install_with_helm(place, text, release):
     (chart / "templates").mkdir(parents=True)
     (chart / "Chart.yaml").write_text(f"apiVersion: v2\nname: {release}\nversion: 1.0.0\n")
     (chart / "templates" / "all.yaml").write_text(text)
-    words = [HELM, "--kubeconfig", str(KUBECONFIG), "--namespace", place.namespace, "install", release, str(chart)]
-    subprocess.run(words, check=True, capture_output=True)
+    output_of(HELM, "--kubeconfig", KUBECONFIG, "--namespace", place.namespace, "install", release, chart)
 
 
 def read_pods(place):
@@ -164,40 +161,29 @@ def read_restart_markers(place):
     return [(pod["metadata"]["uid"], pod["status"]["containerStatuses"][0]["restartCount"]) for pod in read_pods(place)]
 
 
-class Applications:
-    """Applications that use the cluster over a Service's node port: a workload, and a loop that opens new connections."""
+@contextmanager
+def undisturbed_applications(place, service):
+    """Yield a workload that uses a Service's node port and goes on after the block.
 
-    def __init__(self, place, service):
-        address = place.addresses(service)[0]
-        host, _colon, port = address.partition(":")
-        self.there, self.refused, self.over = (host, port), list[str](), threading.Event()
-        self.rows = Workload(Options([address], rate=20))
-        self.rows.start()
-        assert self.rows.await_rows(50, 60), self.rows.status()
-        self.knocker = threading.Thread(target=self._connect_repeatedly, daemon=True)
-        self.knocker.start()
+    Until then no statement may fail, and no new connection.
+    """
+    address = place.addresses(service)[0]
+    host, _colon, port = address.partition(":")
+    load = Workload(Options([address], rate=20))
+    load.start()
+    assert load.await_rows(50, 60), load.status()
+    with repeating(lambda: socket.create_connection((host, port), 2).close(), 0.02):
+        yield load
+    assert load.phase("after")["errors"] == {}
 
-    def _connect_repeatedly(self):
-        while not self.over.wait(0.02):
-            try:
-                socket.create_connection(self.there, 2).close()
-            except OSError as error:
-                self.refused.append(str(error))
 
-    def assert_no_errors_so_far(self):
-        """Check that no connection and no statement has failed so far. After this, single errors are allowed."""
-        self.over.set()
-        self.knocker.join()
-        figures = self.rows.phase("after")
-        assert (self.refused, figures["errors"]) == ([], {})
-
-    def assert_no_row_lost(self):
-        summary = self.rows.finish()
-        assert summary.rows.lost == 0 and summary.rows.acknowledged > 100, summary.rows.as_dict()
+def assert_no_row_lost(load):
+    rows = load.finish().rows
+    assert rows.lost == 0 and rows.acknowledged > 100, rows.as_dict()
 
 
 @pytest.fixture
-def made(place):
+def place(place):
     """Yield a namespace where runs have almost no default options, and delete the objects of the test afterwards."""
     place.defaults = {"namespace": place.namespace, "waive": ["ranges_steady"]}
     yield place
@@ -211,95 +197,75 @@ def made(place):
 
 def options_of(variables):
     """Return the module's options for these variables of an inventory."""
-    return {
-        name.removeprefix("kaiwudb_"): value
-        for name, value in variables.items()
-        if name not in ("kaiwudb_name", "kaiwudb_namespace")
-    }
+    names = variables.keys() - {"kaiwudb_name", "kaiwudb_namespace"}
+    return {name.removeprefix("kaiwudb_"): variables[name] for name in names}
 
 
 @pytest.mark.thorough
-def test_cluster_from_manifests_is_adopted(made):
-    place = made
+def test_cluster_from_manifests_is_adopted(place):
     create_unmanaged_cluster(place, ARTICLE)
-    applications, before = Applications(place, "bini-public"), read_restart_markers(place)
+    with undisturbed_applications(place, "bini-public") as load:
+        before, mark = read_restart_markers(place), place.audit.mark()
+        inventory = place.inventory({"orders": {}}, kaiwudb_namespace=place.namespace)
+        words = ("-i", inventory, "kaiwudb.kubernetes.adopt", "--check", "-e", "kaiwudb_adopt_file=bini.yml")
+        told = place.playbook(*words)
+        assert "adopt 3 pods" in told and "started with" in told
+        assert [request for request in place.audit.since(mark, user=place.user) if request.kind == "write"] == []
+        variables = yaml.safe_load((place.home / "bini.yml").read_text(encoding="utf-8"))
+        expected = {"image": IMAGE, "replicas": 3, "cache": "128MiB", "service_type": "NodePort"}
+        assert {**expected, "local_path": place.local_path}.items() <= options_of(variables).items()
 
-    mark = place.audit.mark()
-    inventory = place.inventory({"orders": {}}, kaiwudb_namespace=place.namespace)
-    words = ("-i", inventory, "kaiwudb.kubernetes.adopt", "--check", "-e", "kaiwudb_adopt_file=bini.yml")
-    told = place.playbook(*words)
-    assert "adopt 3 pods" in told and "started with" in told
-    assert [str(request) for request in place.audit.since(mark, user=place.user) if request.kind == "write"] == []
-    variables = yaml.safe_load((place.home / "bini.yml").read_text(encoding="utf-8"))
-    expected = {
-        "image": IMAGE,
-        "replicas": 3,
-        "cache": "128MiB",
-        "service_type": "NodePort",
-        "local_path": place.local_path,
-    }
-    assert expected.items() <= options_of(variables).items()
-
-    for moment, reached in {
-        "the note is written": lambda: place.journal("bini").get("recreate"),
-        "there is no StatefulSet": lambda: place.get("statefulset", "bini") is None,
-    }.items():
-        place.kill_when("bini", moment, reached, pause=0.02, module=ADOPT)
-    assert read_restart_markers(place) == before
-    done = place.good("bini", module=ADOPT)
-    assert done.data["variables"] == variables and done.data["cluster"]["nodes_live"] == 3
-    again = place.good("bini", module=ADOPT)
-    assert again.steps == [] and again.writes == []
-    assert read_restart_markers(place) == before, "nobody was restarted"
-    applications.assert_no_errors_so_far()
+        for moment, reached in {
+            "the note is written": lambda: place.journal("bini").get("recreate"),
+            "there is no StatefulSet": lambda: place.get("statefulset", "bini") is None,
+        }.items():
+            place.kill_when("bini", moment, reached, pause=0.02, module=ADOPT)
+        done = place.good("bini", module=ADOPT)
+        assert done.data["variables"] == variables and done.data["cluster"]["nodes_live"] == 3
+        place.assert_settled("bini", module=ADOPT)
     same = place.good("bini", check=True, **options_of(variables))
     assert same.steps == [] and same.data["differences"] == []
 
     assert place.good("bini", replicas="4", operations=["scale_out"]).steps == ["volume/bini-3", "scale_out/bini-3"]
     assert read_restart_markers(place) == before
     up = place.good("bini", image=UPGRADE_IMAGE, operations=["upgrade"])
-    assert [step for step in up.steps if step.startswith("upgrade/")] == [
-        f"upgrade/bini-{ordinal}" for ordinal in (3, 2, 1, 0)
-    ]
+    assert [step for step in up.steps if step.startswith("upgrade/")] == [f"upgrade/bini-{n}" for n in (3, 2, 1, 0)]
     # This restart gives the pods the collection's template, with which they must find their data.
     place.good("bini", restart_id="1", waive=["ranges_steady", "template_expected"])
-    applications.assert_no_row_lost()
+    assert_no_row_lost(load)
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("by", ["kubectl", "helm"])
-def test_cluster_from_a_helm_chart_is_adopted(made, by):
+def test_cluster_from_a_helm_chart_is_adopted(place, by):
     if by == "helm" and not shutil.which(HELM):
         pytest.skip("needs Helm: go install helm.sh/helm/v3/cmd/helm@latest")
-    place = made
     create_unmanaged_cluster(place, CHART, release="orders" if by == "helm" else "")
-    applications, before = Applications(place, "orders-sql"), read_restart_markers(place)
+    before = read_restart_markers(place)
 
     def has_adopted_selector():
         return place.get("service", "orders-sql")["spec"]["selector"].keys() == {"kaiwudb.kubernetes/adopted"}
 
-    place.kill_when("bini", "the Service has its selector", has_adopted_selector, pause=0.02, module=ADOPT)
-    assert read_restart_markers(place) == before
-    done = place.good("bini", module=ADOPT)
+    with undisturbed_applications(place, "orders-sql") as load:
+        place.kill_when("bini", "the Service has its selector", has_adopted_selector, pause=0.02, module=ADOPT)
+        done = place.good("bini", module=ADOPT)
+        assert place.good("bini", module=ADOPT).writes == []
     assert [item["metadata"]["name"] for item in place.get("poddisruptionbudget")] == ["bini-budget"]
-    assert read_restart_markers(place) == before, "nobody was restarted"
-    assert place.good("bini", module=ADOPT).writes == []
-    applications.assert_no_errors_so_far()
+    assert read_restart_markers(place) == before
     assert place.good("bini", check=True, **options_of(done.data["variables"])).steps == []
     if by == "helm":  # as docs/en/from-kubectl.md recommends, so that nobody uninstalls the release
         place.kubectl("delete", "secret", "--selector=owner=helm,name=orders")
     place.good("bini", restart_id="1", waive=["ranges_steady", "template_expected"])
-    applications.assert_no_row_lost()
+    assert_no_row_lost(load)
 
 
 @pytest.mark.thorough
-def test_adopted_secure_cluster_keeps_its_certificates(made):
-    place, now = made, datetime.now(timezone.utc)
+def test_adopted_secure_cluster_keeps_its_certificates(place):
+    now = datetime.now(timezone.utc)
     asked = {"name": "bini", "namespace": place.namespace, "cluster_domain": "cluster.local", "certificate_days": 300}
     ca = create_ca("somebody's", days=900, now=now)
     files = {"ca.crt": ca.certificate, **certificates.issue_leaf_certificates(SimpleNamespace(**asked), ca, now)}
-    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "bini-tls"}, "stringData": files}
-    place.create(secret)
+    place.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "bini-tls"}, "stringData": files})
     create_unmanaged_cluster(place, SECURE, "--certs-dir=/certs")
     before = read_restart_markers(place)
     done = place.good("bini", module=ADOPT)
@@ -307,21 +273,18 @@ def test_adopted_secure_cluster_keeps_its_certificates(made):
     told = options_of(done.data["variables"])
     assert {"security": "provided", "certificates_secret": "bini-tls"}.items() <= told.items()
     assert place.good("bini", check=True, **told).steps == []
-    query = {"module": "kaiwudb.kubernetes.kaiwudb_sql", "query": "CREATE TABLE defaultdb.kept (id INT PRIMARY KEY)"}
-    place.good("bini", **query)
+    place.good("bini", module=SQL, query="CREATE TABLE defaultdb.kept (id INT PRIMARY KEY)")
     place.good("bini", **told, restart_id="1", waive=["ranges_steady", "template_expected"])
-    place.good("bini", **query | {"query": "SELECT * FROM defaultdb.kept"})
+    place.good("bini", module=SQL, query="SELECT * FROM defaultdb.kept")
 
 
-def test_adoption_of_an_unsupported_cluster_is_refused_with_the_reason(made):
+def test_adoption_of_an_unsupported_cluster_is_refused_with_the_reason(place):
     """The clusters have no pods, because none of these checks needs one."""
-    place = made
-    documents = list(yaml.safe_load_all(ARTICLE.replace("NAMESPACE", place.namespace).replace("IMAGE", IMAGE)))
-    odd = documents[-1]
+    *_others, odd = yaml.safe_load_all(ARTICLE.replace("NAMESPACE", place.namespace).replace("IMAGE", IMAGE))
     odd["spec"].update(replicas=0, serviceName="other")
     odd["spec"]["volumeClaimTemplates"][0]["metadata"]["name"] = "data"
     odd["spec"]["template"]["spec"]["containers"][0]["volumeMounts"][0]["name"] = "data"
-    web = json.loads(json.dumps(odd))
+    web = copy.deepcopy(odd)
     web["metadata"]["name"] = "web"
     web["spec"]["template"]["spec"]["containers"][0]["command"] = ["sleep", "infinity"]
     for item in (odd, web):
@@ -333,5 +296,5 @@ def test_adoption_of_an_unsupported_cluster_is_refused_with_the_reason(made):
     assert len(refused.data["obstacles"]) == 2 and refused.writes == []
     odd["metadata"]["name"] = "second"
     place.create(odd)
-    refused = place.refused(None, "several_clusters", module=ADOPT)  # type: ignore[arg-type]
+    refused = place.refused(None, "several_clusters", module=ADOPT)
     assert refused.data["clusters"] == ["bini", "second"] and refused.writes == []

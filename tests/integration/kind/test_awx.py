@@ -21,13 +21,13 @@ from typing import Any
 
 import pytest
 import yaml
-from kindlab import ACCOUNT, IMAGE, KWBASE, REPO, UPGRADE_IMAGE, kubectl
+from kindlab import ACCOUNT, IMAGE, KWBASE, REPO, UPGRADE_IMAGE, admin_kubeconfig, kubectl
 
-sys.path.insert(0, str(REPO / "tests" / "lab"))
 sys.path.insert(0, str(REPO / "tests" / "lab" / "awx"))
 import controller
 import surveys
 
+from background import output_of
 from local.bucket import served
 
 EXAMPLES = REPO / "examples" / "awx"
@@ -38,14 +38,9 @@ TEMPLATES = {
     for template in (*DATA["kaiwudb_awx_job_templates"], RENEWAL)
 }
 ALL = {"kaiwudb_hosts": "kaiwudb"}
-OPTIONS = yaml.safe_load((REPO / "roles/cluster/meta/argument_specs.yml").read_text())["argument_specs"]["main"][
-    "options"
-]
-BLANK = dict.fromkeys(
-    {*OPTIONS, "kaiwudb_serial", "kaiwudb_max_fail_percentage", "kaiwudb_python"}
-    - {"kaiwudb_namespace", "kaiwudb_context"},
-    "",
-)
+OPTIONS = yaml.safe_load((REPO / "roles/cluster/meta/argument_specs.yml").read_text())["argument_specs"]["main"]
+VARIABLES = {*OPTIONS["options"], "kaiwudb_serial", "kaiwudb_max_fail_percentage", "kaiwudb_python"}
+BLANK = dict.fromkeys(VARIABLES - {"kaiwudb_namespace", "kaiwudb_context"}, "")
 CLUSTER = "orders-staging"  # from the shipped inventory, whose other clusters are too large for the lab
 RENEWAL_VARS = TEMPLATES["renew the account"].setdefault("extra_vars", {})  # configure.yml sets the credential
 SHOP = (
@@ -132,63 +127,44 @@ class Awx:
         shutil.copytree(EXAMPLES / "project", self.home / "project")
         (self.home / "inventory").mkdir()
         (self.home / "env").mkdir()
-        self.inventory = self._read_shipped_inventory()
-        self.clusters = {
-            CLUSTER: {**self.inventory["_meta"]["hostvars"][CLUSTER], "kaiwudb_namespace": place.namespace}
-        }
+        self.programs = Path(place.python()).parent
+        export = ("-i", self.home / "project" / "inventory.yml", "--list", "--export")  # as AWX imports an inventory
+        shipped = json.loads(output_of(self.programs / "ansible-inventory", *export, env=place.environment()))
+        self.clusters = {CLUSTER: {**shipped["_meta"]["hostvars"][CLUSTER], "kaiwudb_namespace": place.namespace}}
         lasting = bucket.get("location", str(self.home / "outlives")).removesuffix("/backups")
         for name in ("reports", "support"):
             (self.home / "outlives" / name).mkdir(parents=True)
         lab = {name: value for name, value in place.defaults.items() if name not in ("namespace", "security")}
         self.options = {
-            **{name.removeprefix("kaiwudb_"): value for name, value in self.inventory["kaiwudb"]["vars"].items()}, **lab,
+            **{name.removeprefix("kaiwudb_"): value for name, value in shipped["kaiwudb"]["vars"].items()}, **lab,
             "storage_size": "2Gi", "replicas": 4, "image": IMAGE, "s3_endpoint": bucket.get("s3_endpoint", ""), "backup_location": f"{lasting}/kaiwudb",
             "report_dest": f"{lasting}/reports/", "support_bundle_dest": f"{lasting}/support/",
         }  # fmt: skip
-        python = place.environment()["ANSIBLE_PYTHON_INTERPRETER"]
         self.environment = {
-            "PATH": f"{Path(python).parent}:/usr/bin:/bin", "HOME": str(self.home), "LANG": "C.UTF-8", "AWX_JOB_ID": "1", "JOB_ID": "1",
+            "PATH": f"{self.programs}:/usr/bin:/bin", "HOME": str(self.home), "LANG": "C.UTF-8", "AWX_JOB_ID": "1", "JOB_ID": "1",
             "ANSIBLE_COLLECTIONS_PATH": str(place.collections), "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True", "INVENTORY_HOSTVARS": "True",
             "K8S_AUTH_KUBECONFIG": str(self.home / "env" / "kubeconfig"), "AWS_ACCESS_KEY_ID": "lab", "AWS_SECRET_ACCESS_KEY": "lab-secret",
             "CONTROLLER_HOST": url, "CONTROLLER_OAUTH_TOKEN": controller.TOKEN, "CONTROLLER_VERIFY_SSL": "True",
         }  # fmt: skip
 
-    def _read_shipped_inventory(self):
-        """Return the shipped inventory as AWX imports it from the project."""
-        program = Path(self.place.environment()["ANSIBLE_PYTHON_INTERPRETER"]).parent / "ansible-inventory"
-        argv = [program, "-i", self.home / "project" / "inventory.yml", "--list", "--export"]
-        done = subprocess.run(
-            argv, env=self.place.environment(), capture_output=True, text=True, check=True, timeout=60
-        )
-        return dict(json.loads(done.stdout))
-
-    def account(self, *more):
-        """Create the jobs' kubeconfig as an administrator, with all contexts of the inventory, and return the output."""
-        admins = json.loads(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=json"))
-        admins["contexts"] = [
-            {**admins["contexts"][0], "name": cluster["kaiwudb_context"]} for cluster in self.clusters.values()
-        ]
+    def create_account(self):
+        """Create the jobs' kubeconfig as an administrator, with the context of the inventory."""
+        admins = admin_kubeconfig()
+        admins["contexts"][0]["name"] = self.clusters[CLUSTER]["kaiwudb_context"]
         self._write("admin.kubeconfig", json.dumps({**admins, "current-context": ""}))
         self._write_inventory()
         argv = [
-            Path(self.environment["PATH"].partition(":")[0]) / "ansible-playbook", "-i", self.home / "inventory" / "hosts", "kaiwudb.kubernetes.account",
+            self.programs / "ansible-playbook", "-i", self.home / "inventory" / "hosts", "kaiwudb.kubernetes.account",
             "-e", f"kaiwudb_account_kubeconfig={self.environment['K8S_AUTH_KUBECONFIG']}", "-e", "kaiwudb_account_lasting=true",
-            "-e", "kaiwudb_account_cluster_wide=true", *more,
+            "-e", "kaiwudb_account_cluster_wide=true",
         ]  # fmt: skip
-        env = {**self.environment, "K8S_AUTH_KUBECONFIG": str(self.home / "admin.kubeconfig")}
-        done = subprocess.run(argv, env=env, capture_output=True, text=True, timeout=120, check=False)
-        assert done.returncode == 0, done.stdout[-3000:]
-        return done.stdout
+        output_of(*argv, env={**self.environment, "K8S_AUTH_KUBECONFIG": str(self.home / "admin.kubeconfig")})
 
     def run(self, job):
         template = TEMPLATES[job.template]
         questions, own = template["survey"], template.get("extra_vars", {})
-        blank = {
-            question["variable"]: ""
-            for question in questions
-            if question["type"] == "text" and not question["required"]
-        }
-        answers = {**blank, **job.answers}
+        optional = [item["variable"] for item in questions if item["type"] == "text" and not item["required"]]
+        answers = dict.fromkeys(optional, "") | job.answers
         if answers.get("kaiwudb_kubernetes_node"):  # known only after the cluster was created
             answers["kaiwudb_kubernetes_node"] = self.place.kube_node_of_volume(CLUSTER, 1)
         sent = {**job.more, **surveys.extra_vars(own, questions, answers)}
@@ -196,20 +172,16 @@ class Awx:
         self._write("env/cmdline", "--check --diff" if job.check else "")
         self._write_inventory()
         if job.sql:
-            words = (*KWBASE, "sql", "--certs-dir=/kaiwudb/certs", f"--execute={job.sql}")
-            self.place.exec(f"{CLUSTER}-0", *words)
-        runner = Path(self.environment["PATH"].partition(":")[0]) / "ansible-runner"
-        argv = [runner, "run", self.home, "--playbook", template["playbook"]]
+            self.place.exec(f"{CLUSTER}-0", *KWBASE, "sql", "--certs-dir=/kaiwudb/certs", f"--execute={job.sql}")
+        argv = [self.programs / "ansible-runner", "run", self.home, "--playbook", template["playbook"]]
         done = subprocess.run(argv, env=self.environment, capture_output=True, text=True, timeout=600, check=False)
         self.options.update(job.noted)
         return done
 
     def _write_inventory(self):
         """Write the inventory as AWX passes it to a job: as a program that prints it."""
-        group = {
-            "hosts": list(self.clusters),
-            "vars": {f"kaiwudb_{name}": value for name, value in self.options.items()},
-        }
+        variables = {f"kaiwudb_{name}": value for name, value in self.options.items()}
+        group = {"hosts": list(self.clusters), "vars": variables}
         inventory = json.dumps({"kaiwudb": group, "_meta": {"hostvars": self.clusters}})
         self._write("inventory/hosts", f"#!/usr/bin/env python3\nprint({inventory!r})\n")
 
@@ -237,8 +209,8 @@ def awx(place, awx_with_kubeconfig_credential, tmp_path_factory):
             bucket = stack.enter_context(served(tmp_path_factory.mktemp("s3")))
         credential = awx_with_kubeconfig_credential.named("credentials", "KaiwuDB kubeconfig")["id"]
         RENEWAL_VARS["awx_credential"] = f"/api/v2/credentials/{credential}/"
-        made = Awx(place, bucket, stack.enter_context(controller.serving(awx_with_kubeconfig_credential)))
-        made.account()
+        made = Awx(place, bucket, stack.enter_context(controller.serve_api(awx_with_kubeconfig_credential)))
+        made.create_account()
         yield made
         kubectl("delete", "clusterrole,clusterrolebinding", f"{place.namespace}.{ACCOUNT}", check=False)
 
@@ -248,9 +220,7 @@ def test_every_awx_job_template_has_a_test_case():
     assert {job.template for job in jobs} == set(TEMPLATES)
 
 
-@pytest.mark.parametrize(
-    "job", LIFE, ids=lambda job: f"{job.template}{' (check)' if job.check else ''}".replace(" ", "-")
-)
+@pytest.mark.parametrize("job", LIFE, ids=lambda job: job.template.replace(" ", "-") + "-(check)" * job.check)
 def test_awx_job_ends_with_the_expected_exit_code_and_output(awx, job):
     done = awx.run(job)
     assert (done.returncode == 0) == job.good, done.stdout[-4000:]

@@ -9,7 +9,7 @@ import json
 from pathlib import Path
 
 import pytest
-from kindlab import NEXT_IMAGE, until
+from kindlab import NEXT_IMAGE, SQL, until
 
 NAME = "kw"
 
@@ -42,31 +42,28 @@ def test_backup_is_created_and_verified(cluster, place):
 
 
 def test_emptied_table_is_recovered_without_a_backup(cluster, place):
-    then = place.sql(NAME, "SELECT cluster_logical_timestamp()::STRING").splitlines()[1]
+    then = place.first_row(NAME, "SELECT cluster_logical_timestamp()::STRING")
     place.sql(NAME, "DELETE FROM shop.orders WHERE id > 10")
     run_playbook(place, "recover_table", kaiwudb_table="shop.orders", kaiwudb_as_of=then)
-    assert place.sql(NAME, "SELECT count(*) FROM shop.orders_recovered").splitlines()[1] == "300"
-    assert place.sql(NAME, "SELECT count(*) FROM shop.orders").splitlines()[1] == "10"
+    assert place.first_row(NAME, "SELECT count(*) FROM shop.orders_recovered") == "300"
+    assert place.first_row(NAME, "SELECT count(*) FROM shop.orders") == "10"
 
 
 def test_database_is_restored_under_another_name(cluster, place):
-    assert "a restore never overwrites anything" in run_playbook(place, "restore", fails=True)
+    assert "database shop exists" in run_playbook(place, "restore", fails=True)
     run_playbook(place, "restore", kaiwudb_restore_databases={"shop": "shop_before"})
-    assert place.sql(NAME, "SELECT count(*) FROM shop_before.orders").splitlines()[1] == "300"
+    assert place.first_row(NAME, "SELECT count(*) FROM shop_before.orders") == "300"
 
 
 @pytest.mark.thorough
 def test_backup_is_restored_into_a_secure_cluster_of_another_release(cluster, place):
     """Users migrate like this if the database cannot be upgraded in place, or if not all nodes may stop at once."""
     place.sql(NAME, "CREATE USER reader; GRANT SELECT ON shop.orders TO reader")
-    rows = place.sql(NAME, "SELECT count(*) FROM shop.orders").splitlines()[1]
+    rows = int(place.first_row(NAME, "SELECT count(*) FROM shop.orders"))
     run_playbook(place, "backup")
     place.good("moved", replicas="1", single_node=True, image=NEXT_IMAGE, security="generated")
-    run_playbook(
-        place, "restore", of="moved", kaiwudb_restore_cluster=NAME, kaiwudb_restore_include=["users", "grants"]
-    )
-    for query, expected in (
-        ("SELECT count(*)::INT AS rows FROM shop.orders", f"'rows': {rows}}}"),
-        ("SHOW GRANTS ON TABLE shop.orders", "reader"),
-    ):
-        assert expected in str(place.good("moved", module="kaiwudb.kubernetes.kaiwudb_sql", query=query).data["rows"])
+    people = ["users", "grants"]
+    run_playbook(place, "restore", of="moved", kaiwudb_restore_cluster=NAME, kaiwudb_restore_include=people)
+    counted = place.good("moved", module=SQL, query="SELECT count(*)::INT AS rows FROM shop.orders")
+    assert counted.data["rows"] == [{"rows": rows}]
+    assert "reader" in str(place.good("moved", module=SQL, query="SHOW GRANTS ON TABLE shop.orders").data["rows"])

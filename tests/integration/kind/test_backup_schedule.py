@@ -5,10 +5,9 @@
 A CronJob makes them in a plain Python image, and the status reports them.
 """
 
-
 import pytest
 from controller_image import build_python_image
-from kindlab import default_class, until, workers
+from kindlab import INFO, default_class, until, workers
 
 NAME, IMAGE = "orders", "python:3.13"
 CLAIM = {
@@ -18,21 +17,11 @@ CLAIM = {
     "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
 }
 # The storage normally sets the owner of the directory. Here each Kubernetes node has its own directory, so a pod sets it.
+MOUNT = {"name": "night", "mountPath": "/night"}
 OWNER = {
-    "apiVersion": "v1",
-    "kind": "Pod",
-    "spec": {
-        "restartPolicy": "Never",
-        "containers": [
-            {
-                "name": "owner",
-                "image": IMAGE,
-                "command": ["chown", "1000", "/night"],
-                "volumeMounts": [{"name": "night", "mountPath": "/night"}],
-            }
-        ],
-        "volumes": [{"name": "night", "persistentVolumeClaim": {"claimName": "night"}}],
-    },
+    "restartPolicy": "Never",
+    "containers": [{"name": "owner", "image": IMAGE, "command": ["chown", "1000", "/night"], "volumeMounts": [MOUNT]}],
+    "volumes": [{"name": "night", "persistentVolumeClaim": {"claimName": "night"}}],
 }
 
 pytestmark = pytest.mark.thorough
@@ -43,7 +32,7 @@ def count_succeeded_pods(place):
 
 
 def read_backup_status(place):
-    return dict(place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["backup"])
+    return place.good(NAME, module=INFO).data["backup"]
 
 
 def test_scheduled_backups_never_overlap_and_are_suspended_while_the_cluster_is_stopped(place, tmp_path):
@@ -52,14 +41,10 @@ def test_scheduled_backups_never_overlap_and_are_suspended_while_the_cluster_is_
     build_python_image(IMAGE, tmp_path / "root")
     place.create(CLAIM)
     for node in workers():
-        place.create({**OWNER, "metadata": {"name": node}, "spec": {**OWNER["spec"], "nodeName": node}})
+        spec = OWNER | {"nodeName": node}
+        place.create({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": node}, "spec": spec})
     until("the claim has its owner", lambda: count_succeeded_pods(place) == len(workers()), 60)
-    asked = {
-        "replicas": "3",
-        "backup_schedule": "daily 02:30",
-        "backup_claim": "night",
-        "backup_options": {},
-    }
+    asked = {"replicas": "3", "backup_schedule": "daily 02:30", "backup_claim": "night", "backup_options": {}}
     place.good(NAME, **asked)
     until("the first backup is made", lambda: read_backup_status(place)["last"], 180, 1)
     place.sql(NAME, "CREATE DATABASE shop; CREATE TABLE shop.sales (id INT PRIMARY KEY)")

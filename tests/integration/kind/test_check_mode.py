@@ -5,12 +5,9 @@
 Each test continues where the last one ended. "Killed" means SIGKILL to ansible and all its descendants.
 """
 
-import json
-
 import pytest
-from kindlab import STANDIN, UPGRADE_IMAGE, until
+from kindlab import UPGRADE_IMAGE, VOLUMES, needs_stand_in, until
 
-VOLUMES = "kaiwudb.kubernetes.kaiwudb_local_volume"
 A, B = "ka", "kb"  # two clusters, because this is the fastest way to reach all states
 # Allow more database nodes than Kubernetes nodes, so that a scale-out has two steps and can stop between them.
 SPREAD = {"anti_affinity": "preferred"}
@@ -22,7 +19,7 @@ def check_then_run(place, name, **how):
     assert foreseen.writes == [], "check mode wrote"
     assert [step["id"] for step in foreseen.data["plan"]["steps"]] == foreseen.steps
     done = place.good(name, **how)
-    assert json.dumps(done.steps) == json.dumps(foreseen.steps)
+    assert done.steps == foreseen.steps
     assert done.data["changed"] == foreseen.data["changed"]
     return done
 
@@ -51,12 +48,11 @@ def test_2_check_mode_predicts_the_steps_if_only_volumes_exist(place):
 
 
 def test_3_check_mode_predicts_the_initialization(place):
-    done = check_then_run(place, A, **SPREAD)
-    assert done.steps == ["initialize"]
+    assert check_then_run(place, A, **SPREAD).steps == ["initialize"]
     assert place.ready(A, 3)
 
 
-@pytest.mark.skipif(not STANDIN, reason="holds the run with a fault of the stand-in")
+@needs_stand_in
 @pytest.mark.thorough
 def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place):
     """The run was killed after `init` and before the journal was updated."""
@@ -65,8 +61,7 @@ def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place):
     assert place.kill_when(B, "a pod is ready", lambda: place.ready_count(B))
     place.exec(f"{B}-1", "rm", "/kaiwudb/lab/cli-hang")
     assert place.journal(B)["initializing"] and not place.journal(B)["initialized"]
-    done = check_then_run(place, B)
-    assert done.steps == ["initialize"]
+    assert check_then_run(place, B).steps == ["initialize"]
     assert place.journal(B)["initialized"] and not place.journal(B)["operation"]
 
 
@@ -76,45 +71,40 @@ def test_5_check_mode_predicts_no_step_if_nothing_needs_to_change(place):
 
 def test_6_check_mode_predicts_the_steps_after_a_killed_scale_out(place):
     """The run was killed after it had requested the first of two new pods."""
-    assert place.kill_when(
-        A, "four replicas are asked for", lambda: read_replicas(place, A) == 4, replicas="5", **SPREAD
-    )
+    assert place.kill_when(A, "there are four replicas", lambda: read_replicas(place, A) == 4, replicas="5", **SPREAD)
     until("pod 3 runs", lambda: place.ready(A, 4), 60)
-    done = check_then_run(place, A, replicas="5", **SPREAD)
-    assert done.steps == [f"scale_out/{A}-3", f"scale_out/{A}-4"]
+    assert check_then_run(place, A, replicas="5", **SPREAD).steps == [f"scale_out/{A}-3", f"scale_out/{A}-4"]
     assert place.ready(A, 5)
 
 
-@pytest.mark.skipif(not STANDIN, reason="slows the decommission down with a setting of the stand-in")
+@needs_stand_in
 @pytest.mark.thorough
 def test_7_check_mode_predicts_the_steps_after_a_killed_decommission(place):
     """The run was killed while the first of two nodes was moving its replicas."""
-    place.await_gates(A, replicas="3", **SPREAD)
+    how = {"replicas": "3", **SPREAD}
+    place.await_gates(A, **how)
     place.sql(A, "SET CLUSTER SETTING lab.replica_move_interval = '20s'")
-    assert place.kill_when(
-        A, "a node is leaving", lambda: place.row_of(A, 4).get("is_decommissioning") == "true", replicas="3", **SPREAD
-    )
+    assert place.kill_when(A, "a node leaves", lambda: place.row_of(A, 4).get("is_decommissioning") == "true", **how)
     assert read_replicas(place, A) == 5
-    foreseen = place.good(A, check=True, replicas="3", **SPREAD)
+    foreseen = place.good(A, check=True, **how)
     assert foreseen.writes == []
     assert place.row_of(A, 4)["gossiped_replicas"] != "0", "the decommission was over before it was looked at"
     place.sql(A, "SET CLUSTER SETTING lab.replica_move_interval = '100ms'")
-    done = check_then_run(place, A, replicas="3", volumes="wipe", **SPREAD)
-    assert json.dumps(done.steps) == json.dumps(foreseen.steps) == json.dumps([f"scale_in/{A}-4", f"scale_in/{A}-3"])
+    done = check_then_run(place, A, volumes="wipe", **how)
+    assert done.steps == foreseen.steps == [f"scale_in/{A}-4", f"scale_in/{A}-3"]
     assert read_replicas(place, A) == 3 and not place.volume(A, 3)
 
 
 @pytest.mark.thorough
 def test_8_check_mode_predicts_the_steps_after_a_killed_upgrade(place):
     """The run was killed after it had upgraded the first pod."""
-    place.await_gates(A, image=UPGRADE_IMAGE, **SPREAD)
-    assert place.kill_when(
-        A, "the second pod's turn", lambda: read_partition(place, A) == 1, image=UPGRADE_IMAGE, **SPREAD
-    )
+    how = {"image": UPGRADE_IMAGE, **SPREAD}
+    place.await_gates(A, **how)
+    assert place.kill_when(A, "the second pod's turn", lambda: read_partition(place, A) == 1, **how)
     until("every pod is ready again", lambda: place.ready(A, 3), 90)
     assert place.images(A)[2] == UPGRADE_IMAGE != place.images(A)[0]
-    place.await_gates(A, image=UPGRADE_IMAGE, **SPREAD)
-    done = check_then_run(place, A, image=UPGRADE_IMAGE, **SPREAD)
+    place.await_gates(A, **how)
+    done = check_then_run(place, A, **how)
     assert done.steps[-1] == f"upgrade/{A}-0" and f"upgrade/{A}-2" not in done.steps
     assert place.images(A) == [UPGRADE_IMAGE] * 3
     assert place.good(A, image=None, **SPREAD).writes == []

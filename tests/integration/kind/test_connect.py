@@ -17,14 +17,14 @@ from itertools import pairwise
 
 import pytest
 import yaml
-from kindlab import KWBASE, LAB, REPO, UPGRADE_IMAGE, until
+from kindlab import INFO, KWBASE, LAB, REPO, UPGRADE_IMAGE, until
 
+from background import output_of
 from local.cluster import reserve_port
 
 ALONE, NAME = "alone", "orders"
 SINGLE = {"single_node": "true", "replicas": "1"}
 APPS = REPO / "examples" / "apps"
-INFO = "kaiwudb.kubernetes.kaiwudb_cluster_info"
 
 
 class Commands:
@@ -42,17 +42,13 @@ class Commands:
             if line.startswith("    ") and not above.startswith("    ")
         }
         path = f"{LAB / 'bin'}:{os.environ['PATH']}"
-        self.how = {"env": {**os.environ, "KUBECONFIG": str(place.kubeconfig), "PATH": path}, "text": True}
+        self.environment = {**os.environ, "KUBECONFIG": str(place.kubeconfig), "PATH": path}
 
     def start(self, word, **how):
-        return subprocess.Popen(["bash", "-c", f"exec {self.printed[word]}"], **self.how, **how)
+        return subprocess.Popen(["bash", "-c", f"exec {self.printed[word]}"], env=self.environment, text=True, **how)
 
     def run(self, word, stdin=""):
-        done = subprocess.run(
-            ["bash", "-c", self.printed[word]], input=stdin, capture_output=True, timeout=60, check=False, **self.how
-        )
-        assert done.returncode == 0, f"{self.printed[word]}: {done.stderr}"
-        return done.stdout
+        return output_of("bash", "-c", self.printed[word], input=stdin, env=self.environment)
 
 
 class Losing:
@@ -92,7 +88,6 @@ def place_two_orders(program, uri, port):
     with closing(Losing(port)) as way:
         here = {**os.environ, "DATABASE_URI": uri.replace(port, way.port)}
         app = subprocess.Popen(program, env=here, stdout=subprocess.PIPE, text=True)
-        assert app.stdout is not None
         try:
             lines = [app.stdout.readline().split() for _order in range(2)]
         finally:
@@ -128,7 +123,6 @@ def commands(alone, place):
 def running_port_forward(commands):
     """Keep the printed port-forward command running."""
     forward = commands.start("forward", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    assert forward.stdout is not None
     try:
         said = ""
         while len(set(re.findall(r"Forwarding from 127.0.0.1:(\d+)", said))) < 2:
@@ -146,8 +140,7 @@ def test_single_node_needs_no_initialization_and_cannot_scale_out(alone, place):
     cluster = alone.data["cluster"]
     assert (cluster["nodes_live"], cluster["ready"]) == (1, 1)
     assert cluster["cluster_id"] and cluster["cluster_id"] == place.journal(ALONE)["cluster_id"]
-    again = place.good(ALONE, **SINGLE)
-    assert not again.steps and not again.writes
+    place.assert_settled(ALONE, **SINGLE)
     assert place.refused(ALONE, "invalid_option", replicas="3").msg.startswith("replicas: 3 ")
 
 
@@ -172,9 +165,7 @@ def test_sql_shell_command_printed_by_status_works(commands):
 
 def test_client_commands_printed_by_status_work_through_the_port_forward(commands, running_port_forward):
     if not shutil.which("psql"):
-        install = (
-            "apt-get install -qy postgresql-client || { apt-get update -q && apt-get install -qy postgresql-client; }"
-        )
+        install = "apt-get update -q; apt-get install -qy postgresql-client"
         if os.geteuid() or subprocess.run(["sh", "-c", install], capture_output=True, check=False).returncode:
             pytest.skip("psql is missing, and only root may install it")
     assert "42" in commands.run("psql", "SELECT 40 + 2;\n")
@@ -194,8 +185,8 @@ def test_python_example_connects_with_the_values_of_the_secret(commands, running
 @pytest.fixture(scope="module")
 def images():
     """Build images of the programs in all languages, and return them by language."""
-    built = subprocess.run([REPO / "tests" / "lab" / "apps" / "build"], stdout=subprocess.PIPE, text=True, check=True)
-    return {image.partition("orders-")[2].partition(":")[0]: image for image in built.stdout.split()}
+    built = output_of(REPO / "tests" / "lab" / "apps" / "build", seconds=2400)
+    return {image.partition("orders-")[2].partition(":")[0]: image for image in built.split()}
 
 
 @pytest.mark.thorough
@@ -208,9 +199,8 @@ def test_go_and_java_examples_connect_with_the_printed_addresses(
     uri = commands.printed["JDBC"].replace("postgresql", driver)
     if not driver:
         uri = f"postgresql://root@localhost:{port}/defaultdb?sslmode=disable"
-    place_two_orders(
-        ["docker", "run", "--rm", "--init", "--network=host", "--env=DATABASE_URI", images[language]], uri, port
-    )
+    program = ["docker", "run", "--rm", "--init", "--network=host", "--env=DATABASE_URI", images[language]]
+    place_two_orders(program, uri, port)
 
 
 def test_single_node_keeps_its_data_after_a_restart(alone, place):

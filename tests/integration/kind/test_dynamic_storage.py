@@ -8,23 +8,28 @@ with an empty directory.
 """
 
 import json
-import shutil
 from contextlib import contextmanager
 
 import pytest
-from kindlab import default_class, kubectl, node_of, on_node, store_identity_of, until
+from kindlab import (
+    REPLACE,
+    bind_to_node,
+    default_class,
+    kubectl,
+    needs_docker,
+    node_of,
+    on_node,
+    store_identity_of,
+    until,
+)
 
 NAME, LAST = "kw", 3
-REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
 ROWS = 100
 OUT = {"replicas": "4", "operations": ["scale_out"]}
 # Kubernetes node and directory of every volume that a test has read, for the cleanup.
 LEFT = set()
-Volumes = dict[str, tuple[str, str]]  # Kubernetes node and directory, by the volume's name
 
-pytestmark = pytest.mark.skipif(
-    not shutil.which("docker"), reason="looks into the kind nodes through Docker, which is not here"
-)
+pytestmark = needs_docker
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +51,7 @@ def four_nodes(place):
 
 
 def read_claim(place, ordinal=LAST):
-    return place.get("persistentvolumeclaim", f"datadir-{NAME}-{ordinal}")
+    return place.claim(NAME, ordinal)
 
 
 def volumes_of(place):
@@ -56,9 +61,7 @@ def volumes_of(place):
         name, runs_on = read_claim(place, ordinal)["spec"]["volumeName"], pod["spec"]["nodeName"]
         volume = place.get("persistentvolume", name)
         if not volume["spec"].get("nodeAffinity"):
-            rule = {"key": "kubernetes.io/hostname", "operator": "In", "values": [runs_on]}
-            pin = {"required": {"nodeSelectorTerms": [{"matchExpressions": [rule]}]}}
-            place.patch("persistentvolume", name, {"spec": {"nodeAffinity": pin}})
+            place.patch("persistentvolume", name, {"spec": {"nodeAffinity": bind_to_node(runs_on)}})
         assert node_of(place.get("persistentvolume", name)) == runs_on
         found[name] = runs_on, (volume["spec"].get("local") or volume["spec"]["hostPath"])["path"]
     LEFT.update(found.values())
@@ -96,8 +99,7 @@ def delete_volumes_afterwards(volumes):
 
 
 def assert_all_rows_exist(place):
-    counted = place.sql(NAME, "SELECT count(*), sum(id) FROM bank.accounts").splitlines()[1]
-    assert counted == f"{ROWS},{sum(range(ROWS))}"
+    assert place.first_row(NAME, "SELECT count(*), sum(id) FROM bank.accounts") == f"{ROWS},{sum(range(ROWS))}"
 
 
 def scale_in(place, policy):
@@ -107,7 +109,7 @@ def scale_in(place, policy):
 
 
 def remove_cluster(place, policy):
-    place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", volumes=policy)
+    place.remove(NAME, volumes=policy)
     assert place.get("statefulset", NAME) is None and place.pods(NAME) == {}
 
 
@@ -192,8 +194,7 @@ def test_cluster_is_created_again_from_retained_volumes_with_all_rows(four_nodes
     ids = [place.node_id(NAME, ordinal) for ordinal in range(len(volumes))]
     remove_cluster(place, "retain")
     # Run it again, as if the job was launched twice. Without the StatefulSet, the run does not know that a storage class created the volumes.
-    again = place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", volumes=None, storage=None)
-    assert again.steps == [] and again.writes == []
+    place.assert_settled(NAME, state="absent", confirm=NAME, deletion_protection="false", volumes=None, storage=None)
     assert [read_claim(place, ordinal)["spec"]["volumeName"] for ordinal in range(len(volumes))] == list(volumes)
     back = place.good(NAME, replicas=str(len(volumes)))
     assert not [step for step in back.steps if step.startswith(("init", "drop"))], back.steps

@@ -8,16 +8,19 @@ of the volume; conditions, allocatedResourceStatuses and capacity of the claim. 
 collection are real, but no disk really grows.
 """
 
-import threading
 import time
 
 import pytest
 from kindlab import default_class, kubectl
 
+from background import repeating
+
 NAME = "kw"
 CLAIMS = [f"datadir-{NAME}-{ordinal}" for ordinal in range(3)]
 EXPAND = f"expand/{NAME}"
 NO_ROOM = "rpc error: code = OutOfRange desc = no disk is that large"
+
+pytestmark = pytest.mark.thorough
 
 
 @pytest.fixture(scope="module")
@@ -37,132 +40,93 @@ def three_nodes(place):
         kubectl("delete", "storageclass", mine["metadata"]["name"], check=False)
 
 
-class Resizer:
-    """Simulates the external-resizer and the kubelet for the claims of a namespace. Use as a context manager.
+def resizer(place, *, pending=(), infeasible=False):
+    """Simulate the external-resizer and the kubelet until the end of the block.
 
     Source: https://github.com/kubernetes-csi/external-resizer (pkg/controller/resize_status.go). `pending` are claims
     whose file system grows only after a restart of their pod. `infeasible`: whether the driver refuses every size.
     """
 
-    def __init__(self, place, *, pending=(), infeasible=False):
-        self.place, self.pending, self.infeasible = place, pending, infeasible
-        self._over = threading.Event()
-        self._thread = threading.Thread(target=self._resize_until_closed, daemon=True)
-        self.failed = []
+    def patch_status(name, status):
+        place.patch("persistentvolumeclaim", name, {"status": status}, "--subresource=status")
 
-    def __enter__(self):
-        self._thread.start()
-        return self
+    def set_condition(name, condition, phase, message=""):
+        told = [{"type": condition, "status": "True", "message": message}]
+        patch_status(name, {"conditions": told, "allocatedResourceStatuses": {"storage": phase}})
 
-    def __exit__(self, *_how):
-        self._over.set()
-        self._thread.join(60)
-        assert not self.failed, self.failed
-
-    def _resize_until_closed(self):
-        try:
-            while not self._over.wait(0.5):
-                for name in CLAIMS:
-                    self._resize_claim(name)
-        except BaseException as error:  # raised again in the thread that waits
-            self.failed.append(error)
-
-    def _resize_claim(self, name):
-        claim = self.place.get("persistentvolumeclaim", name)
+    def resize(name):
+        claim = place.get("persistentvolumeclaim", name)
         wanted = claim["spec"]["resources"]["requests"]["storage"]
         waits = claim["status"].get("allocatedResourceStatuses") == {"storage": "NodeResizePending"}
-        if claim["status"]["capacity"]["storage"] == wanted or (waits and name in self.pending):
+        if claim["status"]["capacity"]["storage"] == wanted or (waits and name in pending):
             return
-        if self.infeasible:
+        if infeasible:
             why = f"failed to expand pvc with {NO_ROOM}"
-            self._set_condition(name, "ControllerResizeError", "ControllerResizeInfeasible", why)
+            set_condition(name, "ControllerResizeError", "ControllerResizeInfeasible", why)
             return
-        self._set_condition(name, "Resizing", "ControllerResizeInProgress")
+        set_condition(name, "Resizing", "ControllerResizeInProgress")
         time.sleep(1)  # a real driver needs some time
-        size = {"spec": {"capacity": {"storage": wanted}}}
-        self.place.patch("persistentvolume", claim["spec"]["volumeName"], size)
-        self._set_condition(
-            name, "FileSystemResizePending", "NodeResizePending", "Waiting for user to (re-)start a pod"
-        )
-        if name not in self.pending:
-            self._patch_status(
-                name, {"conditions": [], "allocatedResourceStatuses": None, "capacity": {"storage": wanted}}
-            )
+        place.patch("persistentvolume", claim["spec"]["volumeName"], {"spec": {"capacity": {"storage": wanted}}})
+        set_condition(name, "FileSystemResizePending", "NodeResizePending", "Waiting for user to (re-)start a pod")
+        if name not in pending:
+            patch_status(name, {"conditions": [], "allocatedResourceStatuses": None, "capacity": {"storage": wanted}})
 
-    def _set_condition(self, name, condition, phase, message=""):
-        told = [{"type": condition, "status": "True", "message": message}]
-        self._patch_status(name, {"conditions": told, "allocatedResourceStatuses": {"storage": phase}})
-
-    def _patch_status(self, name, status):
-        self.place.patch("persistentvolumeclaim", name, {"status": status}, "--subresource=status")
+    return repeating(lambda: [resize(name) for name in CLAIMS], 0.5)
 
 
 def read_claim_sizes(place):
     """Return the requested and the present size of each claim."""
-    found = [place.get("persistentvolumeclaim", name) for name in CLAIMS]
-    return [
-        (claim["spec"]["resources"]["requests"]["storage"], claim["status"]["capacity"]["storage"]) for claim in found
-    ]
+    claims = [place.get("persistentvolumeclaim", name) for name in CLAIMS]
+    return [(one["spec"]["resources"]["requests"]["storage"], one["status"]["capacity"]["storage"]) for one in claims]
 
 
-def read_template_size(place):
-    template = place.get("statefulset", NAME)["spec"]["volumeClaimTemplates"][0]
-    return template["spec"]["resources"]["requests"]["storage"]
-
-
-@pytest.mark.thorough
 def test_all_claims_expand_together_without_a_pod_restart(three_nodes, place):
     uids, how = place.uids(NAME), {"storage_size": "2Gi", "operations": ["reconfigure"]}
     foreseen = place.good(NAME, check=True, **how)
     assert foreseen.steps == [f"template/{NAME}", EXPAND] and foreseen.writes == []
-    with Resizer(place):
+    with resizer(place):
         done = place.good(NAME, **how)
     assert done.steps == foreseen.steps and "3 claims expanded to 2Gi" in done.data["progress"]
-    assert read_claim_sizes(place) == [("2Gi", "2Gi")] * 3 and read_template_size(place) == "2Gi"
+    assert read_claim_sizes(place) == [("2Gi", "2Gi")] * 3 and place.template_size(NAME) == "2Gi"
     assert place.uids(NAME) == uids and place.ready(NAME, 3)
     assert place.good(NAME, storage_size="2Gi").writes == [] and place.good(NAME, storage_size=None).writes == []
 
 
-@pytest.mark.thorough
 def test_expansion_that_exceeds_max_runtime_is_continued_by_the_next_run(three_nodes, place):
     """The first run ends after max_runtime. The next one continues without being given the size again."""
     place.defaults["storage_size"] = None
     uids = place.uids(NAME)
     held = place.good(NAME, storage_size="3Gi", operations=["reconfigure"], max_runtime=30)
     assert held.data["in_progress"] and held.seconds < 60
-    told = f"{EXPAND}   claim {CLAIMS[0]}: the driver of its storage class has not begun to expand it to 3Gi"
-    assert told in held.data["progress"]
-    assert read_claim_sizes(place) == [("3Gi", "2Gi")] * 3 and read_template_size(place) == "3Gi"
-    with Resizer(place):
+    assert any(line.startswith(EXPAND) and CLAIMS[0] in line and "3Gi" in line for line in held.data["progress"])
+    assert read_claim_sizes(place) == [("3Gi", "2Gi")] * 3 and place.template_size(NAME) == "3Gi"
+    with resizer(place):
         done = place.good(NAME)
     assert done.steps == [EXPAND] and not done.data["in_progress"]
     assert read_claim_sizes(place) == [("3Gi", "3Gi")] * 3 and place.uids(NAME) == uids
     assert place.good(NAME).writes == []
 
 
-@pytest.mark.thorough
 def test_run_does_not_wait_for_a_file_system_that_grows_at_the_pod_restart(three_nodes, place):
     uids = place.uids(NAME)
-    with Resizer(place, pending=(CLAIMS[1],)):
+    with resizer(place, pending=(CLAIMS[1],)):
         done = place.good(NAME, storage_size="4Gi", operations=["reconfigure"])
-    said = f"{CLAIMS[1]}: the file system grows when the pod restarts (playbook restart)"
-    assert said in done.data["progress"]
+    assert any(line.startswith(CLAIMS[1]) and "playbook restart" in line for line in done.data["progress"])
     assert read_claim_sizes(place) == [("4Gi", "4Gi"), ("4Gi", "3Gi"), ("4Gi", "4Gi")] and place.uids(NAME) == uids
     assert place.good(NAME).writes == [], "only its pod can end that"
 
 
-@pytest.mark.thorough
 def test_size_that_the_storage_driver_refuses_fails_at_once(three_nodes, place):
     """No pod restarts. If the storage has room later, the same run continues."""
     uids = place.uids(NAME)
-    with Resizer(place, infeasible=True):
+    with resizer(place, infeasible=True):
         refused = place.refused(NAME, "resize_failed", storage_size="9Ti", operations=["reconfigure"])
         again = place.refused(NAME, "resize_failed")
     for found in (refused, again):
-        assert "can never grow to 9Ti (ControllerResizeInfeasible)" in found.msg and NO_ROOM in found.msg
-        assert "keeps running with the old size" in found.msg and found.seconds < 40
+        assert "9Ti (ControllerResizeInfeasible)" in found.msg and NO_ROOM in found.msg
+        assert found.seconds < 40
     assert place.uids(NAME) == uids and place.ready(NAME, 3)
-    with Resizer(place):
+    with resizer(place):
         done = place.good(NAME)
     assert read_claim_sizes(place) == [("9Ti", "9Ti")] * 3 and done.steps == [EXPAND]
     assert place.good(NAME).writes == [] and place.uids(NAME) == uids

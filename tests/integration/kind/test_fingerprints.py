@@ -6,22 +6,14 @@ Each test continues where the last one ended: a cluster is removed, keeps its vo
 changed directories.
 """
 
-import shutil
-
 import pytest
-from kindlab import FINGERPRINT, kubectl, on_node, store_identity_of, until
+from kindlab import FINGERPRINT, kubectl, needs_docker, on_node, store_identity_of, until
 
 NAME = "kw"
 FILE = "kaiwudb.kubernetes.json"
 OTHER = "00000000-0000-4000-8000-000000000000"
 
-pytestmark = pytest.mark.skipif(
-    not shutil.which("docker"), reason="looks into the kind nodes through Docker, which is not here"
-)
-
-
-def remove_cluster(place, **how):
-    place.good(NAME, state="absent", confirm=NAME, deletion_protection="false", **how)
+pytestmark = needs_docker
 
 
 def locate_volume(place, ordinal):
@@ -33,12 +25,10 @@ def locate_volume(place, ordinal):
 def removed_cluster_id(place):
     """Create a cluster with a row, remove it with its volumes kept, and return its cluster ID."""
     place.good(NAME, replicas="3")
-    place.sql(
-        NAME,
-        "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY); INSERT INTO bank.accounts VALUES (7)",
-    )
-    cluster_id = str(place.journal(NAME)["cluster_id"])
-    remove_cluster(place, volumes="retain")
+    place.sql(NAME, "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY)")
+    place.sql(NAME, "INSERT INTO bank.accounts VALUES (7)")
+    cluster_id = place.journal(NAME)["cluster_id"]
+    place.remove(NAME, volumes="retain")
     for ordinal in range(3):
         assert store_identity_of(place.volume(NAME, ordinal))["cluster_id"] == cluster_id
     return cluster_id
@@ -68,9 +58,8 @@ def test_kept_volume_is_not_bound_to_another_claim(removed_cluster_id, place):
 def test_volume_of_another_cluster_is_refused_with_its_cluster_id(removed_cluster_id, place):
     name = f"{place.namespace}.{NAME}-1"
     mine = place.volume(NAME, 1)["metadata"]["annotations"][FINGERPRINT]
-    kubectl(
-        "annotate", "--overwrite", "persistentvolume", name, f"{FINGERPRINT}={mine.replace(removed_cluster_id, OTHER)}"
-    )
+    foreign = mine.replace(removed_cluster_id, OTHER)
+    kubectl("annotate", "--overwrite", "persistentvolume", name, f"{FINGERPRINT}={foreign}")
     refused = place.refused(NAME, "store_foreign", replicas="3")
     assert refused.writes == [] and OTHER in refused.msg and removed_cluster_id in refused.msg
     kubectl("annotate", "--overwrite", "persistentvolume", name, f"{FINGERPRINT}={mine}")

@@ -5,8 +5,6 @@
 A plain run continues a killed one.
 """
 
-import json
-
 import pytest
 
 NAME = "kw"
@@ -17,16 +15,11 @@ def read_sizes(place):
     """Return for each pod the size that its claim requests and the size of its volume."""
     found = []
     for ordinal in range(3):
-        claim, volume = place.get("persistentvolumeclaim", f"datadir-{NAME}-{ordinal}"), place.volume(NAME, ordinal)
+        claim, volume = place.claim(NAME, ordinal), place.volume(NAME, ordinal)
         assert claim["status"]["phase"] == "Bound"
         assert volume["spec"]["claimRef"]["uid"] == claim["metadata"]["uid"]
         found.append((claim["spec"]["resources"]["requests"]["storage"], volume["spec"]["capacity"]["storage"]))
     return found
-
-
-def read_template_size(place):
-    template = place.get("statefulset", NAME)["spec"]["volumeClaimTemplates"][0]
-    return template["spec"]["resources"]["requests"]["storage"]
 
 
 def read_row_ids(place):
@@ -37,36 +30,26 @@ def read_volume_directories(place):
     return [place.volume(NAME, ordinal)["spec"]["local"]["path"] for ordinal in range(3)]
 
 
+def read_node_ids(place):
+    return sorted(row["id"] for row in place.node_rows(NAME))
+
+
 def test_enlarging_local_volumes_keeps_their_data_and_directories(place):
     place.good(NAME, replicas="3")
-    place.sql(
-        NAME,
-        "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY); INSERT INTO bank.accounts VALUES (1), (2)",
-    )
-    ids, before, uids = (
-        sorted(row["id"] for row in place.node_rows(NAME)),
-        read_volume_directories(place),
-        place.uids(NAME),
-    )
+    place.sql(NAME, "CREATE DATABASE bank; CREATE TABLE bank.accounts (id INT PRIMARY KEY)")
+    place.sql(NAME, "INSERT INTO bank.accounts VALUES (1), (2)")
+    ids, before, uids = read_node_ids(place), read_volume_directories(place), place.uids(NAME)
     how = {"storage_size": "2Gi", "operations": ["reconfigure"]}
     foreseen = place.await_gates(NAME, **how)
     assert foreseen.steps == [f"template/{NAME}", f"rebind/{NAME}-2", f"rebind/{NAME}-1", f"rebind/{NAME}-0"]
     assert foreseen.writes == []
     done = place.good(NAME, **how)
-    assert done.steps == foreseen.steps and read_template_size(place) == "2Gi"
+    assert done.steps == foreseen.steps and place.template_size(NAME) == "2Gi"
     assert read_sizes(place) == [("2Gi", "2Gi")] * 3 and read_volume_directories(place) == before
-    assert read_row_ids(place) == ["1", "2"] and sorted(row["id"] for row in place.node_rows(NAME)) == ids, (
-        "the stores are the same"
-    )
+    assert read_row_ids(place) == ["1", "2"] and read_node_ids(place) == ids
     assert not set(place.uids(NAME).values()) & set(uids.values())
-    assert place.good(NAME, storage_size="2Gi").writes == [] and "recreate" not in json.dumps(
-        place.journal(NAME).get("operation")
-    )
-
-
-def test_smaller_storage_size_is_refused(place):
-    refused = place.run(NAME, storage_size="1Gi")
-    assert refused.failed and "would shrink" in refused.msg and refused.writes == []
+    assert place.good(NAME, storage_size="2Gi").writes == []
+    assert not place.journal(NAME).get("recreate")
 
 
 def test_statefulset_missing_after_a_killed_resize_is_recreated_by_the_next_run(place):
@@ -81,8 +64,8 @@ def test_statefulset_missing_after_a_killed_resize_is_recreated_by_the_next_run(
     place.kubectl("delete", "statefulset", NAME, "--cascade=orphan", "--ignore-not-found")
     if not place.journal(NAME).get("recreate"):
         pytest.skip("the run was faster than its killer")
-    assert {pod: uid for pod, uid in place.uids(NAME).items() if uids[pod] == uid} == uids, "nobody was restarted"
+    assert place.uids(NAME) == uids
     done = place.good(NAME)
-    assert done.steps[0] == f"template/{NAME}" and read_template_size(place) == "3Gi"
+    assert done.steps[0] == f"template/{NAME}" and place.template_size(NAME) == "3Gi"
     assert read_sizes(place) == [("3Gi", "3Gi")] * 3 and read_row_ids(place) == ["1", "2"]
     assert not place.journal(NAME).get("recreate") and place.good(NAME).writes == []

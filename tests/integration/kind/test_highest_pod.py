@@ -5,22 +5,16 @@
 Each test continues where the last one ended.
 """
 
-import shutil
-
 import pytest
-from kindlab import IMAGE, UPGRADE_IMAGE, kubectl, until
+from kindlab import DECOMMISSION, IMAGE, REPLACE, UPGRADE_IMAGE, kubectl, needs_docker, until
 
 NAME = "kd"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(4)]
 DOWN = PODS[3]
 UPGRADE = {"image": UPGRADE_IMAGE, "replicas": "4", "operations": ["upgrade"]}
 UPGRADED = {"image": UPGRADE_IMAGE, "replicas": "4"}
-DECOMMISSION = "kaiwudb.kubernetes.kaiwudb_node_decommission"
-REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
 
-pytestmark = pytest.mark.skipif(
-    not shutil.which("docker"), reason="takes a directory away on a kind node through Docker"
-)
+pytestmark = [pytest.mark.thorough, needs_docker]
 
 
 @pytest.fixture(scope="module")
@@ -31,7 +25,6 @@ def lost_node_id(place):
     yield place.lose_disk(NAME, 3)
 
 
-@pytest.mark.thorough
 def test_upgrade_restarts_no_live_pod_while_a_node_is_dead(lost_node_id, place):
     """The dead pod itself can be upgraded.
 
@@ -39,16 +32,12 @@ def test_upgrade_restarts_no_live_pod_while_a_node_is_dead(lost_node_id, place):
     """
     before = place.uids(NAME)
     refused = place.refused(NAME, "nodes_live", **UPGRADE)
-    assert (
-        refused.data["step"] == f"upgrade/{NAME}-2"
-        and refused.data["changed"]
-        and "Nothing was changed" not in refused.msg
-    )
+    assert refused.data["step"] == f"upgrade/{NAME}-2"
+    assert refused.data["changed"] and "Nothing was changed" not in refused.msg
     assert place.images(NAME) == [IMAGE] * 3 + [UPGRADE_IMAGE]
     assert {**place.uids(NAME), DOWN: ""} == {**before, DOWN: ""}
 
 
-@pytest.mark.thorough
 def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost_node_id, place):
     """The dead node was decommissioned, so the others can restart.
 
@@ -66,7 +55,6 @@ def test_upgrade_continues_after_the_dead_node_is_decommissioned(lost_node_id, p
     assert {**place.uids(NAME), DOWN: ""} == {**after, DOWN: ""}
 
 
-@pytest.mark.thorough
 def test_upgrade_is_complete_after_the_dead_node_is_replaced(lost_node_id, place):
     """The pod gets a new disk on the same worker, because there is no other one."""
     place.good(NAME, module=REPLACE, node="3", kubernetes_node=place.kube_node_of_volume(NAME, 3))
@@ -82,7 +70,6 @@ def assert_highest_node_is_live(place):
     return int(row["id"])
 
 
-@pytest.mark.thorough
 def test_pod_whose_volume_and_claim_are_being_deleted_is_not_restarted(lost_node_id, place):
     """Volume and claim were deleted, but remain as long as the pod runs.
 
@@ -99,7 +86,6 @@ def test_pod_whose_volume_and_claim_are_being_deleted_is_not_restarted(lost_node
     assert assert_highest_node_is_live(place) > before
 
 
-@pytest.mark.thorough
 def test_data_of_a_manually_decommissioned_node_is_not_reused(lost_node_id, place):
     """The volume has no mark from the collection, so this relies only on the database's own status."""
     before = assert_highest_node_is_live(place)

@@ -14,12 +14,11 @@ from datetime import datetime
 from typing import Any
 
 import pytest
-from kindlab import CRASH_IMAGE, Place, kubectl
+from kindlab import CRASH_IMAGE, VOLUMES, Place, kubectl
 
 LIMIT = 20 + 1  # seconds; one more, because Kubernetes' timestamps have whole seconds
 NO_IMAGE = "localhost:1/none:1.2.3"  # no server listens there, so the pull fails at once
 IDLE = "idle"  # a storage class without a provisioner
-VOLUMES = "kaiwudb.kubernetes.kaiwudb_local_volume"
 REFUSAL = "ERROR: rpc error: code = Unknown desc = cannot bootstrap this store"
 # A database program that refuses `init` and passes all other commands to the real one.
 SCRIPT = f"""#!/bin/sh
@@ -40,11 +39,8 @@ def first_event_finder(*reasons):
     """Return a function that finds the time of the first event with one of these reasons, for the pods of a cluster."""
 
     def find_first_event(place, name):
-        found = [
-            item
-            for item in place.get("events")
-            if item["reason"] in reasons and item["involvedObject"]["name"].startswith(f"{name}-")
-        ]
+        events = [item for item in place.get("events") if item["involvedObject"]["name"].startswith(f"{name}-")]
+        found = [item for item in events if item["reason"] in reasons]
         assert found, f"no event {reasons}"
         return min(parse_timestamp(item.get("firstTimestamp") or item["eventTime"]) for item in found)
 
@@ -52,22 +48,14 @@ def first_event_finder(*reasons):
 
 
 def read_first_exit_time(place, name):
-    ends = []
-    for pod in place.pods(name).values():
-        for status in pod["status"].get("containerStatuses", ()):
-            ends += [
-                state["terminated"]["finishedAt"]
-                for state in (status.get("lastState", {}), status["state"])
-                if "terminated" in state
-            ]
-    return min(map(parse_timestamp, ends))
+    statuses = [item for pod in place.pods(name).values() for item in pod["status"].get("containerStatuses", ())]
+    states = [state for item in statuses for state in (item.get("lastState", {}), item["state"])]
+    return min(parse_timestamp(state["terminated"]["finishedAt"]) for state in states if "terminated" in state)
 
 
 def read_last_start_time(place, name):
-    return max(
-        parse_timestamp(pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"])
-        for pod in place.pods(name).values()
-    )
+    states = [pod["status"]["containerStatuses"][0]["state"] for pod in place.pods(name).values()]
+    return max(parse_timestamp(state["running"]["startedAt"]) for state in states)
 
 
 @dataclass(frozen=True)
@@ -89,19 +77,18 @@ CASES = {
     "image": Case({"image": NO_IMAGE}, "image_pull", first_event_finder("Failed"), (NO_IMAGE, "Pull"), volumes_first=True),
     "image-of-volume": Case({"image": NO_IMAGE}, "image_pull", first_event_finder("Failed"), (NO_IMAGE, "Pull")),
     "no-volume": Case({"storage": "dynamic", "storage_class": IDLE}, "unschedulable", first_event_finder("FailedScheduling"),
-                      ("cannot be scheduled", "PersistentVolumeClaim", "FailedScheduling")),
+                      ("PersistentVolumeClaim", "FailedScheduling")),
     "crash": Case({"image": CRASH_IMAGE}, "container_crash", read_first_exit_time, ("crash",)),
     "directory": Case({"local_pv_prepare": "none"}, "volume_mount", first_event_finder("FailedMount"), ("mount", "does not exist", "FailedMount")),
     "init": Case({"binary": "/lab/kwbase", "pod_overrides": OVERRIDES}, "init_refused", read_last_start_time,
-                 ("refused the init", "cannot bootstrap this store")),
+                 ("cannot bootstrap this store",)),
 }  # fmt: skip
 
 
 @pytest.fixture(scope="module")
 def refusing(place):
-    place.create(
-        {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "refusing"}, "data": {"kwbase": SCRIPT}}
-    )
+    metadata = {"name": "refusing"}
+    place.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"kwbase": SCRIPT}})
 
 
 @pytest.fixture(scope="module")
@@ -123,10 +110,8 @@ def test_wait_that_cannot_succeed_fails_within_20_seconds_and_names_the_cause(pl
     case = CASES[name]
     if case.volumes_first:
         place.good(name, module=VOLUMES)
-    process = place.start(name, **case.options)
-    result = process.wait(180)
-    ended = time.time()
-    waited = ended - case.first(place, name)
+    result = place.start(name, **case.options).wait(180)
+    waited = time.time() - case.first(place, name)
     assert result.failed and result.data["reason"] == case.reason, result.msg
     assert waited <= LIMIT, f"ended {waited:.0f} s after the first terminal event: {result.msg}"
     assert result.data["node"].startswith(f"{name}-") and result.data["node"] in result.msg

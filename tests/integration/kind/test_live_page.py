@@ -3,11 +3,11 @@
 """The pages in a real browser: the page of the playbook ui, while a cluster is upgraded under load and a pod is killed, and then the saved report."""
 
 import json
-import os
 import re
 import subprocess
 import time
 from contextlib import contextmanager
+from operator import itemgetter
 from pathlib import Path
 
 import pytest
@@ -19,9 +19,6 @@ from workload import Options, Workload
 NAME = "klp"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
 RATE = 20.0  # statements a second that the workload sends
-PICTURES = (
-    Path(os.environ["KAIWUDB_PICTURES"]) if "KAIWUDB_PICTURES" in os.environ else None
-)  # a directory for screenshots
 
 
 @contextmanager
@@ -55,34 +52,26 @@ def read_shown_health(tab):
 
 def read_chart_value(tab, name):
     """Return the newest value of one of the page's charts."""
-    text = tab.value(
-        f"[...document.querySelectorAll('figure')].find(one => one.innerText.startsWith({name!r}))?.querySelector('strong').innerText"
-    )
+    figure = f"[...document.querySelectorAll('figure')].find(one => one.innerText.startsWith({name!r}))"
+    text = tab.value(f"{figure}?.querySelector('strong').innerText")
     return float(re.sub(r"[^\d.]", "", str(text)) or "nan")
 
 
-def measure_page_lag(happens, seen):
-    """Return the seconds between an event and its appearance on the page."""
-    while not happens():
-        time.sleep(0.05)
-    began = time.monotonic()
-    until("the page says it", seen, 30, 0.05)
-    return time.monotonic() - began
+def await_shown_health(place, tab, pod, *, healthy):
+    """Wait until the pod is down, or live again for Kubernetes and the database. The page must show that in 30 s."""
 
+    def has_happened():
+        ready = is_ready(place.pods(NAME).get(pod, {}))
+        return ready and place.row_of(NAME, int(pod[-1])).get("is_live") == "true" if healthy else not ready
 
-def is_pod_ready(place, pod):
-    return is_ready(place.pods(NAME).get(pod, {}))
-
-
-def is_node_live(place, pod):
-    """Return whether both Kubernetes and the database consider the pod live."""
-    return is_pod_ready(place, pod) and place.row_of(NAME, int(pod[-1])).get("is_live") == "true"
+    until(f"{pod} is {'live' if healthy else 'down'}", has_happened, 300, 0.05)
+    until("the page shows it", lambda: read_shown_health(tab).get(pod, False) == healthy, 30, 0.05)
 
 
 def read_statement_count(place):
     """Return the number of statements that all nodes have executed, from their metrics, and the time."""
     texts = (place.exec(pod, "wget", "-qO-", "http://127.0.0.1:8080/_status/vars") for pod in PODS)
-    return sum(float(re.search(r"^sql_query_count (\S+)", text, re.M)[1]) for text in texts), time.monotonic()  # type: ignore[index]
+    return sum(float(re.search(r"^sql_query_count (\S+)", text, re.M)[1]) for text in texts), time.monotonic()
 
 
 def read_database_state(place):
@@ -124,42 +113,25 @@ def test_live_page_shows_an_upgrade_and_a_killed_pod(place):
     load.start()
     with serve_live_page(place) as url, Browser(place.home) as browser:
         one, every = browser.open(url + NAME), browser.open(url)
-        until(
-            "the page shows three nodes that are well", lambda: read_shown_health(one) == dict.fromkeys(PODS, True), 30
-        )
+        healthy = dict.fromkeys(PODS, True)
+        until("the page shows three healthy nodes", lambda: read_shown_health(one) == healthy, 30)
         assert_page_matches_database(place, one)
 
         upgrade = place.start(NAME, image=UPGRADE_IMAGE, operations=["upgrade"])
         until("the step under way is shown", lambda: f"upgrade {NAME}-2" in one.text(), 90)
-        lags = {
-            "restart": measure_page_lag(
-                lambda: not is_pod_ready(place, PODS[2]), lambda: not read_shown_health(one)[PODS[2]]
-            )
-        }
-        for width in (390, 1280, 2560) if PICTURES else ():
-            for tab, what in ((one, "upgrade"), (every, "all")):
-                tab.width(width)
-                tab.picture(PICTURES / f"{what}-{width}.png")  # type: ignore[operator]
-        lags["back"] = measure_page_lag(lambda: is_node_live(place, PODS[2]), lambda: read_shown_health(one)[PODS[2]])
+        await_shown_health(place, one, PODS[2], healthy=False)
+        await_shown_health(place, one, PODS[2], healthy=True)
 
         # Kill the pod to which the page has its SQL session.
         place.kubectl("delete", "pod", PODS[0], "--force", "--grace-period=0")
-        lags["kill"] = measure_page_lag(
-            lambda: not is_pod_ready(place, PODS[0]), lambda: not read_shown_health(one).get(PODS[0])
-        )
+        await_shown_health(place, one, PODS[0], healthy=False)
         result = upgrade.wait(300)
         assert not result.failed, result.msg
-        until(
-            "all is well again",
-            lambda: read_shown_health(one) == dict.fromkeys(PODS, True) and "3 / 3" in one.text(),
-            60,
-        )
+        until("all is well again", lambda: read_shown_health(one) == healthy and "3 / 3" in one.text(), 60)
         assert_page_matches_database(place, one)
         assert one.complaints == every.complaints == []
     summary = load.finish()
     assert summary.rows.lost == 0, summary.lines()
-    # Only printed, not checked, because a busy machine makes the page slower.
-    print(f"seen after {', '.join(f'{name} {seconds:.1f} s' for name, seconds in lags.items())}")
 
 
 @pytest.mark.thorough
@@ -169,10 +141,8 @@ def test_saved_report_shows_the_journal_and_fits_desktop_and_phone_screens(place
         place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_support_bundle", **wanted)
     past = place.journal(NAME)["history"]
     told = json.loads((place.home / "report.json").read_text(encoding="utf-8"))["operations"]
-    fields = ("name", "since", "until", "took", "outcome")
-    assert [[item[field] for field in fields] for item in told] == [
-        [item[field] for field in fields] for item in reversed(past)
-    ]
+    fields = itemgetter("name", "since", "until", "took", "outcome")
+    assert list(map(fields, told)) == list(map(fields, reversed(past)))
     assert "upgrade" in {item["name"] for item in told}
     with Browser(place.home) as browser:
         tab = browser.open((place.home / "report.html").as_uri())

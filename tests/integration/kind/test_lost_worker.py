@@ -5,21 +5,14 @@
 A Kubernetes node is lost by stopping its container.
 """
 
-import os
-import shutil
 import subprocess
 from contextlib import contextmanager
 
 import pytest
-from kindlab import is_ready, kubectl, on_node, read, start_worker, until
+from kindlab import is_ready, kubectl, needs_docker, on_node, read, runs_alone, start_worker, until
 from lostnodes import NAME, assert_all_rows_exist, assert_node_was_replaced, expect_refused_replacement, replace_node
 
-pytestmark = [
-    pytest.mark.skipif(not shutil.which("docker"), reason="breaks the kind nodes through Docker, which is not here"),
-    pytest.mark.skipif(
-        "PYTEST_XDIST_WORKER" in os.environ, reason="takes workers away from the tests beside it: run it alone"
-    ),
-]
+pytestmark = [needs_docker, runs_alone]
 
 
 @pytest.fixture
@@ -71,9 +64,8 @@ def test_node_on_a_deleted_kubernetes_node_is_replaced_without_confirmation(plac
     with stopped_worker(where):
         kubectl("delete", "node", where)
         place.await_dead(NAME, 2)
-        assert (
-            replace_node(place, 2).data["loss"]["kind"] == "node_gone" and place.kube_node_of_volume(NAME, 2) != where
-        )
+        assert replace_node(place, 2).data["loss"]["kind"] == "node_gone"
+        assert place.kube_node_of_volume(NAME, 2) != where
         assert_all_rows_exist(place)
     on_node(where, "rm", "-rf", place.directory(NAME, 2))  # as if the disk was lost with the worker
     assert_node_was_replaced(place, 2, before)

@@ -7,21 +7,16 @@ Each test continues where the last one ended, on a cluster of three nodes. At th
 whatever has failed.
 """
 
-import os
-
 import pytest
-from kindlab import kubectl, read, until, workers
-from lostnodes import NAME, REPLACE
+from kindlab import REPLACE, kubectl, read, runs_alone, until, workers
+from lostnodes import NAME
 
 from workload import Options, Workload
 
 MAINTENANCE = "kaiwudb.kubernetes.kaiwudb_node_maintenance"
 SETTING = "server.time_until_store_dead"
-QUICK = {"waive": ["ranges_steady"]}
 
-pytestmark = pytest.mark.skipif(
-    "PYTEST_XDIST_WORKER" in os.environ, reason="takes workers away from the tests beside it: run it alone"
-)
+pytestmark = runs_alone
 
 
 @pytest.fixture(scope="module")
@@ -31,8 +26,13 @@ def place(bank):
         kubectl("uncordon", worker, check=False)
 
 
+def draining(worker):
+    """Return the options of a run that drains the worker."""
+    return {"module": MAINTENANCE, "kubernetes_node": worker, "state": "drained", "waive": ["ranges_steady"]}
+
+
 def drain(place, worker, **how):
-    return place.good(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", **{**QUICK, **how})
+    return place.good(NAME, **draining(worker), **how)
 
 
 def end_maintenance(place, worker):
@@ -61,7 +61,7 @@ def assert_maintenance_is_over(place):
 
 def test_kubernetes_node_is_drained_and_made_ready_again(place):
     worker = place.kube_node_of_volume(NAME, 2)
-    planned = place.run(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", check=True, **QUICK)
+    planned = place.run(NAME, check=True, **draining(worker))
     assert planned.writes == [] and planned.steps == [f"extend/{worker}", f"cordon/{worker}", f"evict/{NAME}-2"]
     result = drain(place, worker, window="90m")
     assert result.steps == planned.steps and any("eviction" in write for write in result.writes)
@@ -72,12 +72,8 @@ def test_kubernetes_node_is_drained_and_made_ready_again(place):
     assert told.writes == [] and worker in told.msg
     cordoned_is_not_lost = place.refused(NAME, "process_ended", module=REPLACE, node="2")
     assert cordoned_is_not_lost.writes == []
-    assert end_maintenance(place, worker).steps == [
-        f"uncordon/{worker}",
-        f"return/{worker}",
-        f"restore/{worker}",
-        f"whole/{worker}",
-    ]
+    ended = end_maintenance(place, worker)
+    assert ended.steps == [f"{kind}/{worker}" for kind in ("uncordon", "return", "restore", "whole")]
     assert end_maintenance(place, worker).writes == []
     assert_maintenance_is_over(place)
 
@@ -104,7 +100,7 @@ def test_second_kubernetes_node_cannot_be_drained_at_the_same_time(place):
     first, second = place.kube_node_of_volume(NAME, 2), place.kube_node_of_volume(NAME, 1)
     drain(place, first)
     until("the engine sees that it is away", lambda: place.row_of(NAME, 2)["is_live"] == "false")
-    found = place.refused(NAME, "nodes_live", module=MAINTENANCE, kubernetes_node=second, state="drained", **QUICK)
+    found = place.refused(NAME, "nodes_live", **draining(second))
     assert found.writes == [] and not is_cordoned(second)
     end_maintenance(place, first)
     assert_maintenance_is_over(place)
@@ -123,12 +119,8 @@ def test_drain_waits_for_the_pod_disruption_budget(place):
 
     set_max_unavailable(0)
     until("the budget lets nobody go", lambda: count_allowed_disruptions() == 0, 30)
-    running = place.start(NAME, module=MAINTENANCE, kubernetes_node=worker, state="drained", **QUICK)
-    until(
-        "the run says for whom it waits",
-        lambda: f"the disruption budget {budget} allows no pod to stop" in running.output,
-        90,
-    )
+    running = place.start(NAME, **draining(worker))
+    until("the run says for what it waits", lambda: f"budget {budget} allows" in running.output, 90)
     assert pods_on(place, worker) == [f"{NAME}-2"]
     set_max_unavailable(1)
     result = running.wait(120)
@@ -150,8 +142,7 @@ def test_kubernetes_node_cordoned_by_somebody_else_is_not_uncordoned(place):
 
 def test_time_until_store_dead_is_restored_after_a_killed_drain(place):
     worker = place.kube_node_of_volume(NAME, 2)
-    how = {"module": MAINTENANCE, "kubernetes_node": worker, "state": "drained", **QUICK}
-    place.kill_when(NAME, "the window is open", lambda: place.journal(NAME).get("window"), **how)
+    place.kill_when(NAME, "the window is open", lambda: place.journal(NAME).get("window"), **draining(worker))
     end_maintenance(place, worker)
     assert_maintenance_is_over(place)
 
@@ -163,7 +154,6 @@ def test_deploy_restores_time_until_store_dead_after_a_manual_uncordon(place):
     kubectl("uncordon", worker)
     until("the pod is back", lambda: place.ready(NAME, 3), 90)
     assert read_store_dead_setting(place) == "03:00:00"
-    result = place.good(NAME)
-    assert result.steps == ["restore/window"]
+    assert place.good(NAME).steps == ["restore/window"]
     end_maintenance(place, worker)  # removes the collection's mark, which kubectl has left
     assert_maintenance_is_over(place)

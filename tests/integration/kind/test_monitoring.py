@@ -11,18 +11,15 @@ import base64
 import re
 import shutil
 from pathlib import Path
-from typing import Any
 
 import pytest
-import yaml
 from custom_kinds import PROMETHEUS_OPERATOR, custom_kinds
-from kindlab import kubectl, until
+from kindlab import admin_kubeconfig, kubectl, until
 
-from monitoring.prometheus import Prometheus, monitoring
+from monitoring.prometheus import monitoring, run_prometheus
 
 pytestmark = pytest.mark.thorough
 NAME = "kw"
-Rule = dict[str, Any]
 
 
 def meta_label_name(name):
@@ -54,20 +51,25 @@ def discover_targets(place, way):
     ]
 
 
+def keep(label, regex):
+    return {"source_labels": [meta_label_name(label)], "action": "keep", "regex": regex}
+
+
+def relabel(target, *sources, **more):
+    return {"source_labels": sources, "target_label": target, **more}
+
+
 def build_annotation_rules():
     """Return the rules of the Helm chart's job kubernetes-service-endpoints that use our annotations."""
-    scrape, port, path = (meta_label_name(f"service_annotation_{name}") for name in monitoring.ANNOTATIONS)
+    scrape, port, path = (f"service_annotation_{name}" for name in monitoring.ANNOTATIONS)
     return [
-        {"source_labels": [scrape], "action": "keep", "regex": "true"},
-        {"source_labels": [path], "target_label": "__metrics_path__", "regex": "(.+)"},
-        {
-            "source_labels": ["__address__", port],
-            "target_label": "__address__",
-            "regex": r"(.+?)(?::\d+)?;(\d+)",
-            "replacement": "$1:$2",
-        },
+        keep(scrape, "true"),
+        relabel("__metrics_path__", meta_label_name(path), regex="(.+)"),
+        relabel(
+            "__address__", "__address__", meta_label_name(port), regex=r"(.+?)(?::\d+)?;(\d+)", replacement="$1:$2"
+        ),
         {"action": "labelmap", "regex": "__meta_kubernetes_service_label_(.+)"},
-        {"source_labels": [meta_label_name("namespace")], "target_label": "namespace"},
+        relabel("namespace", meta_label_name("namespace")),
     ]
 
 
@@ -75,34 +77,20 @@ def build_pod_monitor_rules(monitor):
     """Return the rules that the Prometheus Operator generates from the PodMonitor."""
     spec = monitor["spec"]
     (endpoint,) = spec["podMetricsEndpoints"]
-    chosen = [
-        {"source_labels": [meta_label_name(f"pod_label_{name}")], "action": "keep", "regex": value}
-        for name, value in spec["selector"]["matchLabels"].items()
-    ]
-    labels = [
-        {
-            "source_labels": [meta_label_name(f"pod_label_{name}")],
-            "target_label": re.sub(r"\W", "_", name),
-            "regex": "(.+)",
-        }
-        for name in spec["podTargetLabels"]
-    ]
-    own = [
-        {"source_labels": rule["sourceLabels"], "target_label": rule["targetLabel"]} for rule in endpoint["relabelings"]
-    ]
+    copied = {re.sub(r"\W", "_", name): meta_label_name(f"pod_label_{name}") for name in spec["podTargetLabels"]}
     return [
-        *chosen,
-        {"source_labels": [meta_label_name("pod_container_port_name")], "action": "keep", "regex": endpoint["port"]},
-        {"source_labels": [meta_label_name("namespace")], "target_label": "namespace"},
-        *labels,
-        {"target_label": "__metrics_path__", "replacement": endpoint["path"]},
-        *own,
+        *(keep(f"pod_label_{name}", value) for name, value in spec["selector"]["matchLabels"].items()),
+        keep("pod_container_port_name", endpoint["port"]),
+        relabel("namespace", meta_label_name("namespace")),
+        *(relabel(target, source, regex="(.+)") for target, source in copied.items()),
+        relabel("__metrics_path__", replacement=endpoint["path"]),
+        *(relabel(rule["targetLabel"], *rule["sourceLabels"]) for rule in endpoint["relabelings"]),
     ]
 
 
 def build_scrape_job(directory, targets, rules):
     """Return the scrape job. Its last rules send the requests through the API server."""
-    admin = yaml.safe_load(kubectl("config", "view", "--raw", "--minify", "--flatten", "--output=yaml"))
+    admin = admin_kubeconfig()
     cluster, user = admin["clusters"][0]["cluster"], admin["users"][0]["user"]
     files = {}
     for name, data in (
@@ -112,12 +100,8 @@ def build_scrape_job(directory, targets, rules):
     ):
         files[name] = str(directory / name)
         Path(files[name]).write_bytes(base64.b64decode(data))
-    proxied = {
-        "source_labels": [meta_label_name("namespace"), meta_label_name("pod_name"), "__address__", "__metrics_path__"],
-        "regex": r"(.+);(.+);.+:(\d+);(.+)",
-        "target_label": "__metrics_path__",
-        "replacement": "/api/v1/namespaces/$1/pods/$2:$3/proxy$4",
-    }
+    parts = (meta_label_name("namespace"), meta_label_name("pod_name"), "__address__", "__metrics_path__")
+    proxied = "/api/v1/namespaces/$1/pods/$2:$3/proxy$4"
     return {
         "job_name": "kaiwudb",
         "scheme": "https",
@@ -126,15 +110,15 @@ def build_scrape_job(directory, targets, rules):
         "relabel_configs": [
             *rules,
             # Prometheus sets this label itself, but after all rules, when the address is that of the API server.
-            {"source_labels": ["instance", "__address__"], "target_label": "instance", "regex": ";(.+)"},
-            proxied,
-            {"target_label": "__address__", "replacement": cluster["server"].removeprefix("https://")},
+            relabel("instance", "instance", "__address__", regex=";(.+)"),
+            relabel("__metrics_path__", *parts, regex=r"(.+);(.+);.+:(\d+);(.+)", replacement=proxied),
+            relabel("__address__", replacement=cluster["server"].removeprefix("https://")),
         ],
     }
 
 
 @pytest.fixture(scope="module")
-def operator(kind_cluster):
+def operator(place):
     """Install the kinds of the Prometheus Operator for this module."""
     if not shutil.which("prometheus"):
         pytest.skip("needs the program prometheus")
@@ -151,21 +135,16 @@ def test_prometheus_scrapes_every_database_node_once_monitoring_is_enabled(opera
     place.good(NAME, monitoring=way)
     assert place.uids(NAME) == before, "no pod restarts for it"
     rules = build_annotation_rules() if way == "annotations" else build_pod_monitor_rules(place.get("podmonitor", NAME))
-    with Prometheus(
-        tmp_path / "prometheus", [build_scrape_job(tmp_path, discover_targets(place, way), rules)]
-    ) as prometheus:
+    job = build_scrape_job(tmp_path, discover_targets(place, way), rules)
+    with run_prometheus(tmp_path / "prometheus", job) as prometheus:
         known = monitoring.fill_query_placeholders("up{SERIES} == 1", place.namespace, NAME)
         until("three nodes are scraped", lambda: len(prometheus.query(known)) == 3, 60)
         instances = {item["metric"]["instance"] for item in prometheus.query(known)}
         assert way == "annotations" or instances == set(before)
         place.sql(NAME, "SELECT 1")
-        queries = [
-            monitoring.fill_query_placeholders(text, place.namespace, NAME)
-            for panel in monitoring.PANELS
-            for text in panel.queries
-        ]
+        texts = [text for panel in monitoring.PANELS for text in panel.queries]
+        queries = [monitoring.fill_query_placeholders(text, place.namespace, NAME) for text in texts]
         until("every panel has figures", lambda: all(map(prometheus.query, queries)), 60)
-    again = place.good(NAME)
-    assert again.steps == [] and again.writes == []
+    place.assert_settled(NAME)
     place.good(NAME, monitoring="none")
     assert place.uids(NAME) == before

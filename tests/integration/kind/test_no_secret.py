@@ -11,11 +11,13 @@ import json
 import re
 import secrets
 import subprocess
-import threading
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 import yaml
+
+from background import repeating
 
 NAME = "quiet"
 HIDDEN = ("PRIVATE KEY-----",)  # no private key may appear, not even a generated one
@@ -73,21 +75,11 @@ def searchable_forms(word):
     return found
 
 
-class Processes(threading.Thread):
-    """The command lines of all processes on this machine: those of Ansible and, with kind, those of the pods."""
-
-    def __init__(self):
-        super().__init__(daemon=True)
-        self.seen = set()
-        self.over = threading.Event()
-
-    def run(self):
-        while not self.over.wait(0.1):
-            for file in Path("/proc").glob("[0-9]*/cmdline"):
-                try:
-                    self.seen.add(file.read_bytes().replace(b"\0", b" ").decode(errors="replace"))
-                except OSError:  # the process has ended
-                    continue
+def read_command_lines():
+    """Yield the command lines of all processes on this machine: those of Ansible and, with kind, those of the pods."""
+    for file in Path("/proc").glob("[0-9]*/cmdline"):
+        with suppress(OSError):  # the process has ended
+            yield file.read_bytes().replace(b"\0", b" ").decode(errors="replace")
 
 
 class Walk:
@@ -114,10 +106,8 @@ class Walk:
         }  # fmt: skip
         (home / "python").write_text(f'#!/bin/sh\nexec "{place.python()}" "$@"\n')
         (home / "python").chmod(0o755)
-        good = {
-            f"kaiwudb_{option}": value
-            for option, value in {**place.defaults, "security": "generated", **options}.items()
-        }
+        given = {**place.defaults, "security": "generated", **options}
+        good = {f"kaiwudb_{option}": value for option, value in given.items()}
         good |= {
             "kaiwudb_kubeconfig": kubeconfig, "kaiwudb_ca_certificate": certificate, "kaiwudb_ca_key": key,
             "kaiwudb_users": [{"name": "report", "password": self.words["user"]}, {"name": "import", "password_secret": "kept/password"}],
@@ -148,16 +138,8 @@ class Walk:
             f"wrong-{name}": {f"kaiwudb_{key}": value for key, value in vary.items()} for name, vary in wrong.items()
         }
         self.inventory = home / f"{way}.yml"
-        self.inventory.write_text(
-            yaml.safe_dump(
-                {
-                    "all": {
-                        "vars": good,
-                        "children": {"right": {"hosts": {self.name: {}}}, "mistakes": {"hosts": mistakes}},
-                    }
-                }
-            )
-        )
+        groups = {"right": {"hosts": {self.name: {}}}, "mistakes": {"hosts": mistakes}}
+        self.inventory.write_text(yaml.safe_dump({"all": {"vars": good, "children": groups}}))
         self.inventory.chmod(0o600)
         self.mistakes = sorted(mistakes)
 
@@ -223,24 +205,22 @@ def test_secrets_appear_only_in_kubernetes_secrets_and_the_database(place, tmp_p
     walk = Walk(place, tmp_path, way, **options)
     kept = {"metadata": {"name": "kept"}, "stringData": {"password": walk.words["kept"]}}
     place.kubectl("apply", "--filename=-", stdin={"apiVersion": "v1", "kind": "Secret", **kept})
-    watch = Processes()
-    watch.start()
+    seen = set()
     (tmp_path / "tasks.yml").write_text(TASKS.replace("NAME", walk.name))
-    said = walk.play("kaiwudb.kubernetes.deploy", "mistakes", fails=True)
-    assert [host for host in walk.mistakes if not re.search(rf"^{host} .*failed=1", said, re.MULTILINE)] == []
-    assert [item["metadata"]["name"] for item in place.get("configmaps") if "wrong" in item["metadata"]["name"]] == []
-    if way == "modules":  # too slow for `make test`, which tests the other way
-        walk.play("kaiwudb.kubernetes.deploy", "right", "--check")
-    walk.play("kaiwudb.kubernetes.deploy", "right")
-    walk.play(tmp_path / "tasks.yml", "right")
-    walk.play("kaiwudb.kubernetes.status", "right")
-    walk.objects()
-    agreed = json.dumps({"kaiwudb_confirm": walk.name, "kaiwudb_deletion_protection": False})
-    walk.play("kaiwudb.kubernetes.remove", "right", f"--extra-vars={agreed}")
-    watch.over.set()
-    watch.join()
+    with repeating(lambda: seen.update(read_command_lines()), 0.1):
+        said = walk.play("kaiwudb.kubernetes.deploy", "mistakes", fails=True)
+        assert [host for host in walk.mistakes if not re.search(rf"^{host} .*failed=1", said, re.MULTILINE)] == []
+        assert [item for item in place.get("configmaps") if "wrong" in item["metadata"]["name"]] == []
+        if way == "modules":  # too slow for `make test`, which tests the other way
+            walk.play("kaiwudb.kubernetes.deploy", "right", "--check")
+        walk.play("kaiwudb.kubernetes.deploy", "right")
+        walk.play(tmp_path / "tasks.yml", "right")
+        walk.play("kaiwudb.kubernetes.status", "right")
+        walk.objects()
+        agreed = json.dumps({"kaiwudb_confirm": walk.name, "kaiwudb_deletion_protection": False})
+        walk.play("kaiwudb.kubernetes.remove", "right", f"--extra-vars={agreed}")
     walk.files()
-    walk.found["processes"] = "\n".join(watch.seen)
+    walk.found["processes"] = "\n".join(seen)
     assert f"={walk.name}-0." in walk.found["processes"], "the pods' processes were seen"
     leaks = walk.leaks()
     assert not leaks, f"{len(leaks)} found:\n" + "\n---\n".join(leaks[:40])

@@ -6,16 +6,11 @@ Each test continues where the last one ended, on a cluster of three nodes and fo
 directory away while the pod uses it.
 """
 
-import shutil
-
 import pytest
-from kindlab import on_node, until
-from lostnodes import NAME, REPLACE, assert_node_was_replaced, expect_refused_replacement, replace_node
+from kindlab import REPLACE, needs_docker, on_node, until
+from lostnodes import NAME, assert_node_was_replaced, expect_refused_replacement, replace_node
 
-pytestmark = [
-    pytest.mark.thorough,  # not in `make test`: test_lost_worker.py replaces a node, too
-    pytest.mark.skipif(not shutil.which("docker"), reason="breaks the kind nodes through Docker, which is not here"),
-]
+pytestmark = [pytest.mark.thorough, needs_docker]  # not in `make test`: test_lost_worker.py replaces a node, too
 
 
 @pytest.fixture
@@ -25,24 +20,19 @@ def place(bank):
 
 def test_replace_node_changes_nothing_if_the_node_is_healthy(place):
     result = replace_node(place, 2)
-    assert result.steps == [] and result.writes == [] and "it serves as node" in result.msg
-    other = expect_refused_replacement(
-        place, "node_dead", 2, kubernetes_node=place.kube_node_of_volume(NAME, 2) + "-other"
-    )
-    assert other.writes == [] and "decommission it first" in other.msg
+    assert result.steps == [] and result.writes == [] and f"node {place.node_id(NAME, 2)}" in result.msg
+    elsewhere = f"{place.kube_node_of_volume(NAME, 2)}-other"
+    other = expect_refused_replacement(place, "node_dead", 2, kubernetes_node=elsewhere)
+    assert other.writes == [] and "playbook decommission" in other.msg
 
 
 def test_pod_with_a_lost_disk_moves_to_another_kubernetes_node(place):
     where, before = place.kube_node_of_volume(NAME, 2), place.lose_disk(NAME, 2)
     planned = place.run(NAME, module=REPLACE, node="2", check=True)
     told = "repair/ConfigMap/kw-topology"  # only if the remaining worker is in another zone
-    assert planned.writes == [] and [step for step in planned.steps if step != told] == [
-        "decommission_lost/kw-2",
-        "release_volume/kw-2",
-        "volume/kw-2",
-        "join/kw-2",
-        "drained/kw-2",
-    ]
+    kinds = ("decommission_lost", "release_volume", "volume", "join", "drained")
+    assert [step for step in planned.steps if step != told] == [f"{kind}/kw-2" for kind in kinds]
+    assert planned.writes == []
     result = replace_node(place, 2)
     assert result.steps == planned.steps and result.data["loss"]["kind"] == "store"
     assert place.kube_node_of_volume(NAME, 2) != where
@@ -67,8 +57,7 @@ def test_replace_node_only_decommissions_the_old_node_if_the_emptied_pod_has_rej
         return int(row["id"]) > before and row["is_live"] == "true"
 
     until("the empty store has joined", has_new_node_joined)
-    result = replace_node(place, 1)
-    assert result.steps == ["decommission_lost/kw-1", "drained/kw-1"]
+    assert replace_node(place, 1).steps == ["decommission_lost/kw-1", "drained/kw-1"]
     assert_node_was_replaced(place, 1, before)
 
 

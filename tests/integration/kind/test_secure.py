@@ -2,20 +2,19 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A secure cluster under load, from its first run to a new CA. Each test continues where the last one ended."""
 
-import base64
-import threading
 import time
-from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 
 import psycopg
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
-from kindlab import IMAGE, STANDIN, until
+from kindlab import IMAGE, SQL, needs_stand_in, until
+
+from background import repeating
 
 NAME = "safe"
 SECURE = {"security": "generated", "service_type": "NodePort"}
-SQL = "kaiwudb.kubernetes.kaiwudb_sql"
 
 
 @pytest.fixture(scope="module")
@@ -40,14 +39,12 @@ def login(place, tmp_path_factory):
 
 
 def test_secure_cluster_accepts_a_verified_tls_login_and_a_second_run_changes_nothing(place, login):
-    again = place.good(NAME, **SECURE)
-    assert again.steps == [] and again.writes == []
+    place.assert_settled(NAME, **SECURE)
     with psycopg.connect(**login()) as application:
         application.execute("CREATE TABLE orders (id INT PRIMARY KEY)")
         application.execute("INSERT INTO orders VALUES (1)")
-    assert place.good(NAME, module=SQL, query="SELECT id FROM defaultdb.orders").data["rows"] == [{"id": 1}], (
-        "as root, by its certificate"
-    )
+    as_root = place.good(NAME, module=SQL, query="SELECT id FROM defaultdb.orders")
+    assert as_root.data["rows"] == [{"id": 1}]
 
 
 @pytest.mark.parametrize(
@@ -68,47 +65,22 @@ def test_pods_run_unprivileged_and_only_their_user_can_read_the_keys(place, logi
     pod = f"{NAME}-0"
     assert place.exec(pod, "id", "-u").strip() == "1000"
     modes = place.exec(pod, "ls", "-ln", "/kaiwudb/certs").splitlines()[1:]
-    assert len(modes) == 5 and all(
-        line.split()[0].startswith("-r") and line.split()[0][4:10] == "------" for line in modes
-    ), modes
-
-
-class Application:
-    """Runs statements over one permanent connection and over new ones, until it is stopped."""
-
-    def __init__(self, login):
-        self.done, self.errors, self._over, self._login = 0, list[str](), threading.Event(), login
-        self._thread = threading.Thread(target=self._run_statements, daemon=True)
-
-    def __enter__(self):
-        self._thread.start()
-        until("the application works", lambda: self.done > 5)
-        return self
-
-    def __exit__(self, *_exc):
-        self._over.set()
-        self._thread.join(20)
-
-    def _run_statements(self):
-        with psycopg.connect(**self._login()) as kept:
-            while not self._over.is_set():
-                try:
-                    kept.execute("SELECT id FROM orders")
-                    with psycopg.connect(**self._login()) as fresh:
-                        fresh.execute("SELECT id FROM orders")
-                    self.done += 2
-                except psycopg.Error as error:
-                    self.errors.append(str(error))
-                    with suppress(psycopg.Error):
-                        kept.rollback()
-                time.sleep(0.05)  # avoids a high load on the machine
+    assert [(line[:2], line[4:10]) for line in modes] == [("-r", "------")] * 5, modes
 
 
 @pytest.fixture
 def application(login):
-    with Application(login) as found:
-        yield found
-    assert found.errors == [] and found.done > 10
+    """Run statements over one permanent connection and over new ones. None may fail until the end of the test."""
+    answers = []
+
+    def run_statements():
+        with psycopg.connect(**login()) as fresh:
+            answers.extend(each.execute("SELECT id FROM orders").fetchall() for each in (kept, fresh))
+
+    with psycopg.connect(**login()) as kept, repeating(run_statements, 0.05):
+        until("the application works", lambda: len(answers) > 5)
+        yield
+    assert len(answers) > 10
 
 
 def test_certificates_and_ca_are_replaced_without_failed_statements(place, application):
@@ -161,8 +133,7 @@ def test_invalid_provided_certificates_are_refused_before_pods_get_them(place, l
     own = {"security": "provided", "certificates_secret": "own", "service_type": "NodePort"}
 
     def store_certificates(texts):
-        data = {key: base64.b64encode(text.encode()).decode() for key, text in texts.items()}
-        made = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own"}, "data": data}
+        made = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own"}, "data": encode_secret(texts)}
         place.kubectl("apply", "--filename=-", stdin=made)
 
     store_certificates({**known, "node.key": known["client.root.key"]})
@@ -174,7 +145,7 @@ def test_invalid_provided_certificates_are_refused_before_pods_get_them(place, l
     assert place.good(NAME, **own).writes == [] and place.uids(NAME) == pods
 
 
-@pytest.mark.skipif(not STANDIN, reason="asks by a program that only the stand-in's image has")
+@needs_stand_in
 def test_network_policy_protects_the_unencrypted_port(place, login):
     """Another pod of the namespace tries to connect.
 
@@ -202,6 +173,6 @@ def test_network_policy_protects_the_unencrypted_port(place, login):
 
 def test_removal_deletes_the_secrets_of_a_secure_cluster(place, login):
     """Scaling of a secure cluster is tested in test_awx.py."""
-    place.good(NAME, security=None, state="absent", confirm=NAME, deletion_protection="false", volumes="wipe")
+    place.remove(NAME, security=None, volumes="wipe")
     left = [item["metadata"]["name"] for item in place.get("secrets")]
     assert [name for name in left if name.startswith(NAME)] == []

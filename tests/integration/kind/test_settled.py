@@ -8,10 +8,9 @@ A third run repairs only what somebody has changed.
 import shutil
 
 import pytest
-from kindlab import UPGRADE_IMAGE
+from kindlab import DECOMMISSION, UPGRADE_IMAGE
 
 NAME = "kw"
-DECOMMISSION = "kaiwudb.kubernetes.kaiwudb_node_decommission"
 GOING = {"state": "absent", "confirm": NAME}
 
 
@@ -43,9 +42,7 @@ def test_second_run_writes_nothing(first_result, place):
 
 
 def test_omitted_options_keep_their_values(first_result, place):
-    bare = dict.fromkeys(set(place.defaults) - {"namespace"})
-    again = place.good(NAME, **bare)
-    assert again.steps == [] and again.writes == []
+    place.assert_settled(NAME, **dict.fromkeys(set(place.defaults) - {"namespace"}))
 
 
 @pytest.mark.parametrize(
@@ -89,28 +86,21 @@ def test_manual_changes_are_repaired_without_touching_other_fields(first_result,
     assert service["metadata"]["labels"]["theirs"] == "stays"
     assert place.get("poddisruptionbudget", f"{NAME}-budget")["spec"]["maxUnavailable"] == 1
     assert place.uids(NAME) == before
-    fourth = place.good(NAME)
-    assert fourth.writes == [] and fourth.steps == []
+    place.assert_settled(NAME)
 
 
 def test_newer_collection_release_restarts_no_pod(first_result, place, tmp_path):
     """The new version has another pod template, but the inventory is the same."""
-    new = tmp_path / "ansible_collections" / "kaiwudb" / "kubernetes"
-    new.mkdir(parents=True)
+    old, new = (path / "ansible_collections" / "kaiwudb" / "kubernetes" for path in (place.collections, tmp_path))
     for part in ("plugins", "meta"):
-        shutil.copytree(
-            place.collections / "ansible_collections" / "kaiwudb" / "kubernetes" / part,
-            new / part,
-            ignore=shutil.ignore_patterns("__pycache__"),
-        )
+        shutil.copytree(old / part, new / part, ignore=shutil.ignore_patterns("__pycache__"))
     template = new / "plugins" / "module_utils" / "_cluster" / "spec" / "pod_template.py"
     text = template.read_text()
     changed = text.replace("period=10,", "period=17,")
     assert changed != text, "the template is not rendered differently, so the test would prove nothing"
     template.write_text(changed)
     before, generation = place.uids(NAME), place.get("statefulset", NAME)["metadata"]["generation"]
-    result = place.good(NAME, collections=tmp_path)
-    assert result.steps == [] and result.writes == []
+    place.assert_settled(NAME, collections=tmp_path)
     assert place.uids(NAME) == before
     assert place.get("statefulset", NAME)["metadata"]["generation"] == generation
     # Prove that the changed copy was used: if pods must restart for another reason, it also reports the changed template.
@@ -123,10 +113,9 @@ def test_stopped_cluster_starts_again_with_its_data(first_result, place):
     claims = {claim["metadata"]["uid"] for claim in place.get("persistentvolumeclaims")}
     place.good(NAME, state="stopped")
     assert place.pods(NAME) == {}
-    assert "run playbook start" in place.refused(NAME, "stopped").msg
+    assert "playbook start" in place.refused(NAME, "stopped").msg
     place.good(NAME, state="started")
-    assert place.ready(NAME, 3) and claims == {
-        claim["metadata"]["uid"] for claim in place.get("persistentvolumeclaims")
-    }
+    assert place.ready(NAME, 3)
+    assert {claim["metadata"]["uid"] for claim in place.get("persistentvolumeclaims")} == claims
     assert place.sql(NAME, "SELECT balance FROM bank.accounts WHERE id = 1").split() == ["balance", "100"]
     assert place.good(NAME).steps == []

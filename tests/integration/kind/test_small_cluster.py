@@ -8,38 +8,30 @@ The problem is reported before anything is created, and both suggested solutions
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from kindlab import IMAGE, REPO, collections_tree, program
+from kindlab import IMAGE, REPO, collections_tree, needs_docker, program
+
+from background import output_of
 
 KIND = REPO / "tests" / "lab" / "kind"
 NAME = "kaiwudb-single"
-Play = Callable[..., "subprocess.CompletedProcess[str]"]
 
-pytestmark = [
-    pytest.mark.thorough,
-    pytest.mark.skipif(not shutil.which("docker"), reason="a kind cluster of its own needs Docker"),
-]
+pytestmark = [pytest.mark.thorough, needs_docker]
 
 
 @pytest.fixture(scope="module")
 def kubeconfig():
     """Yield the kubeconfig of a kind cluster with one node, which is deleted at the end."""
     try:
-        made = subprocess.run([KIND / "single-node", "up"], capture_output=True, text=True, timeout=1200, check=False)
-        assert made.returncode == 0, made.stderr[-2000:]
-        load = subprocess.run(
-            [KIND / "load", IMAGE], capture_output=True, text=True, timeout=600, check=False, env=os.environ | {"KAIWUDB_LAB_CLUSTER": NAME}
-        )  # fmt: skip
-        assert load.returncode == 0, load.stderr[-2000:]
-        yield made.stdout.strip()
+        path = output_of(KIND / "single-node", "up", seconds=1200).strip()
+        output_of(KIND / "load", IMAGE, seconds=600, env=os.environ | {"KAIWUDB_LAB_CLUSTER": NAME})
+        yield path
     finally:
-        subprocess.run([KIND / "single-node", "down"], capture_output=True, timeout=300, check=True)
+        output_of(KIND / "single-node", "down", seconds=300)
 
 
 @pytest.fixture(scope="module")
@@ -69,18 +61,16 @@ def play(kubeconfig, tmp_path_factory):
 
 def list_leftovers(kubeconfig):
     """Return the namespaces and volumes that do not belong to Kubernetes itself."""
-    argv = [program("kubectl"), "--kubeconfig", kubeconfig, "get", "namespaces,persistentvolumes", "--output=name"]
-    found = subprocess.run(argv, capture_output=True, text=True, timeout=30, check=True).stdout.split()
-    return [
-        name for name in found if not name.startswith(("namespace/kube-", "namespace/default", "namespace/local-path"))
-    ]
+    found = output_of(program("kubectl"), "--kubeconfig", kubeconfig, "get", "namespaces,pv", "--output=name")
+    given = ("namespace/kube-", "namespace/default", "namespace/local-path")
+    return [name for name in found.split() if not name.startswith(given)]
 
 
 @pytest.mark.parametrize("storage", ["", "local"])
 @pytest.mark.parametrize("words", [["--check"], []])
 def test_too_few_kubernetes_nodes_are_reported_before_any_change(play, kubeconfig, words, storage):
     done = play("deploy", *words, profile="production", storage=storage)
-    assert done.returncode and "and 1 can be used" in done.stdout, done.stdout + done.stderr
+    assert done.returncode and "no_node" in done.stdout and "only 1 " in done.stdout, done.stdout + done.stderr
     assert re.search(r"profile\W.*trial", done.stdout) and re.search(r"single_node\W.*true", done.stdout)
     assert list_leftovers(kubeconfig) == []
 

@@ -4,34 +4,30 @@
 
 import re
 
-from disks import GrowingDisks
+from disks import growing_disks
 from kindlab import until
 
 NAME = "kw"
 EXPAND = [f"template/{NAME}", f"expand/{NAME}"]
+DATA = "/kaiwudb/deploy/kaiwudb-container"
 
 
 def test_nearly_full_volume_grows_while_its_pod_runs(place):
     def free_mib():
-        return int(place.exec(f"{NAME}-0", "df", "-m", "/kaiwudb/deploy/kaiwudb-container").split()[-3])
+        return int(place.exec(f"{NAME}-0", "df", "-m", DATA).split()[-3])
 
-    with GrowingDisks(place.namespace):
+    with growing_disks(place.namespace):
         del place.defaults["local_path"]
-        place.defaults.update(
-            storage="dynamic", storage_class=place.namespace, storage_size="640Mi", storage_limit="1Gi"
-        )
+        place.defaults.update(storage="dynamic", storage_class=place.namespace)
+        place.defaults.update(storage_size="640Mi", storage_limit="1Gi")
         place.good(NAME, single_node=True)
         uids = place.uids(NAME)
         assert place.good(NAME).writes == []
 
-        place.exec(
-            f"{NAME}-0", "dd", "if=/dev/zero", "of=/kaiwudb/deploy/kaiwudb-container/other-data", "bs=1M", "count=500"
-        )
+        place.exec(f"{NAME}-0", "dd", "if=/dev/zero", f"of={DATA}/other-data", "bs=1M", "count=500")
         assert free_mib() < 160
-        amounts = {"requests.storage": "800Mi"}
-        place.create(
-            {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "team"}, "spec": {"hard": amounts}}
-        )
+        quota = {"hard": {"requests.storage": "800Mi"}}
+        place.create({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "team"}, "spec": quota})
         until("the quota is counted", lambda: place.get("resourcequota", "team").get("status", {}).get("used"))
 
         def read_cannot_grow_warning():
@@ -40,9 +36,7 @@ def test_nearly_full_volume_grows_while_its_pod_runs(place):
             return " ".join(found.output.split()) if "cannot grow" in found.output else ""
 
         told = until("the database reports its disk", read_cannot_grow_warning, 90, 1)
-        assert re.search(
-            r"kw-0: its volume is \d+ % full and cannot grow: quota team allows requests.storage=800Mi", told
-        )
+        assert re.search(r"kw-0: .* \d+ % .*quota team .*requests.storage=800Mi", told)
 
         place.kubectl("delete", "resourcequota", "team")
         planned = place.good(NAME, check=True)

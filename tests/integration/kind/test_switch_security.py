@@ -2,58 +2,47 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A cluster with data becomes secure, by a run that is killed and another one that continues it, and then insecure again."""
 
-import time
-
 import pytest
-from kindlab import until
+from kindlab import SQL, until
 
 NAME = "sw"
-SQL = "kaiwudb.kubernetes.kaiwudb_sql"
+
+pytestmark = pytest.mark.thorough
 
 
 def read_rows(place):
     return place.good(NAME, module=SQL, query="SELECT id FROM defaultdb.orders").data["rows"]
 
 
-@pytest.mark.thorough
-def test_turning_tls_on_and_off_keeps_the_data(place):
+@pytest.fixture
+def known(place):
+    """Return the rows of an insecure cluster whose ranges are fully replicated."""
     place.good(NAME)
     place.await_full_replication(NAME)
-    place.sql(NAME, "CREATE TABLE defaultdb.orders (id INT PRIMARY KEY); INSERT INTO defaultdb.orders VALUES (1), (2)")
-    known, before = read_rows(place), place.uids(NAME)
+    place.sql(NAME, "CREATE TABLE IF NOT EXISTS defaultdb.orders (id INT PRIMARY KEY)")
+    place.sql(NAME, "UPSERT INTO defaultdb.orders VALUES (1), (2)")
+    return read_rows(place)
+
+
+def test_turning_tls_on_and_off_keeps_the_data(place, known):
+    before = place.uids(NAME)
     assert place.refused(NAME, "invalid_option", security="generated", confirm=None).writes == []
 
     killed = place.start(NAME, security="generated")
     until("the first pods are new", lambda: place.uids(NAME).items() - before.items(), 120, 0.1)
     killed.kill()
-    began = time.monotonic()
     place.good(NAME, security="generated")
-    print(f"\nsecure {time.monotonic() - began:.0f} s after the kill")
     assert read_rows(place) == known and len(place.get("secret", f"{NAME}-app")["data"]["password"]) > 20
     assert place.good(NAME, security="generated").writes == []
 
-    began = time.monotonic()
-    steps = place.good(NAME, security="insecure").steps
-    print(f"insecure after {time.monotonic() - began:.0f} s")
-    assert steps == [f"security/{NAME}", f"repair/Secret/{NAME}-app"]
-    assert read_rows(place) == known and place.sql(NAME, "SELECT count(*) FROM defaultdb.orders").split() == [
-        "count",
-        "2",
-    ]
+    assert place.good(NAME, security="insecure").steps == [f"security/{NAME}", f"repair/Secret/{NAME}-app"]
+    assert read_rows(place) == known
+    assert place.first_row(NAME, "SELECT count(*) FROM defaultdb.orders") == "2"
     assert place.get("secret", f"{NAME}-certificates") is None and place.get("networkpolicy", NAME) is None
     assert place.good(NAME).writes == []
 
 
-@pytest.mark.thorough
-def test_failed_attempt_to_turn_tls_on_is_rolled_back(place):
-    place.good(NAME)
-    place.await_full_replication(NAME)
-    place.sql(
-        NAME,
-        "CREATE TABLE IF NOT EXISTS defaultdb.orders (id INT PRIMARY KEY); UPSERT INTO defaultdb.orders VALUES (1), (2)",
-    )
-    known = read_rows(place)
-
+def test_failed_attempt_to_turn_tls_on_is_rolled_back(place, known):
     run = place.start(NAME, security="generated")
     secret = until("there are certificates", lambda: place.get("secret", f"{NAME}-certificates"), 60, 0.05)
     broken = {key: "YnJva2Vu" for key in secret["data"] if key.endswith(".crt")}

@@ -6,7 +6,7 @@ import json
 import subprocess
 
 import pytest
-from kindlab import REPO, UPGRADE_IMAGE, Place
+from kindlab import REPO, UPGRADE_IMAGE, temporary_place
 
 pytestmark = pytest.mark.thorough
 NAME = "orders"
@@ -56,28 +56,25 @@ def released(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def then(kind_cluster, released, tmp_path_factory):
+def then(released, tmp_path_factory):
     """Yield a cluster with rows that the last release has deployed. Its account has the rights of that release."""
     release = released / "ansible_collections" / "kaiwudb" / "kubernetes"
-    mine = Place(tmp_path_factory.mktemp("place"), prefix="released", release=release)
-    try:
+    with temporary_place(tmp_path_factory.mktemp("place"), prefix="released", release=release) as mine:
         mine.good(NAME, collections=released)
         mine.sql(NAME, "CREATE TABLE kept (id INT PRIMARY KEY)")
         mine.sql(NAME, f"INSERT INTO kept VALUES {', '.join(f'({number})' for number in range(ROWS))}")
         yield mine
-    finally:
-        mine.clean()
 
 
 def count_rows(place):
-    return int(place.sql(NAME, "SELECT count(*) FROM kept").split()[-1])
+    return int(place.first_row(NAME, "SELECT count(*) FROM kept"))
 
 
 def test_cluster_of_the_last_release_needs_no_change(then):
     before = then.uids(NAME)
     assert then.good(NAME, check=True).steps == []
-    again = then.good(NAME)
-    assert again.steps == [] and again.writes == [] and then.uids(NAME) == before
+    then.assert_settled(NAME)
+    assert then.uids(NAME) == before
 
 
 def list_result_paths(value, path=""):
@@ -112,11 +109,7 @@ def read_result_fields(place, home, collections=None):
 
 def test_module_results_keep_all_fields_of_the_last_release(then, released):
     before, now = read_result_fields(then, then.home / "then", released), read_result_fields(then, then.home / "now")
-    gone = {
-        f"{number} {TASKS[number][0]}": sorted(old - new)
-        for number, (old, new) in enumerate(zip(before, now, strict=True))
-    }
-    assert {task: missing for task, missing in gone.items() if missing} == {}
+    assert [(task, sorted(old - new)) for task, old, new in zip(TASKS, before, now, strict=True) if old - new] == []
 
 
 def test_playbook_ui_without_a_terminal_opens_the_http_port_like_the_last_release(then):
@@ -126,10 +119,8 @@ def test_playbook_ui_without_a_terminal_opens_the_http_port_like_the_last_releas
 
 
 def test_cluster_of_the_last_release_can_be_upgraded(then):
-    result = then.good(NAME, image=UPGRADE_IMAGE)
-    assert [step for step in result.steps if step.startswith("upgrade/")] == [
-        f"upgrade/{NAME}-{ordinal}" for ordinal in (2, 1, 0)
-    ]
+    steps = then.good(NAME, image=UPGRADE_IMAGE).steps
+    assert [step for step in steps if step.startswith("upgrade/")] == [f"upgrade/{NAME}-{n}" for n in (2, 1, 0)]
     assert count_rows(then) == ROWS
 
 

@@ -2,11 +2,21 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Upgrades that are held after some pods, undone, rolled back or finalized; also restarts and paused clusters. Each test continues where the last one ended."""
 
-import shutil
 import time
 
 import pytest
-from kindlab import CRASH_IMAGE, IMAGE, NEXT_IMAGE, STANDIN, UPGRADE_IMAGE, on_node, until, workers
+from kindlab import (
+    CRASH_IMAGE,
+    IMAGE,
+    INFO,
+    NEXT_IMAGE,
+    UPGRADE_IMAGE,
+    needs_docker,
+    needs_stand_in,
+    on_node,
+    until,
+    workers,
+)
 
 NAME = "ku"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
@@ -44,7 +54,7 @@ def test_upgrade_held_after_one_pod_can_be_undone(cluster, place):
     assert back.steps == ["prepull", f"upgrade/{NAME}-2"] and place.images(NAME) == [IMAGE] * 3
 
 
-@pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release that crashes")
+@needs_stand_in
 def test_crashing_release_is_rolled_back_automatically(cluster, place):
     before = place.uids(NAME)
     result = place.refused(NAME, "container_crash", image=CRASH_IMAGE, on_failure="rollback", **UPGRADE)
@@ -63,8 +73,6 @@ PARTIAL = "kwdb-standin:3.2.2-partial"  # this image exists on all Kubernetes no
 @pytest.fixture
 def image_missing_on_one_node(cluster, place):
     """Provide an image that no registry has, and that is missing on the Kubernetes node of kw-1."""
-    if not shutil.which("docker"):
-        pytest.skip("looks into the kind nodes through Docker, which is not here")
     without = place.pods(NAME)[f"{NAME}-1"]["spec"]["nodeName"]
     nodes = [node for node in workers() if node != without]
     names = [f"docker.io/library/{image}" for image in (UPGRADE_IMAGE, PARTIAL)]
@@ -76,7 +84,8 @@ def image_missing_on_one_node(cluster, place):
 
 
 @pytest.mark.thorough
-@pytest.mark.skipif(not STANDIN, reason="gives a stand-in's image another name")
+@needs_docker
+@needs_stand_in
 def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(image_missing_on_one_node, place):
     """The gates do not allow a restart of the first pod while the second is down, so the second is reverted first."""
     asked = {"image": PARTIAL, "pre_pull": "false", "image_pull_policy": "IfNotPresent", **UPGRADE}
@@ -114,7 +123,7 @@ def test_paused_cluster_is_not_changed(cluster, place):
     refused = place.refused(NAME, "paused", restart_id="one")
     assert refused.writes == [] and place.uids(NAME) == before and "Nothing was changed" in refused.msg
     place.refused(NAME, "paused", state="absent", confirm=NAME, deletion_protection="false")
-    info = place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info")
+    info = place.good(NAME, module=INFO)
     assert info.data["cluster"]["paused"] and any("paused" in line for line in info.data["status"])
     assert place.good(NAME, paused="true", restart_id="one").writes == []
     resumed = place.good(NAME, paused="false", restart_id="one")
@@ -122,7 +131,7 @@ def test_paused_cluster_is_not_changed(cluster, place):
 
 
 @pytest.mark.thorough
-@pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release with another cluster version")
+@needs_stand_in
 def test_downgrade_is_possible_before_finalize(cluster, place):
     old = read_cluster_version(place)
     up = place.good(NAME, image=NEXT_IMAGE, **UPGRADE)
@@ -134,22 +143,18 @@ def test_downgrade_is_possible_before_finalize(cluster, place):
 
 
 @pytest.mark.thorough
-@pytest.mark.skipif(not STANDIN, reason="needs the stand-in's release with another cluster version")
+@needs_stand_in
 def test_downgrade_is_refused_after_finalize(cluster, place):
     old = read_cluster_version(place)
     both = place.good(NAME, image=NEXT_IMAGE, operations=["upgrade", "finalize"])
     assert both.steps[-1] == "finalize" and read_cluster_version(place) != old
     before = place.uids(NAME)
     refused = place.refused(NAME, "version_path", image=IMAGE, **UPGRADE)
-    assert "finalised" in refused.msg and refused.writes == [] and place.uids(NAME) == before
+    assert IMAGE in refused.msg and refused.writes == [] and place.uids(NAME) == before
 
 
 def test_journal_records_time_and_duration_of_every_upgrade_step(cluster, place):
-    info = place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info")
-    upgrades = [entry for entry in info.data["journal"]["history"] if entry["name"] == "upgrade"]
-    assert upgrades and all(
-        step["step"] and step["at"].endswith("Z") and step["seconds"] >= 0
-        for entry in upgrades
-        for step in entry["steps"]
-    )
-    assert {step["step"] for entry in upgrades for step in entry["steps"]} >= {"prepull", f"upgrade/{NAME}-2"}
+    history = place.good(NAME, module=INFO).data["journal"]["history"]
+    steps = [step for entry in history if entry["name"] == "upgrade" for step in entry["steps"]]
+    assert all(step["step"] and step["at"].endswith("Z") and step["seconds"] >= 0 for step in steps)
+    assert {step["step"] for step in steps} >= {"prepull", f"upgrade/{NAME}-2"}

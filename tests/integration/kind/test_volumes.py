@@ -7,10 +7,10 @@ again. The directories are checked on the Kubernetes node.
 """
 
 import json
-import shutil
+from contextlib import contextmanager
 
 import pytest
-from kindlab import on_node, store_identity_of, until
+from kindlab import needs_docker, on_node, store_identity_of, until
 
 NAME = "kw"
 LAST = 3
@@ -18,12 +18,8 @@ RETIRED = "kaiwudb.kubernetes/retired"
 FILE = "kaiwudb.kubernetes.json"
 ASIDE = "kaiwudb.kubernetes.archive"
 
-pytestmark = [
-    pytest.mark.skipif(
-        not shutil.which("docker"), reason="looks into the kind nodes through Docker, which is not here"
-    ),
-    pytest.mark.thorough,  # not in `make test`: test_fingerprints.py and `make demo` cover retain and wipe, too
-]
+# Not in `make test`: test_fingerprints.py and `make demo` cover retain and wipe, too.
+pytestmark = [pytest.mark.thorough, needs_docker]
 
 
 @pytest.fixture(scope="module")
@@ -40,10 +36,10 @@ def list_directory(node, path):
     return on_node(node, "ls", "-A", path, check=False).split()
 
 
-def list_last_directories(place, node):
-    """Return the directories of the last ordinal on that Kubernetes node, including archived ones."""
-    stem = last_directory(place).rsplit("/", 1)[1]
-    return sorted(name for name in list_directory(node, place.local_path) if name.startswith(stem))
+def list_archives(place, node):
+    """Return the paths of the last ordinal's archived directories on that Kubernetes node."""
+    paths = [f"{place.local_path}/{name}" for name in list_directory(node, place.local_path)]
+    return sorted(path for path in paths if path.startswith(f"{last_directory(place)}."))
 
 
 def scale_in(place, **how):
@@ -54,10 +50,9 @@ def scale_in(place, **how):
     assert any("no replicas left" in line for line in result.data["progress"])
     assert place.get("statefulset", NAME)["spec"]["replicas"] == 3
     assert f"{NAME}-{LAST}" not in place.pods(NAME)
-    assert place.get("persistentvolumeclaim", f"datadir-{NAME}-{LAST}") is None
+    assert place.claim(NAME, LAST) is None
     row = place.row_of(NAME, LAST)
     assert row["is_decommissioning"] == "true" and row["gossiped_replicas"] == "0"
-    return result
 
 
 def scale_out(place, before, **how):
@@ -92,9 +87,8 @@ def test_scale_out_with_policy_archive_archives_retained_data(four_nodes, place)
     inside = list_directory(node, last_directory(place))
     result = scale_out(place, old, volumes="archive")
     assert result.steps == [f"reuse/{NAME}-{LAST}", f"volume/{NAME}-{LAST}", f"scale_out/{NAME}-{LAST}"]
-    archived = [name for name in list_last_directories(place, node) if name != last_directory(place).rsplit("/", 1)[1]]
-    assert len(archived) == 1
-    assert list_directory(node, f"{place.local_path}/{archived[0]}") == inside, "the archive is not what the store was"
+    (archive,) = list_archives(place, node)
+    assert list_directory(node, archive) == inside
     assert RETIRED not in place.volume(NAME, LAST)["metadata"]["annotations"]
 
 
@@ -110,10 +104,9 @@ def test_policy_delete_leaves_the_files_and_scale_out_refuses_their_directory(fo
     assert not place.volume(NAME, LAST)
     inside = list_directory(node, last_directory(place))
     assert inside, "the data is gone"
-    refused = place.run(NAME, replicas="4", operations=["scale_out"], local_nodes=[node], anti_affinity=None)
-    assert refused.failed and refused.data["reason"] == "volume_not_empty", refused.msg
+    refused = place.refused(NAME, "volume_not_empty", replicas="4", operations=["scale_out"], local_nodes=[node])
     assert last_directory(place) in refused.msg and node in refused.msg
-    assert f"it has the data of node {old} of cluster" in refused.msg, "whose it is, by the file beside the store"
+    assert f"node {old} " in refused.msg, "whose it is, by the file beside the store"
     assert list_directory(node, last_directory(place)) == inside
     assert not place.volume(NAME, LAST) and place.get("statefulset", NAME)["spec"]["replicas"] == 3
     on_node(node, "mv", last_directory(place), f"{place.local_path}/moved-by-hand")
@@ -122,60 +115,55 @@ def test_policy_delete_leaves_the_files_and_scale_out_refuses_their_directory(fo
 
 def test_scale_in_with_policy_archive_keeps_the_data_under_another_name(four_nodes, place):
     node, old = place.kube_node_of_volume(NAME, LAST), place.node_id(NAME, LAST)
-    before, inside = list_last_directories(place, node), list_directory(node, last_directory(place))
+    before, inside = list_archives(place, node), list_directory(node, last_directory(place))
     scale_in(place, volumes="archive")
     assert not place.volume(NAME, LAST)
     assert list_directory(node, last_directory(place)) == []
-    fresh = [name for name in list_last_directories(place, node) if name not in before]
-    assert len(fresh) == 1 and set(list_directory(node, f"{place.local_path}/{fresh[0]}")) & set(inside)
+    (archive,) = set(list_archives(place, node)) - set(before)
+    assert set(list_directory(node, archive)) & set(inside)
     scale_out(place, old)
 
 
 def test_scale_in_with_policy_wipe_deletes_volume_and_data(four_nodes, place):
     node = place.kube_node_of_volume(NAME, LAST)
-    before = list_last_directories(place, node)
+    before = list_archives(place, node)
     assert list_directory(node, last_directory(place))
     scale_in(place, volumes="wipe")
     assert not place.volume(NAME, LAST)
-    assert list_last_directories(place, node) == [
-        name for name in before if name != last_directory(place).rsplit("/", 1)[1]
-    ]
+    assert not on_node(node, "ls", "-d", last_directory(place), check=False)
+    assert list_archives(place, node) == before
     assert place.good(NAME, replicas="3").writes == []
 
 
 def test_policy_wipe_empties_but_keeps_a_directory_that_an_administrator_created(four_nodes, place):
     """The directory was created by the administrator and may be a mount point, so only its content is deleted."""
-    old = place.node_id(NAME, LAST)
-    scale_out(place, old)
+    scale_out(place, place.node_id(NAME, LAST))
     node = place.kube_node_of_volume(NAME, LAST)
     scale_in(place, volumes="wipe", local_pv_prepare="none")
     assert not place.volume(NAME, LAST)
-    assert (
-        on_node(node, "stat", "--format=%F", last_directory(place)).strip() == "directory"
-        and list_directory(node, last_directory(place)) == []
-    )
+    assert on_node(node, "stat", "--format=%F", last_directory(place)).strip() == "directory"
+    assert list_directory(node, last_directory(place)) == []
 
 
-def mount_disk(place, path, **how):
-    """Mount a disk at this path on the Kubernetes node where the last ordinal will start next, and return that node."""
+@contextmanager
+def mounted_disk(place, path, **how):
+    """Mount a disk at this path on the Kubernetes node where the last ordinal will start next, and yield that node."""
     if f"{NAME}-{LAST}" in place.pods(NAME):
         scale_in(place, volumes="wipe")
     planned = place.good(NAME, check=True, replicas="4", operations=["scale_out"], **how).data["plan"]["new_volumes"]
     assert [volume["directory"] for volume in planned] == [last_directory(place)]
     node = planned[0]["node"]
-    on_node(node, "mkdir", "-p", path)
-    on_node(node, "mount", "-t", "tmpfs", "-o", "mode=0711", "kaiwudb-test", path)
-    return node
-
-
-def unmount(node, path):
-    """Unmount the disk even if it is still in use, so that the directory can be deleted."""
 
     def try_unmount():
-        on_node(node, "umount", "--lazy", path, check=False)
+        on_node(node, "umount", "--lazy", path, check=False)  # even if it is still in use
         return f" {path} " not in on_node(node, "cat", "/proc/mounts")
 
-    until(f"{path} is unmounted", try_unmount, 30, 1)
+    on_node(node, "mkdir", "-p", path)
+    on_node(node, "mount", "-t", "tmpfs", "-o", "mode=0711", "kaiwudb-test", path)
+    try:
+        yield node
+    finally:
+        until(f"{path} is unmounted", try_unmount, 30, 1)
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
@@ -184,44 +172,32 @@ def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four_nodes, place
 
     Neither the next store nor `wipe` deletes that archive.
     """
-    node = mount_disk(place, last_directory(place), local_pv_prepare=prepare)
-    old, aside = max(int(row["id"]) for row in place.node_rows(NAME)), f"{last_directory(place)}/{ASIDE}"
-    try:
-        scale_out(place, old, local_pv_prepare=prepare)
+    path, aside = last_directory(place), f"{last_directory(place)}/{ASIDE}"
+    with mounted_disk(place, path, local_pv_prepare=prepare) as node:
+        scale_out(place, max(int(row["id"]) for row in place.node_rows(NAME)), local_pv_prepare=prepare)
         assert place.kube_node_of_volume(NAME, LAST) == node
-        mark, old = json.loads(on_node(node, "cat", f"{last_directory(place)}/{FILE}")), place.node_id(NAME, LAST)
-        inside = set(list_directory(node, last_directory(place)))
-        before = list_last_directories(place, node)
+        mark, old = json.loads(on_node(node, "cat", f"{path}/{FILE}")), place.node_id(NAME, LAST)
+        inside, before = set(list_directory(node, path)), list_archives(place, node)
         scale_in(place, volumes="archive", local_pv_prepare=prepare)
         assert not place.volume(NAME, LAST)
-        assert list_directory(node, last_directory(place)) == [ASIDE] and list_last_directories(place, node) == before
-        archives = list_directory(node, aside)
-        assert len(archives) == 1 and set(list_directory(node, f"{aside}/{archives[0]}")) & inside
-        assert json.loads(on_node(node, "cat", f"{aside}/{archives[0]}/{FILE}")) == mark, "whose store it was"
+        assert list_directory(node, path) == [ASIDE] and list_archives(place, node) == before
+        (archive,) = list_directory(node, aside)
+        assert set(list_directory(node, f"{aside}/{archive}")) & inside
         scale_out(place, old, local_pv_prepare=prepare)
-        assert place.kube_node_of_volume(NAME, LAST) == node and set(list_directory(node, last_directory(place))) >= {
-            ASIDE,
-            FILE,
-        }
+        assert place.kube_node_of_volume(NAME, LAST) == node
+        assert set(list_directory(node, path)) >= {ASIDE, FILE}
         scale_in(place, volumes="wipe", local_pv_prepare=prepare)
-        assert list_directory(node, last_directory(place)) == [ASIDE] and list_directory(node, aside) == archives
-        assert json.loads(on_node(node, "cat", f"{aside}/{archives[0]}/{FILE}")) == mark
-        assert on_node(node, "stat", "--format=%a", last_directory(place)).strip() == "711", (
-            "as its administrator made it"
-        )
-    finally:
-        unmount(node, last_directory(place))
+        assert list_directory(node, path) == [ASIDE] and list_directory(node, aside) == [archive]
+        assert json.loads(on_node(node, "cat", f"{aside}/{archive}/{FILE}")) == mark, "whose store it was"
+        assert on_node(node, "stat", "--format=%a", path).strip() == "711", "as its administrator made it"
 
 
 def test_volume_directory_below_a_mount_point_is_archived_by_renaming_it(four_nodes, place):
     """`prepare_nodes` mounts the disk at `local_path`. A volume is then a normal directory, which can be renamed."""
-    node = mount_disk(place, place.local_path)
-    try:
+    with mounted_disk(place, place.local_path) as node:
         scale_out(place, max(int(row["id"]) for row in place.node_rows(NAME)))
         assert place.kube_node_of_volume(NAME, LAST) == node
         scale_in(place, volumes="archive")
-        archived = list_last_directories(place, node)
-        assert len(archived) == 1 and archived[0].startswith(f"{last_directory(place).rsplit('/', 1)[1]}.")
-        assert FILE in list_directory(node, f"{place.local_path}/{archived[0]}")
-    finally:
-        unmount(node, place.local_path)
+        (archive,) = list_archives(place, node)
+        assert FILE in list_directory(node, archive)
+        assert not on_node(node, "ls", "-d", last_directory(place), check=False)

@@ -6,19 +6,15 @@ All pods of a zone can restart together.
 The test changes the workers' zone labels. Run it alone, because clusters of other tests would use these zones, too.
 """
 
-import os
-
 import pytest
-from kindlab import STANDIN, kubectl, node_of, read, until, workers
+from kindlab import INFO, STANDIN, kubectl, node_of, read, runs_alone, until, workers
 
 from workload import Options, Workload
 
 NAME = "kw"
 ZONE = "topology.kubernetes.io/zone"
 
-pytestmark = pytest.mark.skipif(
-    "PYTEST_XDIST_WORKER" in os.environ, reason="labels the workers of the tests beside it: run it alone"
-)
+pytestmark = runs_alone
 
 
 @pytest.fixture(scope="module")
@@ -64,7 +60,7 @@ def test_scale_out_with_zones_restarts_no_pod(zones, place):
     assert done.steps == [f"volume/{NAME}-3", f"repair/ConfigMap/{NAME}-topology", f"scale_out/{NAME}-3"]
     assert {pod: uid for pod, uid in place.uids(NAME).items() if pod in before} == before
     assert read_localities(place)[f"{NAME}-3"] == f"zone=a,region={NAME}-3", "the only zone with a node left"
-    rows = place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["placement"]
+    rows = place.good(NAME, module=INFO).data["placement"]
     assert [(row["ordinal"], row["why"]) for row in rows] == [(number, "kept") for number in range(4)]
     assert [row["zone"] for row in rows].count("a") == 2
 
@@ -100,9 +96,6 @@ def test_deleted_topology_configmap_is_created_again(zones, place):
     """Without this ConfigMap, pods would start without a zone and without an error."""
     before = place.get("configmap", f"{NAME}-topology")["data"]
     place.kubectl("delete", "configmap", f"{NAME}-topology")
-    done = place.good(NAME, replicas="4")
-    assert (
-        done.steps == [f"create/ConfigMap/{NAME}-topology"]
-        and place.get("configmap", f"{NAME}-topology")["data"] == before
-    )
+    assert place.good(NAME, replicas="4").steps == [f"create/ConfigMap/{NAME}-topology"]
+    assert place.get("configmap", f"{NAME}-topology")["data"] == before
     assert place.good(NAME, replicas="4").writes == []

@@ -82,9 +82,7 @@ def request_with_kubectl(kubectl: str, made: Case, environment: dict[str, str], 
     `kubectl create token` sends a single request and keeps the path of the server's URL, which `get --raw` does not.
     """
     argv = [kubectl, "create", "token", pod, "--namespace=db", "--request-timeout=10s", *made.flags]
-    done = subprocess.run(
-        argv, env=environment, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=60, check=False
-    )
+    done = subprocess.run(argv, env=environment, capture_output=True, text=True, input="", timeout=60, check=False)
     return done.stderr.strip()[-300:]
 
 

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import base64
-import json
 import socket
 import socketserver
 import ssl
@@ -73,10 +72,7 @@ class Api(BaseHTTPRequestHandler):
             "proxy": log.proxied.get(self.client_address[1]),
         }
         forbidden = url.path.endswith("/exec")
-        answer = (
-            {"kind": "Status", "code": 403, "message": "nobody may"} if forbidden else {"status": {"token": "made"}}
-        )
-        raw = json.dumps(answer).encode()
+        raw = b'{"kind": "Status", "code": 403}' if forbidden else b'{"status": {"token": "made"}}'
         self.send_response(403 if forbidden else 200)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(raw)))

@@ -16,7 +16,7 @@ import json
 import subprocess
 import time
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -26,12 +26,10 @@ REPO = Path(__file__).resolve().parents[3]
 LAB = REPO / ".lab"
 KINDS = ("read", "write", "exec", "dry_run")
 _MARKER = "kaiwudb-audit-mark"
-_READS = frozenset({"get", "list", "watch", "head", "options"})
-_STREAMS = frozenset({"exec", "attach", "portforward", "log", "proxy"})
+_READS = ("get", "list", "watch", "head", "options")
+_STREAMS = ("exec", "attach", "portforward", "proxy")
 # These requests have the verb "create", but they only ask for permissions and store nothing.
-_REVIEWS = frozenset(
-    {"selfsubjectaccessreviews", "selfsubjectrulesreviews", "subjectaccessreviews", "selfsubjectreviews"}
-)
+_REVIEWS = ("selfsubjectaccessreviews", "selfsubjectrulesreviews", "subjectaccessreviews", "selfsubjectreviews")
 
 
 def program(name: str) -> str:
@@ -51,7 +49,6 @@ class Request:
     name: str
     user: str
     agent: str
-    manager: str
     code: int
     uri: str
 
@@ -64,7 +61,7 @@ def parse_audit_event(event: dict[str, Any]) -> Request:
     target = event.get("objectRef") or {}
     query = parse_qs(urlsplit(event["requestURI"]).query)
     subresource = target.get("subresource", "")
-    if subresource in _STREAMS and subresource != "log":
+    if subresource in _STREAMS:
         kind = "exec"
     elif event["verb"] in _READS or target.get("resource") in _REVIEWS:
         kind = "read"
@@ -78,7 +75,6 @@ def parse_audit_event(event: dict[str, Any]) -> Request:
         name=target.get("name", ""),
         user=event["user"].get("username", ""),
         agent=event.get("userAgent", ""),
-        manager=query.get("fieldManager", [""])[0],
         code=(event.get("responseStatus") or {}).get("code", 0),
         uri=event["requestURI"],
     )
@@ -112,40 +108,27 @@ class AuditLog:
                 if marker.encode() in lines:
                     return start + len(lines) + 1
             time.sleep(0.02)
-        raise TimeoutError(
-            f"{self.path}: the marker request did not appear within {seconds:g} s; is this the server's log?"
-        )
+        raise TimeoutError(f"{self.path}: no marker within {seconds:g} s; is this the server's log?")
 
-    def since(self, mark: int, *, agent: str = "", user: str = "") -> Iterator[Request]:
-        """Yield the requests after ``mark``. ``agent`` is a part of the User-Agent or of the field manager.
-
-        Raise ValueError if the log was rotated since then, because lines would be missing.
-        """
-        yield from self.take(mark, agent=agent, user=user)[0]
+    def since(self, mark: int, **only: str) -> list[Request]:
+        """Return the requests after ``mark``. For ``only`` see ``take``."""
+        return self.take(mark, **only)[0]
 
     def take(self, mark: int, *, agent: str = "", user: str = "") -> tuple[list[Request], int]:
-        """Return the requests after ``mark`` as ``since`` does, and the position for the next call."""
+        """Return the requests after ``mark``, and the next mark. ``agent`` is a part of their User-Agent."""
         end = self.mark()
         if end < mark:
             raise ValueError(f"{self.path} was rotated since the mark was taken")
         with self.path.open("rb") as file:
             file.seek(mark)
             lines = file.read(end - mark).splitlines()
-        found = [
-            request
-            for request in map(parse_audit_event, map(json.loads, lines))
-            if _MARKER not in request.uri
-            and (not agent or agent in request.agent or agent in request.manager)
-            and (not user or user == request.user)
-        ]
-        return found, end
+        requests = [parse_audit_event(json.loads(line)) for line in lines if _MARKER.encode() not in line]
+        return [request for request in requests if agent in request.agent and user in ("", request.user)], end
 
     def count(self, mark: int, **only: str) -> dict[str, int]:
-        """Return the number of requests after ``mark`` by kind. For ``only`` see ``since``."""
-        counts = dict.fromkeys(KINDS, 0)
-        for request in self.since(mark, **only):
-            counts[request.kind] += 1
-        return counts
+        """Return the number of requests after ``mark`` by kind. For ``only`` see ``take``."""
+        kinds = [request.kind for request in self.since(mark, **only)]
+        return {kind: kinds.count(kind) for kind in KINDS}
 
     def _request_with_kubectl(self, uri: str) -> None:
         argv = [program("kubectl"), "--kubeconfig", str(self.kubeconfig), "get", "--raw", uri]

@@ -18,7 +18,6 @@ import json
 import os
 import secrets
 import shutil
-import socket
 import ssl
 import subprocess
 import sys
@@ -27,6 +26,7 @@ import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -34,7 +34,8 @@ import pytest
 from audit import LAB, REPO, AuditLog, program
 
 sys.path.insert(0, str(REPO / "tests" / "lab"))
-from local.cluster import die_with_parent, reserve_port
+from background import output_of, running
+from local.cluster import reserve_port
 
 BIN = LAB / "bin"
 _OTHER = os.environ.get("KAIWUDB_LAB_KUBERNETES")
@@ -52,10 +53,6 @@ CONTROLLERS = (
 )
 
 
-class PlainApiError(RuntimeError):
-    """The API server has not started, or kubectl has failed."""
-
-
 def ensure_programs() -> str:
     """Build the programs if they are missing. Return why that is not possible, or "".
 
@@ -65,9 +62,7 @@ def ensure_programs() -> str:
         return ""
     if not shutil.which("go"):
         return f"no {PROGRAMS / 'kube'} (run tests/lab/kind/node-image kube), and no Go to build it with"
-    done = subprocess.run(
-        [str(_KIND / "node-image"), "kube"], capture_output=True, text=True, timeout=1800, check=False
-    )
+    done = subprocess.run([_KIND / "node-image", "kube"], capture_output=True, text=True, timeout=1800, check=False)
     return "" if done.returncode == 0 else f"tests/lab/kind/node-image kube failed: {done.stderr[-500:]}"
 
 
@@ -76,22 +71,11 @@ KUBECTL_ENV = {"GOGC": "off", "GOMAXPROCS": "1"}
 
 
 def kubectl(kubeconfig: Path, *arguments: str, stdin: Any = None) -> str:
-    """Run kubectl and return its output. ``stdin`` is an object that is sent as JSON.
-
-    Raise PlainApiError if it fails.
-    """
-    done = subprocess.run(
-        [program("kubectl"), "--kubeconfig", str(kubeconfig), "--request-timeout=120s", *arguments],
-        input=None if stdin is None else json.dumps(stdin),
-        capture_output=True,
-        text=True,
-        timeout=150,  # the server needs up to a minute to delete a CustomResourceDefinition
-        env=os.environ | KUBECTL_ENV,
-        check=False,
-    )
-    if done.returncode:
-        raise PlainApiError(f"kubectl {' '.join(arguments)}: {done.stderr.strip()}")
-    return done.stdout
+    """Run kubectl, check that it succeeds, and return its output. ``stdin`` is an object that is sent as JSON."""
+    argv = [program("kubectl"), "--kubeconfig", str(kubeconfig), "--request-timeout=120s", *arguments]
+    text = None if stdin is None else json.dumps(stdin)
+    # The server needs up to a minute to delete a CustomResourceDefinition.
+    return output_of(*argv, seconds=150, input=text, env=os.environ | KUBECTL_ENV)
 
 
 def _write_kubeconfig(path: Path, cluster: dict[str, Any], user: str, token: str, namespace: str = "default") -> None:
@@ -108,7 +92,7 @@ def _write_kubeconfig(path: Path, cluster: dict[str, Any], user: str, token: str
 
 
 class PlainApi:
-    """An API server, as a context manager. Raises PlainApiError if it does not start.
+    """An API server, as a context manager.
 
     Args:
         controllers: controllers to run, such as those in CONTROLLERS.
@@ -122,7 +106,7 @@ class PlainApi:
         self.url = ""
         self.token = ""
         self._processes: list[subprocess.Popen[bytes]] = []
-        self._held: list[socket.socket] = []
+        self._stack = ExitStack()
 
     @property
     def kubeconfig(self) -> Path:
@@ -142,13 +126,7 @@ class PlainApi:
         return self
 
     def __exit__(self, *_exc: object) -> None:
-        for process in reversed(self._processes):
-            process.kill()  # its data is not needed any more
-            process.wait()
-        self._processes.clear()
-        for held in self._held:
-            held.close()
-        self._held.clear()
+        self._stack.close()
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def ask(self, uri: str, body: Any = None) -> Any:
@@ -204,19 +182,13 @@ class PlainApi:
         return path
 
     def _start(self) -> None:
-        self._held = [reserve_port() for _ in range(3)]
-        etcd, peer, port = (held.getsockname()[1] for held in self._held)
+        etcd, peer, port = (self._stack.enter_context(reserve_port()).getsockname()[1] for _ in range(3))
         here = self.directory
         self.url = f"https://127.0.0.1:{port}"
         self.token = secrets.token_hex(16)
         (here / "tokens.csv").write_text(f"{self.token},kubernetes-admin,admin,system:masters\n", encoding="utf-8")
         (here / "audit.log").touch()
-        subprocess.run(
-            [PROGRAMS / "kubeadm", "init", "phase", "certs", "sa", "--cert-dir", here],
-            check=True,
-            capture_output=True,
-            timeout=PATIENCE,
-        )
+        output_of("openssl", "genrsa", "-out", here / "sa.key", "2048")
         self._start_program(
             "etcd", "--data-dir", here / "etcd", "--listen-client-urls", f"http://127.0.0.1:{etcd}",
             "--advertise-client-urls", f"http://127.0.0.1:{etcd}", "--listen-peer-urls", f"http://127.0.0.1:{peer}",
@@ -227,7 +199,7 @@ class PlainApi:
             "kube-apiserver", f"--etcd-servers=http://127.0.0.1:{etcd}", "--bind-address=127.0.0.1",
             "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", f"--secure-port={port}",
             f"--cert-dir={here}/tls", f"--token-auth-file={here}/tokens.csv", "--authorization-mode=RBAC",
-            f"--service-account-key-file={here}/sa.pub", f"--service-account-signing-key-file={here}/sa.key",
+            f"--service-account-key-file={here}/sa.key", f"--service-account-signing-key-file={here}/sa.key",
             "--service-account-issuer=https://plain", "--service-cluster-ip-range=10.0.0.0/16", "--allow-privileged",
             "--disable-admission-plugins=ServiceAccount", f"--audit-policy-file={_KIND / 'audit-policy.yaml'}",
             f"--audit-log-path={here}/audit.log", *self.options,
@@ -242,17 +214,9 @@ class PlainApi:
                 f"--controllers={','.join(self.controllers)}", f"--service-account-private-key-file={here}/sa.key",
             )  # fmt: skip
 
-    def _start_program(self, program: str, *arguments: object) -> None:
-        with (self.directory / f"{program}.log").open("wb") as log:
-            self._processes.append(
-                subprocess.Popen(
-                    [str(PROGRAMS / program), *map(str, arguments)],
-                    stdin=subprocess.DEVNULL,
-                    stdout=log,
-                    stderr=subprocess.STDOUT,
-                    preexec_fn=die_with_parent,
-                )
-            )
+    def _start_program(self, program: str, *arguments: str | Path) -> None:
+        log = self.directory / f"{program}.log"
+        self._processes.append(self._stack.enter_context(running([PROGRAMS / program, *arguments], log)))
 
     def _await_ready(self) -> None:
         deadline = time.monotonic() + PATIENCE
@@ -263,10 +227,10 @@ class PlainApi:
             try:
                 with urllib.request.urlopen(f"{self.url}/readyz", timeout=2, context=unverified):
                     return
-            except (urllib.error.URLError, OSError):
+            except OSError:
                 time.sleep(0.1)
         tails = [f"{log.name}: {log.read_text(errors='replace')[-600:]}" for log in self.directory.glob("*.log")]
-        raise PlainApiError(f"kube-apiserver was not ready within {PATIENCE} s\n" + "\n".join(tails))
+        raise AssertionError(f"kube-apiserver was not ready within {PATIENCE} s\n" + "\n".join(tails))
 
 
 @pytest.fixture(scope="session")

@@ -2,7 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The stand-ins for the API server in unit tests answer requests as a real API server does."""
 
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -30,10 +29,7 @@ def collect_answers(client, namespace):
         return data_or_status(client.patch, MAP, name, namespace, body, **how)
 
     def build_conditional_patch(value):
-        return [
-            {"op": "test", "path": "/data/x", "value": value},
-            {"op": "replace", "path": "/data/x", "value": "3"},
-        ]
+        return [{"op": "test", "path": "/data/x", "value": value}, {"op": "replace", "path": "/data/x", "value": "3"}]
 
     return {
         "get a missing object": data_or_status(client.get, MAP, "a", namespace),

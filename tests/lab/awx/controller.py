@@ -12,15 +12,15 @@ from __future__ import annotations
 
 import json
 import re
-import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from contextlib import AbstractContextManager
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
 import surveys
+
+from background import serving
 
 Object = dict[str, Any]
 
@@ -76,22 +76,15 @@ class Controller:
         self.surveys: dict[int, Object] = {}
         self.writes: list[str] = []
         self._create("organizations", {"name": "Default"})
-        galaxy, _bucket, itself = (
-            self._create(
-                "credential_types", {"name": name, "kind": kind, "managed": True, "inputs": {"fields": fields}}
-            )
-            for name, kind, fields in (
-                ("Ansible Galaxy/Automation Hub API Token", "galaxy", []),
-                ("Amazon Web Services", "cloud", [{"id": "username"}, {"id": "password", "secret": True}]),
-                (
-                    "Red Hat Ansible Automation Platform",
-                    "cloud",
-                    [{"id": "host"}, {"id": "oauth_token", "secret": True}],
-                ),
-            )
-        )
-        self._create("credentials", {"name": "Ansible Galaxy", "credential_type": galaxy["id"]})
-        self._create("credentials", {"name": "AWX itself", "credential_type": itself["id"]})
+        for name, kind, fields, credential in (
+            ("Ansible Galaxy/Automation Hub API Token", "galaxy", [], "Ansible Galaxy"),
+            ("Amazon Web Services", "cloud", [{"id": "username"}, {"id": "password", "secret": True}], ""),
+            ("Red Hat Ansible Automation Platform", "cloud", [{"id": "oauth_token", "secret": True}], "AWX itself"),
+        ):
+            builtin = {"name": name, "kind": kind, "managed": True, "inputs": {"fields": fields}}
+            number = self._create("credential_types", builtin)["id"]
+            if credential:
+                self._create("credentials", {"name": credential, "credential_type": number})
 
     def all(self, kind: str) -> list[Object]:
         kinds = UNIFIED if kind == "unified_job_templates" else (kind,)
@@ -109,12 +102,10 @@ class Controller:
         kind, _, rest = path.strip("/").partition("/")
         if method in ("POST", "PATCH", "DELETE"):
             self.writes.append(f"{method} {path} {json.dumps(data)}")
+        if not rest and method == "POST":
+            return 201, self._create(kind, data)
         if not rest:
-            return (
-                (201, self._create(kind, data))
-                if method == "POST"
-                else (200, self._build_list_answer(self._find_matching(kind, query)))
-            )
+            return 200, self._build_list_answer(self._find_matching(kind, query))
         number, _, part = rest.partition("/")
         found = self.objects[int(number)]
         if not part:
@@ -130,29 +121,16 @@ class Controller:
 
     def _find_matching(self, kind: str, query: Object) -> list[Object]:
         wanted = {name: value for name, value in query.items() if not name.startswith("or__")}
-        return [
-            found for found in self.all(kind) if all(str(found.get(name)) == value for name, value in wanted.items())
-        ]
+        return [item for item in self.all(kind) if all(str(item.get(name)) == wanted[name] for name in wanted)]
 
     def _build_list_answer(self, found: list[Object]) -> Object:
-        return {
-            "count": len(found),
-            "next": None,
-            "previous": None,
-            "results": [self._build_object_answer(each) for each in found],
-        }
+        results = [self._build_object_answer(each) for each in found]
+        return {"count": len(found), "next": None, "previous": None, "results": results}
 
     def _create(self, kind: str, data: Object) -> Object:
         number = len(self.objects) + 1
         url = f"/api/v2/{kind}/{number}/"
-        new = {
-            **FIELDS[kind],
-            "id": number,
-            "type": kind.removesuffix("s"),
-            "url": url,
-            "related": {},
-            "summary_fields": {},
-        }
+        new = {**FIELDS[kind], "id": number, "type": kind[:-1], "url": url, "related": {}, "summary_fields": {}}
         if kind in ("job_templates", "workflow_job_templates"):
             new["related"]["survey_spec"] = f"{url}survey_spec/"
         self._change(kind, new, data)
@@ -181,22 +159,13 @@ class Controller:
     def _refuse_prompts(self, node: Object) -> None:
         template = self.objects.get(node["unified_job_template"] or 0, {})
         for name in PROMPTS:
-            if (
-                node[name] is not None
-                and node[name] != template.get(name)
-                and not template.get(f"ask_{name}_on_launch")
-            ):
+            if node[name] not in (None, template.get(name)) and not template.get(f"ask_{name}_on_launch"):
                 raise Refused(f"{name}: the template does not ask for it on launch")
-        asked = {
-            question["variable"]: question for question in self.surveys.get(template.get("id", 0), {}).get("spec", [])
-        }
+        asked = {item["variable"]: item for item in self.surveys.get(template.get("id", 0), {}).get("spec", [])}
         for name in node["extra_data"]:
-            why = (
-                surveys.explain_invalid_answer(asked[name], node["extra_data"])
-                if name in asked
-                else f"{name} is not allowed on launch"
-            )
-            if why:
+            if name not in asked:
+                raise Refused(f"extra_data: {name} is not allowed on launch")
+            if why := surveys.explain_invalid_answer(asked[name], node["extra_data"]):
                 raise Refused(f"extra_data: {why}")
 
     def _refuse_schedule(self, schedule: Object) -> None:
@@ -210,8 +179,7 @@ class Controller:
 
     def _handle_survey(self, found: Object, method: str, data: Object) -> Object:
         if method == "POST":
-            why = surveys.explain_invalid_survey(data)
-            if why:
+            if why := surveys.explain_invalid_survey(data):
                 raise Refused(why)
             self.surveys[found["id"]] = data
         return self.surveys.get(found["id"], {})
@@ -232,23 +200,18 @@ class Controller:
             return found
         fields = self.objects[found["credential_type"]]["inputs"].get("fields", [])
         secret = [field["id"] for field in fields if field.get("secret")]
-        return {
-            **found,
-            "inputs": {name: "$encrypted$" if name in secret else value for name, value in found["inputs"].items()},
-        }
+        inputs = {name: "$encrypted$" if name in secret else value for name, value in found["inputs"].items()}
+        return {**found, "inputs": inputs}
 
 
 def find_playbooks(project: Object) -> list[str]:
     """Return the playbooks that AWX finds in a project. The project's URL must be a directory here."""
     here = Path(urlsplit(project["scm_url"]).path)
-    return [
-        str(path.relative_to(here)) for path in here.rglob("*.yml") if PLAYBOOK.search(path.read_text(encoding="utf-8"))
-    ]
+    return [str(path.relative_to(here)) for path in here.rglob("*.yml") if PLAYBOOK.search(path.read_text("utf-8"))]
 
 
-@contextmanager
-def serving(controller: Controller) -> Iterator[str]:
-    """Serve the API on 127.0.0.1 and yield its URL."""
+def serve_api(controller: Controller) -> AbstractContextManager[str]:
+    """Serve the API on 127.0.0.1 until the end of the block, which gets its URL."""
 
     class Handler(BaseHTTPRequestHandler):
         def answer(self) -> None:
@@ -275,15 +238,4 @@ def serving(controller: Controller) -> Iterator[str]:
 
         do_GET = do_POST = do_PATCH = do_DELETE = answer
 
-        def log_message(self, *_: object) -> None:
-            """Print nothing."""
-
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    thread = threading.Thread(target=server.serve_forever, daemon=True)
-    thread.start()
-    try:
-        yield f"http://127.0.0.1:{server.server_port}"
-    finally:
-        server.shutdown()
-        server.server_close()
-        thread.join()
+    return serving(Handler)

@@ -102,9 +102,7 @@ def extra_vars(
     strange = set(answers) - {question["variable"] for question in questions}
     if wrong or strange:
         raise ValueError("; ".join([*wrong, *(f"{name} is not asked" for name in sorted(strange))]))
-    defaults = {
-        question["variable"]: question["default"] for question in questions if question.get("default") is not None
-    }
+    defaults = {item["variable"]: item["default"] for item in questions if item.get("default") is not None}
     taken = {question["variable"] for question in questions if not explain_invalid_answer(question, defaults)}
     return {**template, **{name: value for name, value in defaults.items() if name in taken}, **answers}
 

@@ -18,6 +18,8 @@ sys.path.insert(0, str(Path(__file__).parent))
 import controller as awx
 import surveys
 
+from background import output_of
+
 REPO = Path(__file__).resolve().parents[3]
 LAB = REPO / ".lab"
 EXAMPLES = REPO / "examples" / "awx"
@@ -37,14 +39,11 @@ def collections():
     if not place.is_dir():
         parts = place.with_name(f"{PACKAGE}.{os.getpid()}")
         parts.mkdir(parents=True)
-        subprocess.run(
-            [sys.executable, "-m", "pip", "download", "-q", "--no-deps", "--dest", parts, PACKAGE], check=True
-        )
+        output_of(sys.executable, "-m", "pip", "download", "--no-deps", "--dest", parts, PACKAGE, seconds=900)
         wheel = next(parts.glob("*.whl"))
         with zipfile.ZipFile(wheel) as content:
-            content.extractall(
-                parts, [name for name in content.namelist() if name.startswith("ansible_collections/awx/")]
-            )
+            names = [name for name in content.namelist() if name.startswith("ansible_collections/awx/")]
+            content.extractall(parts, names)
         wheel.unlink()
         parts.rename(place)
     return place
@@ -54,12 +53,8 @@ def test_awx_accepts_every_job_template():
     playbooks = awx.find_playbooks({"scm_url": (EXAMPLES / "project").as_uri()})
     assert DATA["kaiwudb_awx_renewal"]["playbook"] in playbooks
     for template in (*DATA["kaiwudb_awx_job_templates"], DATA["kaiwudb_awx_workflow"]):
-        assert (
-            surveys.explain_invalid_survey(
-                {"name": template["name"], "description": template["description"], "spec": template["survey"]}
-            )
-            == ""
-        )
+        survey = {"name": template["name"], "description": template["description"], "spec": template["survey"]}
+        assert surveys.explain_invalid_survey(survey) == ""
         assert "playbook" not in template or template["playbook"] in playbooks
 
 
@@ -78,7 +73,7 @@ def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(colle
     }  # fmt: skip
     argv = [BIN / "ansible-playbook", "-vvv", EXAMPLES / "configure.yml", "--extra-vars", json.dumps(said)]
     there = awx.Controller()
-    with awx.serving(there) as url:
+    with awx.serve_api(there) as url:
         environment = {
             **os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "ANSIBLE_COLLECTIONS_PATH": str(collections), "ANSIBLE_HOME": str(tmp_path),
             "ANSIBLE_PIPELINING": "true", "ANSIBLE_NOCOLOR": "1", "CONTROLLER_HOST": url, "CONTROLLER_OAUTH_TOKEN": awx.TOKEN,
@@ -97,11 +92,9 @@ def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(colle
         assert there.writes[written:] == []
 
         many = (REPO / "docs" / "en" / "many-clusters.md").read_text()
-        words = [
-            word.replace("deploy", "upgrade")
-            for word in shlex.split(re.findall(r"^ansible localhost .*awx.*$", many, re.MULTILINE)[0])
-        ]
-        subprocess.run([BIN / words[0], *words[1:]], env=environment, check=True, timeout=120)
+        command = re.findall(r"^ansible localhost .*awx.*$", many, re.MULTILINE)[0]
+        words = shlex.split(command.replace("deploy", "upgrade"))
+        output_of(BIN / words[0], *words[1:], env=environment)
         assert there.named("job_templates", "KaiwuDB upgrade")["job_slice_count"] == 4
 
     organization = there.named("organizations", "Databases")

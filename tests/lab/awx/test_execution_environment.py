@@ -6,34 +6,27 @@ import os
 import re
 import shlex
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+from background import output_of
+
 REPO = Path(__file__).resolve().parents[3]
 BUILDER = Path(sys.executable).parent / "ansible-builder"
 
 
-def run_ansible_builder(*words, cwd):
-    done = subprocess.run(
-        [BUILDER, *map(str, words)], cwd=cwd, capture_output=True, text=True, timeout=120, check=False
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
+def create_build_context(awx, context):
+    """Let ansible-builder write the files from which an image is built, and return the Containerfile."""
+    words = ("create", "--context", context, "--output-filename", "Containerfile")
+    output_of(BUILDER, *words, cwd=awx / "execution-environment")
+    return (context / "Containerfile").read_text()
 
 
 def test_execution_environment_example_is_a_valid_build_context(tmp_path):
-    run_ansible_builder(
-        "create",
-        "--context",
-        tmp_path,
-        "--output-filename",
-        "Containerfile",
-        cwd=REPO / "examples" / "awx" / "execution-environment",
-    )
+    assert "ansible-runner" in create_build_context(REPO / "examples" / "awx", tmp_path)
     assert "kaiwudb.kubernetes" in (tmp_path / "_build" / "requirements.yml").read_text()
-    assert "ansible-runner" in (tmp_path / "Containerfile").read_text()
 
 
 def test_ansible_builder_finds_the_python_requirements_of_the_collection(tmp_path):
@@ -41,13 +34,9 @@ def test_ansible_builder_finds_the_python_requirements_of_the_collection(tmp_pat
     parent.mkdir(parents=True)
     (parent / "kubernetes").symlink_to(REPO)
     found = tmp_path / "packages.txt"
-    run_ansible_builder("introspect", tmp_path, "--write-pip", found, cwd=tmp_path)
-    assert {line.partition(">=")[0] for line in found.read_text().splitlines() if line} == {
-        "boto3",
-        "cryptography",
-        "kubernetes",
-        "psycopg[binary]",
-    }
+    output_of(BUILDER, "introspect", tmp_path, "--write-pip", found, cwd=tmp_path)
+    packages = {line.partition(">=")[0] for line in found.read_text().splitlines() if line}
+    assert packages == {"boto3", "cryptography", "kubernetes", "psycopg[binary]"}
 
 
 @pytest.mark.parametrize("source", ["file", pytest.param("git", marks=pytest.mark.thorough)])
@@ -59,34 +48,13 @@ def test_collection_can_be_installed_from_each_documented_source(source, tmp_pat
     lines = re.findall(r"^  # (- .*)$", requirements.read_text(), re.MULTILINE)
     line = next(line for line in lines if f"type: {source}" in line)
     if source == "file":
-        command = [galaxy, "collection", "build", "--output-path", requirements.parent, REPO]
-        subprocess.run(command, check=True, capture_output=True, timeout=120)
-    requirements.write_text(
-        "collections:\n  " + re.sub(r"https:\S+\.git, (.*), version: main", rf"{REPO.as_uri()}, \1", line)
-    )
-    context = tmp_path / "context"
-    run_ansible_builder(
-        "create", "--context", context, "--output-filename", "Containerfile", cwd=awx / "execution-environment"
-    )
-    (install,) = re.findall(
-        r"^RUN \S+ (ansible-galaxy collection install .*) --collections-path",
-        (context / "Containerfile").read_text(),
-        re.MULTILINE,
-    )
-    words = [word for word in shlex.split(install)[1:] if not word.startswith("$")]
-    done = subprocess.run(
-        [galaxy, *words, "--collections-path", tmp_path],
-        cwd=context / "_build",
-        env={
-            **os.environ,
-            "ANSIBLE_COLLECTIONS_PATH": str(tmp_path),
-            "ANSIBLE_HOME": str(tmp_path / "home"),
-            "PYTHONPATH": "",  # otherwise the collection under test would count as installed
-        },  # like in a new image
-        capture_output=True,
-        text=True,
-        timeout=180,
-        check=False,
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
+        output_of(galaxy, "collection", "build", "--output-path", requirements.parent, REPO)
+    line = re.sub(r"https:\S+\.git, (.*), version: main", rf"{REPO.as_uri()}, \1", line)
+    requirements.write_text(f"collections:\n  {line}")
+    containerfile = create_build_context(awx, tmp_path / "context")
+    (install,) = re.findall(r"(?m)^RUN \S+ ansible-galaxy (collection install .*) --collections-path", containerfile)
+    words = [word for word in shlex.split(install) if not word.startswith("$")]
+    # As in a new image. With the PYTHONPATH of the tests, the collection would count as installed.
+    empty = {"ANSIBLE_COLLECTIONS_PATH": str(tmp_path), "ANSIBLE_HOME": str(tmp_path / "home"), "PYTHONPATH": ""}
+    output_of(galaxy, *words, "--collections-path", tmp_path, cwd=tmp_path / "context/_build", env=os.environ | empty)
     assert (tmp_path / "ansible_collections/kaiwudb/kubernetes/playbooks/deploy.yml").is_file()

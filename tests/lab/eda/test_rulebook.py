@@ -10,13 +10,12 @@ import os
 import re
 import secrets
 import shutil
-import signal
 import socket
 import subprocess
 import sys
 import urllib.request
 from collections import Counter
-from contextlib import suppress
+from contextlib import ExitStack
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
@@ -27,11 +26,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import CertificateAndKey
 
 REPO = Path(__file__).resolve().parents[3]
-sys.path[:0] = [str(REPO / "tests" / part) for part in ("integration/kind", "bench")]
-import kindlab  # noqa: E402
-from disks import GrowingDisks  # noqa: E402
-from measure import list_process_tree  # noqa: E402
+sys.path.insert(0, str(REPO / "tests" / "integration" / "kind"))
+from disks import growing_disks  # noqa: E402
+from kindlab import IMAGE, INFO, temporary_place, until  # noqa: E402
 
+from background import running  # noqa: E402
 from local.cluster import reserve_port  # noqa: E402
 
 EXAMPLE = REPO / "examples" / "eda"
@@ -40,94 +39,49 @@ RULEBOOK, ALERTMANAGER = os.environ.get("KAIWUDB_RULEBOOK", ""), shutil.which("p
 NAME, GROWING, TOKEN = "orders", "meters", secrets.token_hex(8)
 
 
-class Lab:
+class Lab(ExitStack):
     """A secure cluster, a running rulebook, and an Alertmanager that repeats its alerts every few seconds."""
 
     def __init__(self, place, home):
+        super().__init__()
         self.place, self.home, self.log = place, home, home / "rulebook.log"
-        self.held = [reserve_port(), reserve_port()]
-        self.alerts, self.hook = (port.getsockname()[1] for port in self.held)
-        self.running = []
+        self.alerts, self.hook = (self.enter_context(reserve_port()).getsockname()[1] for _port in range(2))
+        self.env = place.environment(ALERTS_TOKEN=TOKEN)
+        self.env["PATH"] = f"{Path(RULEBOOK).parent}:{self.env['PATH']}"
+        del self.env["ANSIBLE_PYTHON_INTERPRETER"]
 
     def begin(self):
-        assert not (made := self.place.run(NAME, security="generated")).failed, made.output[-3000:]
+        self.place.good(NAME, security="generated")
         here = self.home / "eda"
         shutil.copytree(EXAMPLE, here)
         text = (here / "rulebook.yml").read_text()
         (here / "rulebook.yml").write_text(text.replace("port: 5000", f"port: {self.hook}"))
         options = {f"kaiwudb_{name}": value for name, value in self.place.defaults.items()}
         options["kaiwudb_security"] = "generated"
-        (here / "inventory.yml").write_text(
-            json.dumps({"kaiwudb": {"hosts": {NAME: options, GROWING: {"kaiwudb_namespace": self.place.namespace}}}})
-        )
-        env = self.place.environment(ALERTS_TOKEN=TOKEN)
-        env["PATH"] = f"{Path(RULEBOOK).parent}:{env['PATH']}"
-        env.pop("ANSIBLE_PYTHON_INTERPRETER")
-        self.env = env
-        self._start(
-            [RULEBOOK, "--rulebook", "rulebook.yml", "--inventory", "inventory.yml", "--env-vars", "ALERTS_TOKEN"],
-            self.log,
-            cwd=here,
-            env=env,
-        )
+        hosts = {NAME: options, GROWING: {"kaiwudb_namespace": self.place.namespace}}
+        (here / "inventory.yml").write_text(json.dumps({"kaiwudb": {"hosts": hosts}}))
+        argv = [RULEBOOK, "--rulebook", "rulebook.yml", "--inventory", "inventory.yml", "--env-vars", "ALERTS_TOKEN"]
+        self.enter_context(running(argv, self.log, cwd=here, env=self.env))
 
         told = "\n".join(line.removeprefix("#   ") for line in text.splitlines() if line.startswith("#   "))
         config = yaml.safe_load(told[told.index("receivers:") :])
         hook = config["receivers"][0]["webhook_configs"][0]
         hook["url"] = hook["url"].replace("rulebook.example.com:5000", f"127.0.0.1:{self.hook}")
         hook["http_config"]["authorization"]["credentials"] = TOKEN
-        config["route"] = {
-            "receiver": "kaiwudb",
-            "group_by": ["alertname"],
-            "group_wait": "0s",
-            "group_interval": "5s",
-            "repeat_interval": "5s",
-        }
+        often = {"group_wait": "0s", "group_interval": "5s", "repeat_interval": "5s"}
+        config["route"] = {"receiver": "kaiwudb", "group_by": ["alertname"], **often}
         (self.home / "alertmanager.yml").write_text(yaml.safe_dump(config))
-        words = [
-            f"--config.file={self.home}/alertmanager.yml",
-            f"--storage.path={self.home}/alertmanager",
-            "--cluster.listen-address=",
-        ]
-        self._start(
-            [str(ALERTMANAGER), *words, f"--web.listen-address=127.0.0.1:{self.alerts}"], self.home / "alertmanager.log"
-        )
+        files = (f"--config.file={self.home}/alertmanager.yml", f"--storage.path={self.home}/alertmanager")
+        argv = [ALERTMANAGER, *files, "--cluster.listen-address=", f"--web.listen-address=127.0.0.1:{self.alerts}"]
+        self.enter_context(running(argv, self.home / "alertmanager.log"))
         for port in (self.hook, self.alerts):
-            kindlab.until(
-                f"port {port} answers", lambda port=port: socket.socket().connect_ex(("127.0.0.1", port)) == 0, 120
-            )
-
-    def _start(self, argv, log, **options):
-        with log.open("wb") as file:
-            self.running.append(
-                subprocess.Popen(
-                    argv,
-                    stdin=subprocess.DEVNULL,
-                    stdout=file,
-                    stderr=subprocess.STDOUT,
-                    **options,
-                )
-            )
-
-    def end(self):
-        """Kill the processes, including playbooks that still run."""
-        for process in self.running:
-            for pid in list_process_tree(process.pid):
-                with suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)
-            process.wait()
-        for port in self.held:
-            port.close()
+            until(f"port {port} answers", lambda port=port: socket.socket().connect_ex(("127.0.0.1", port)) == 0, 120)
 
     def fire(self, alert, *pods, cluster=NAME):
         """Send an alert to Alertmanager like Prometheus, once for each of the pods."""
         rule = next(rule for rule in RULES if rule["alert"] == alert)
-        labels = {
-            "alertname": alert,
-            **rule["labels"],
-            "namespace": self.place.namespace,
-            "app_kubernetes_io_instance": cluster,
-        }
+        about = {"namespace": self.place.namespace, "app_kubernetes_io_instance": cluster}
+        labels = {"alertname": alert, **rule["labels"], **about}
         fired = [
             {"labels": {**labels, **({"instance": pod} if pod else {})}, "annotations": rule["annotations"]}
             for pod in pods or ("",)
@@ -143,40 +97,28 @@ class Lab:
         return int(told[""]) - int(told["_failed"])
 
     def said(self, pattern, seconds):
-        """Wait until the rulebook's output matches a pattern, and return the output."""
+        """Wait until the rulebook's output matches a pattern."""
         try:
-            kindlab.until(pattern, lambda: re.search(pattern, self.log.read_text(errors="replace")), seconds, 1)
+            until(pattern, lambda: re.search(pattern, self.log.read_text(errors="replace")), seconds, 1)
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.log.read_text(errors='replace')[-4000:]}") from error
-        return self.log.read_text(errors="replace")
 
 
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory):
-    why = (
-        "ansible-rulebook and prometheus-alertmanager are needed"
-        if not (RULEBOOK and ALERTMANAGER)
-        else kindlab.explain_unusable_cluster()
-    )
-    if why:
-        pytest.skip(why)
-    place = kindlab.Place(tmp_path_factory.mktemp("place"))
-    mine = Lab(place, tmp_path_factory.mktemp("eda"))
-    try:
+    if not (RULEBOOK and ALERTMANAGER):
+        pytest.skip("ansible-rulebook and prometheus-alertmanager are needed")
+    with temporary_place(tmp_path_factory.mktemp("place")) as place, Lab(place, tmp_path_factory.mktemp("eda")) as mine:
         mine.begin()
         yield mine
-    finally:
-        mine.end()
-        place.clean()
 
 
 def test_alert_about_an_expiring_certificate_renews_it(lab):
     ca = lab.place.secret(f"{NAME}-ca")
     asked = {"name": NAME, "namespace": lab.place.namespace, "cluster_domain": "cluster.local", "certificate_days": 365}
     made = datetime.now(timezone.utc) - timedelta(days=350)
-    old = certificates.issue_leaf_certificates(
-        SimpleNamespace(**asked), CertificateAndKey(ca["ca.crt"], ca["ca.key"]), made
-    )
+    authority = CertificateAndKey(ca["ca.crt"], ca["ca.key"])
+    old = certificates.issue_leaf_certificates(SimpleNamespace(**asked), authority, made)
     lab.place.patch("secret", f"{NAME}-certificates", {"stringData": old})
     lab.fire("KaiwuDBCertificateExpires", "orders-0", "orders-1", "orders-2")
     lab.said(r"PLAY RECAP", 240)
@@ -189,21 +131,19 @@ def test_node_down_alert_replaces_no_node_whose_machine_works(lab):
 
     def set_pod_image(image, ready):
         lab.place.kubectl("set", "image", f"pod/{pod}", f"kaiwudb={image}")
-        kindlab.until(f"{ready} pods are ready", lambda: lab.place.ready(NAME, ready), 180)
+        until(f"{ready} pods are ready", lambda: lab.place.ready(NAME, ready), 180)
 
     def read_cluster_info():
-        return lab.place.run(NAME, module="kaiwudb.kubernetes.kaiwudb_cluster_info").data["cluster"]
+        return lab.place.run(NAME, module=INFO).data["cluster"]
 
-    kindlab.until("no range lies on one node alone", lambda: read_cluster_info()["ranges_whole"], 120, 1)
+    until("no range lies on one node alone", lambda: read_cluster_info()["ranges_whole"], 120, 1)
     set_pod_image("kwdb-standin:none", 2)
-    kindlab.until(
-        "the engine has noticed, as the alert waits for", lambda: read_cluster_info()["nodes_live"] == 2, 60, 1
-    )
+    until("the engine has noticed, as the alert waits for", lambda: read_cluster_info()["nodes_live"] == 2, 60, 1)
     lab.fire("KaiwuDBNodeDown")
     lab.said(r"It may come back: a person decides|gate process_ended", 240)
     lab.said(r"PLAY RECAP[\s\S]*PLAY RECAP", 60)
     assert lab.place.uids(NAME)[pod] == uid
-    set_pod_image(kindlab.IMAGE, 3)
+    set_pod_image(IMAGE, 3)
 
 
 def test_several_alerts_about_filling_disks_add_only_one_node(lab):
@@ -213,25 +153,20 @@ def test_several_alerts_about_filling_disks_add_only_one_node(lab):
 
 def test_alert_about_a_nearly_full_disk_enlarges_the_volume(lab):
     place, pod = lab.place, f"{GROWING}-0"
-    with GrowingDisks(place.namespace):
-        storage = {
-            "storage": "dynamic",
-            "storage_class": place.namespace,
-            "storage_size": "640Mi",
-            "storage_limit": "1Gi",
-        }
-        place.good(GROWING, single_node=True, local_path=None, **storage)
+    with growing_disks(place.namespace):
+        storage = {"storage": "dynamic", "storage_class": place.namespace, "local_path": None}
+        place.good(GROWING, single_node=True, storage_size="640Mi", storage_limit="1Gi", **storage)
         place.exec(pod, "dd", "if=/dev/zero", "of=/kaiwudb/deploy/kaiwudb-container/other-data", "bs=1M", "count=500")
-        kindlab.until("the database reports its disk", lambda: place.good(GROWING, check=True).steps, 90, 1)
+        until("the database reports its disk", lambda: place.good(GROWING, check=True).steps, 90, 1)
         lab.fire("KaiwuDBDiskAlmostFull", pod, cluster=GROWING)
         lab.said(r"PLAY \[Enlarge[\s\S]*PLAY RECAP", 240)
-        assert place.get("persistentvolumeclaim", f"datadir-{pod}")["status"]["capacity"]["storage"] == "1Gi"
+        assert place.claim(GROWING, 0)["status"]["capacity"]["storage"] == "1Gi"
 
 
 def test_repeated_alert_starts_its_playbook_only_once_a_day(lab):
     """The alerts still fire, and Alertmanager sends them every few seconds."""
     sent = lab.sent()
-    kindlab.until("Alertmanager sends them again", lambda: lab.sent() >= sent + 6, 120)
+    until("Alertmanager sends them again", lambda: lab.sent() >= sent + 6, 120)
     text = lab.log.read_text(errors="replace")
     begun = Counter(re.findall(r"^PLAY \[(Renew|Find the node|Find how many)", text, re.MULTILINE))
     assert begun == {"Renew": 1, "Find the node": 2, "Find how many": 1}  # ansible-rulebook prints failed plays twice

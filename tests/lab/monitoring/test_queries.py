@@ -7,7 +7,7 @@ import re
 import pytest
 
 from local.cluster import Cluster, until
-from monitoring.prometheus import NAME, NAMESPACE, Prometheus, monitoring, static_job
+from monitoring.prometheus import NAME, NAMESPACE, monitoring, run_prometheus, target_labels
 
 # Metrics of Kubernetes, which do not exist here.
 OTHERS = ("kube_statefulset_replicas", "kube_lease_renew_time", "kube_cronjob_")
@@ -19,8 +19,11 @@ def prometheus(kwbase, tmp_path_factory):
     root = tmp_path_factory.mktemp("monitoring")
     with Cluster(kwbase, root / "cluster") as cluster:
         cluster.form(1, 2, 3)
-        nodes = {f"{NAME}-{number - 1}": node.http for number, node in cluster.nodes.items()}
-        with Prometheus(root / "prometheus", [static_job(nodes)]) as prometheus:
+        nodes = [
+            {"targets": [node.http], "labels": target_labels(f"{NAME}-{n - 1}")} for n, node in cluster.nodes.items()
+        ]
+        job = {"job_name": "kaiwudb", "metrics_path": monitoring.PATH, "static_configs": nodes}
+        with run_prometheus(root / "prometheus", job) as prometheus:
             until("all nodes are scraped", lambda: len(prometheus.query("sys_uptime > 0")) == 3, 30)
             for number in cluster.nodes:
                 cluster.sql("select 1", at=number)

@@ -5,16 +5,13 @@
 A scenario changes the metrics of a healthy cluster with three nodes, and names all alerts that fire then.
 """
 
-from __future__ import annotations
-
 import json
-import subprocess
-from dataclasses import dataclass, field, replace
-from typing import Any
+from dataclasses import dataclass
 
 import pytest
 
-from monitoring.prometheus import NAME, NAMESPACE, monitoring, target_labels
+from background import output_of
+from monitoring.prometheus import CLUSTER, NAME, NAMESPACE, monitoring, target_labels
 
 GB, DAY = 10**9, 86400
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
@@ -32,11 +29,21 @@ HEALTHY = {
     "security_certificate_expiration_ca": 0,
     "security_certificate_expiration_node": 0,
 }
-CLUSTER = {"namespace": NAMESPACE, "app_kubernetes_io_instance": NAME}
+DAILY_LOAD = " ".join(f"{load}x1410 {load}+9x30" for load in (0, 270, 540))
+ABSENT_POD = {(metric, PODS[2]): None for metric in HEALTHY} | {"liveness_livenodes": 2}
+LATE_BACKUP = {"kube_lease_renew_time": 3600}
+BEGUN_BACKUP = {"kube_cronjob_status_last_schedule_time": 3600, "kube_cronjob_status_last_successful_time": 60}
 
 
-def pod_labels(pod, **more):
-    return {**target_labels(pod), **more}
+def alert(name, summary, pod=None, labels=None):
+    """Return an expected alert about the cluster or one of its pods, as name, labels and summary."""
+    about = f"{pod} of orders in db" if pod else "orders in db"
+    return f"KaiwuDB{name}", labels or (target_labels(pod) if pod else CLUSTER), f"{about}: {summary}"
+
+
+ONE_DOWN = alert("NodeDown", "1 nodes are down")
+OVERDUE = alert("BackupOverdue", "a new backup is 1h 0m 0s overdue")
+UNSEEN = "Prometheus does not see every live node"
 
 
 @dataclass(frozen=True)
@@ -46,16 +53,14 @@ class Scenario:
     Args:
         changes: metric, or (metric, pod), with its values in promtool's format; None if the series does not exist.
         minutes: time at which the alerts are checked.
-        fires: expected alert -> its labels and its summary.
-        before: a time in minutes at which these alerts must not fire yet.
-        without: beginnings of metrics that do not exist.
+        fires: all alerts that fire then.
+        not_at: an earlier time at which they must not fire yet.
     """
 
-    changes: dict[Any, Any]
+    changes: dict
     minutes: int
-    fires: dict[str, tuple[dict[str, str], str]] = field(default_factory=dict)
-    before: int | None = None
-    without: tuple[str, ...] = ()
+    fires: list | tuple = ()
+    not_at: int | None = None
 
 
 SCENARIOS = {
@@ -66,159 +71,91 @@ SCENARIOS = {
         13,
     ),
     "ranges without a majority": Scenario(
-        {("ranges_unavailable", PODS[0]): 2},
-        2,
-        {"KaiwuDBRangesUnavailable": (CLUSTER, "orders in db: 2 ranges have lost their majority")},
-        0,
+        {("ranges_unavailable", PODS[0]): 2}, 2, [alert("RangesUnavailable", "2 ranges have lost their majority")], 0
     ),
     "nobody leads a range": Scenario(
-        {("requests_slow_lease", PODS[1]): 4},
-        2,
-        {"KaiwuDBNoLeaseholder": (CLUSTER, "orders in db: 4 requests find no leaseholder")},
-        0,
+        {("requests_slow_lease", PODS[1]): 4}, 2, [alert("NoLeaseholder", "4 requests find no leaseholder")], 0
     ),
-    "a pod waits for its Kubernetes node": Scenario(
-        {(metric, PODS[2]): None for metric in HEALTHY} | {"liveness_livenodes": 2},
-        6,
-        {"KaiwuDBNodeDown": (CLUSTER, "orders in db: 1 nodes are down")},
-        4,
-    ),
+    "a pod waits for its Kubernetes node": Scenario(ABSENT_POD, 6, [ONE_DOWN], not_at=4),
     "a pod that does not answer, without kube-state-metrics": Scenario(
-        {(metric, PODS[2]): None for metric in HEALTHY} | {"liveness_livenodes": 2, ("up", PODS[2]): 0},
-        6,
-        {"KaiwuDBNodeDown": (CLUSTER, "orders in db: 1 nodes are down")},
-        4,
-        without=("kube_statefulset_replicas",),
+        ABSENT_POD | {("up", PODS[2]): 0, "kube_statefulset_replicas": None}, 6, [ONE_DOWN], not_at=4
     ),
-    "all nodes are down": Scenario(
-        {**dict.fromkeys(HEALTHY), "up": 0}, 6, {"KaiwuDBNodeDown": (CLUSTER, "orders in db: 3 nodes are down")}, 4
-    ),
+    "all nodes are down": Scenario({**dict.fromkeys(HEALTHY), "up": 0}, 6, [alert("NodeDown", "3 nodes are down")], 4),
     "a node is down for long, and its replicas are not made anew": Scenario(
         {("ranges_underreplicated", PODS[0]): 7, "liveness_livenodes": 2, ("up", PODS[2]): 0},
         61,
-        {
-            "KaiwuDBRangesUnderReplicated": (CLUSTER, "orders in db: 7 ranges lack replicas for an hour"),
-            "KaiwuDBNodeDown": (CLUSTER, "orders in db: 1 nodes are down"),
-        },
-        4,
+        [alert("RangesUnderReplicated", "7 ranges lack replicas for an hour"), ONE_DOWN],
+        not_at=4,
     ),
     "a range that is never copied": Scenario(
         {("ranges_underreplicated", PODS[0]): 1},
         61,
-        {"KaiwuDBRangesDoNotMove": (CLUSTER, "orders in db: 1 ranges lack replicas, although all nodes are live")},
-        19,
+        [alert("RangesDoNotMove", "1 ranges lack replicas, although all nodes are live")],
+        not_at=19,
     ),
     "a node that is killed every 21 minutes": Scenario(
         {("sys_uptime", PODS[1]): " ".join(["0+60x20"] * 10)},
         90,
-        {"KaiwuDBNodeRestarts": (pod_labels(PODS[1]), "orders-1 of orders in db: restarted 4 times within six hours")},
-        83,
+        [alert("NodeRestarts", "restarted 4 times within six hours", PODS[1])],
+        not_at=83,
     ),
     "an upgrade, and two changes of options on the same day": Scenario({"sys_uptime": " ".join(["0+60x60"] * 4)}, 200),
     "little room": Scenario(
-        {("capacity_available", PODS[1]): 50 * GB},
-        6,
-        {"KaiwuDBDiskAlmostFull": (pod_labels(PODS[1]), "orders-1 of orders in db: 5% of the disk is free")},
-        4,
+        {("capacity_available", PODS[1]): 50 * GB}, 6, [alert("DiskAlmostFull", "5% of the disk is free", PODS[1])], 4
     ),
     "a disk that is full in three days": Scenario(
         {("capacity_available", PODS[1]): f"{400 * GB}x99 {400 * GB}-{GB // 10}x480"},
         420,
-        {"KaiwuDBDiskFillsUp": (pod_labels(PODS[1]), "orders-1 of orders in db: the disk is full in 2d 21h 0m 0s")},
-        390,
+        [alert("DiskFillsUp", "the disk is full in 2d 21h 0m 0s", PODS[1])],
+        not_at=390,
     ),
     "an import into an empty cluster": Scenario({"capacity_available": f"{950 * GB}-{GB}x300"}, 300),
     "devices that fall silent after two days": Scenario(
         {"sql_insert_count": f"0+600x{2 * DAY // 60} {1200 * DAY // 60}x60"},
         2 * DAY // 60 + 37,
-        {"KaiwuDBWritesStopped": (CLUSTER, "orders in db: nothing has been written for half an hour")},
-        2 * DAY // 60 + 25,
+        [alert("WritesStopped", "nothing has been written for half an hour")],
+        not_at=2 * DAY // 60 + 25,
     ),
-    "a table that is loaded every night": Scenario(
-        {"sql_insert_count": " ".join(f"{load}x1410 {load}+9x30" for load in (0, 270, 540))}, 2 * DAY // 60 + 1000
-    ),
+    "a table that is loaded every night": Scenario({"sql_insert_count": DAILY_LOAD}, 2 * DAY // 60 + 1000),
     "a clock that is behind": Scenario(
         {("clock_offset_meannanos", PODS[0]): -250_000_000},
         6,
-        {"KaiwuDBClocksApart": (pod_labels(PODS[0]), "orders-0 of orders in db: its clock is 250ms from the others")},
-        4,
+        [alert("ClocksApart", "its clock is 250ms from the others", PODS[0])],
+        not_at=4,
     ),
     "a certificate near its end": Scenario(
         {"security_certificate_expiration_ca": 3650 * DAY, ("security_certificate_expiration_node", PODS[0]): 20 * DAY},
         120,
-        {
-            "KaiwuDBCertificateExpires": (
-                {**CLUSTER, "instance": PODS[0]},
-                "orders-0 of orders in db: a certificate ends in 19d 22h 0m 0s",
-            )
-        },
-        58,
+        [alert("CertificateExpires", "a certificate ends in 19d 22h 0m 0s", PODS[0], {**CLUSTER, "instance": PODS[0]})],
+        not_at=58,
     ),
-    "no backup since": Scenario(
-        {"kube_lease_renew_time": 3600},
-        120,
-        {"KaiwuDBBackupOverdue": (CLUSTER, "orders in db: a new backup is 1h 0m 0s overdue")},
-        68,
-    ),
-    "no backup since, but a schedule": Scenario({"kube_lease_renew_time": 3600, "kube_cronjob_created": 30}, 120),
+    "no backup since": Scenario(LATE_BACKUP, 120, [OVERDUE], not_at=68),
+    "no backup since, but a schedule": Scenario(LATE_BACKUP | {"kube_cronjob_created": 30}, 120),
     "no backup since, but a schedule for some tables": Scenario(
-        {"kube_lease_renew_time": 3600, "kube_cronjob_annotations": 1},
-        120,
-        {"KaiwuDBBackupOverdue": (CLUSTER, "orders in db: a new backup is 1h 0m 0s overdue")},
-        68,
+        LATE_BACKUP | {"kube_cronjob_annotations": 1}, 120, [OVERDUE], not_at=68
     ),
     "a scheduled backup that failed": Scenario(
-        {
-            "kube_cronjob_status_last_schedule_time": 3600,
-            "kube_cronjob_status_last_successful_time": 60,
-            "kube_lease_renew_time": 3600,
-        },
+        BEGUN_BACKUP | LATE_BACKUP,
         120,
-        {"KaiwuDBBackupFailed": (CLUSTER, "orders in db: the backup that was due 1h 0m 0s ago failed, or never began")},
-        0,
+        [alert("BackupFailed", "the backup that was due 1h 0m 0s ago failed, or never began")],
+        not_at=0,
     ),
-    "a scheduled backup that still runs": Scenario(
-        {
-            "kube_cronjob_status_last_schedule_time": 3600,
-            "kube_cronjob_status_last_successful_time": 60,
-            "kube_cronjob_status_active": 1,
-        },
-        120,
-    ),
+    "a scheduled backup that still runs": Scenario(BEGUN_BACKUP | {"kube_cronjob_status_active": 1}, 120),
     "a schedule that nobody keeps": Scenario(
-        {
-            "kube_cronjob_next_schedule_time": 3600,
-            "kube_cronjob_status_last_schedule_time": 30,
-            "kube_cronjob_status_last_successful_time": 60,
-        },
+        BEGUN_BACKUP | {"kube_cronjob_next_schedule_time": 3600, "kube_cronjob_status_last_schedule_time": 30},
         140,
-        {
-            "KaiwuDBBackupFailed": (
-                CLUSTER,
-                "orders in db: the backup that was due 1h 20m 0s ago failed, or never began",
-            )
-        },
-        115,
+        [alert("BackupFailed", "the backup that was due 1h 20m 0s ago failed, or never began")],
+        not_at=115,
     ),
-    "a live node that Prometheus does not reach": Scenario(
-        {("up", PODS[1]): 0},
-        11,
-        {"KaiwuDBNotScraped": (CLUSTER, "orders in db: Prometheus does not see every live node")},
-        9,
-    ),
+    "a live node that Prometheus does not reach": Scenario({("up", PODS[1]): 0}, 11, [alert("NotScraped", UNSEEN)], 9),
     "a cluster that playbook stop has stopped, with an old backup": Scenario(
         {**dict.fromkeys(HEALTHY), "kube_statefulset_replicas": 0, "kube_lease_renew_time": 60}, 480
     ),
     "no node that Prometheus knows of": Scenario(
         dict.fromkeys(HEALTHY),
         11,
-        {
-            "KaiwuDBNotScraped": (
-                {**CLUSTER, "app_kubernetes_io_name": "kaiwudb"},
-                "orders in db: Prometheus does not see every live node",
-            )
-        },
-        9,
+        [alert("NotScraped", UNSEEN, labels={**CLUSTER, "app_kubernetes_io_name": "kaiwudb"})],
+        not_at=9,
     ),
 }
 
@@ -243,61 +180,45 @@ def build_series(scenario):
         found[f"{metric}{format_labels(about)}"] = value
     for pod in PODS:
         for metric, healthy in HEALTHY.items():
-            found[f"{metric}{format_labels(pod_labels(pod))}"] = scenario.changes.get(
-                (metric, pod), scenario.changes.get(metric, healthy)
-            )
-    theirs = {**pod_labels(PODS[0]), "namespace": "other"}
-    found |= {
-        f"up{format_labels(theirs)}": 1,
-        f"liveness_livenodes{format_labels(theirs)}": 3,
-        f"ranges_unavailable{format_labels(theirs)}": 9,
-    }
+            values = scenario.changes.get((metric, pod), scenario.changes.get(metric, healthy))
+            found[f"{metric}{format_labels(target_labels(pod))}"] = values
+    theirs = format_labels({**target_labels(PODS[0]), "namespace": "other"})
+    found |= {f"up{theirs}": 1, f"liveness_livenodes{theirs}": 3, f"ranges_unavailable{theirs}": 9}
     return [
         {"series": name, "values": values if isinstance(values, str) else f"{values}x{max(600, scenario.minutes)}"}
         for name, values in found.items()
-        if values is not None and not name.startswith(scenario.without or "-")
+        if values is not None
     ]
 
 
-def build_alert_tests(scenario):
-    tests = []
-    for alert in monitoring.ALERTS:
+def check_alerts(directory, rules, series, scenario, only=None):
+    """Check with promtool that exactly the scenario's alerts fire. `only` is the name of the one alert to look at."""
+    tests, fires = [], {name: (labels, summary) for name, labels, summary in scenario.fires}
+    for rule in (rule for rule in monitoring.ALERTS if only in (None, rule.name)):
         fired = []
-        if alert.name in scenario.fires:
-            labels, summary = scenario.fires[alert.name]
-            notes = {"summary": summary, "description": f"{alert.means} {alert.todo}"}
-            fired = [{"exp_labels": {**labels, "severity": alert.severity}, "exp_annotations": notes}]
-        tests.append({"alertname": alert.name, "eval_time": f"{scenario.minutes}m", "exp_alerts": fired})
-        if fired and scenario.before is not None:
-            tests.append({"alertname": alert.name, "eval_time": f"{scenario.before}m", "exp_alerts": []})
-    return tests
-
-
-def run_promtool(directory, rules, played, tests):
-    """Test the rules with promtool."""
-    test = {"interval": "1m", "input_series": played, "alert_rule_test": tests}
+        if rule.name in fires:
+            labels, summary = fires[rule.name]
+            notes = {"summary": summary, "description": f"{rule.means} {rule.todo}"}
+            fired = [{"exp_labels": {**labels, "severity": rule.severity}, "exp_annotations": notes}]
+        tests.append({"alertname": rule.name, "eval_time": f"{scenario.minutes}m", "exp_alerts": fired})
+        if fired and scenario.not_at is not None:
+            tests.append({"alertname": rule.name, "eval_time": f"{scenario.not_at}m", "exp_alerts": []})
+    test = {"interval": "1m", "input_series": series, "alert_rule_test": tests}
     whole = {"rule_files": ["rules.yml"], "evaluation_interval": "1m", "tests": [test]}
     (directory / "rules.yml").write_text(json.dumps(rules), encoding="utf-8")  # JSON is YAML
     (directory / "test.yml").write_text(json.dumps(whole), encoding="utf-8")
-    done = subprocess.run(
-        ["promtool", "test", "rules", directory / "test.yml"], capture_output=True, text=True, check=False
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
+    output_of("promtool", "test", "rules", directory / "test.yml", seconds=600)
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_each_scenario_fires_exactly_the_expected_alerts(name, tmp_path):
-    run_promtool(
-        tmp_path,
-        monitoring.build_alert_rules(NAMESPACE, NAME),
-        build_series(SCENARIOS[name]),
-        build_alert_tests(SCENARIOS[name]),
-    )
+    scenario = SCENARIOS[name]
+    check_alerts(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), build_series(scenario), scenario)
 
 
 def test_every_alert_is_covered_by_a_test_scenario():
-    fired = {name for scenario in SCENARIOS.values() for name in scenario.fires}
-    assert fired == {alert.name for alert in monitoring.ALERTS}
+    fired = {name for scenario in SCENARIOS.values() for name, _labels, _summary in scenario.fires}
+    assert fired == {rule.name for rule in monitoring.ALERTS}
 
 
 def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path):
@@ -305,14 +226,10 @@ def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path):
 
     An alert says which cluster it is about.
     """
-    healthy, name = SCENARIOS["healthy"], "KaiwuDBRangesUnavailable"
-    theirs = ({**CLUSTER, "namespace": "other"}, "orders in other: 9 ranges have lost their majority")
-    fired = [
-        item
-        for item in build_alert_tests(replace(healthy, minutes=2, fires={name: theirs}))
-        if item["alertname"] == name
-    ]
-    run_promtool(tmp_path, monitoring.build_alert_rules(), build_series(healthy), fired)
+    name = "KaiwuDBRangesUnavailable"
+    theirs = (name, {**CLUSTER, "namespace": "other"}, "orders in other: 9 ranges have lost their majority")
+    series = build_series(SCENARIOS["healthy"])
+    check_alerts(tmp_path, monitoring.build_alert_rules(), series, Scenario({}, 2, [theirs]), name)
 
 
 def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path):
@@ -327,6 +244,5 @@ def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path):
             {**item, "series": item["series"].replace("{", f'{{cluster="{kubernetes}",')}
             for item in build_series(scenario)
         ]
-    theirs = ({**CLUSTER, "cluster": "jinan"}, "orders in db of jinan: 1 nodes are down")
-    fired = [item for item in build_alert_tests(Scenario({}, 6, {name: theirs})) if item["alertname"] == name]
-    run_promtool(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), found, fired)
+    theirs = (name, {**CLUSTER, "cluster": "jinan"}, "orders in db of jinan: 1 nodes are down")
+    check_alerts(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), found, Scenario({}, 6, [theirs]), name)
