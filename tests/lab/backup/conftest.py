@@ -8,25 +8,33 @@ from __future__ import annotations
 
 import contextlib
 import itertools
-from collections.abc import Callable, Iterator
+import random
+import threading
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
+    changed_rows,
     loading,
     restore,
     restore_plan,
     table_csv,
     take,
+    unchanged_slices,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Destination, Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.psycopg_session import WireSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
+from background import in_background
 from local.cluster import Cluster
 
 
@@ -56,9 +64,11 @@ class ClusterUnderTest:
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.stand_in = (
-            "stand-in" in cluster.cli("sql", "-e", "SHOW BACKUP 'x'").stderr
-        )  # the stand-in for the product mentions itself in this error
+        self.stand_in = "stand-in" in cluster.cli("sql", "-e", "SHOW BACKUP 'x'").stderr  # it says so in this error
+
+    def require_product(self, feature: str) -> None:
+        if self.stand_in:
+            pytest.skip(f"the stand-in has no {feature}: run it on the product, --kwbase=PATH")
 
     def port_forward(self, _namespace: str, pod: str, _port: int, *, bind: object = None) -> LocalAddress:
         return LocalAddress(self.cluster.nodes[int(pod)].sql)
@@ -78,6 +88,42 @@ class ClusterUnderTest:
             for statement in statements:
                 rows = retrying_session.run_sql(statement)
         return rows
+
+    def value(self, query: str) -> Any:
+        """Return the only value of a query's only row."""
+        [row] = self.run(query)
+        [value] = row.values()
+        return value
+
+    def create_database(self, name: str, *tables: str, rows: int = 130) -> None:
+        """Create a database with tables that have the rows (1, 'row 1'), (2, 'row 2') and so on."""
+        self.run(f"CREATE DATABASE {name}")
+        for table in tables:
+            self.run(
+                f"CREATE TABLE {name}.{table} (id INT8 PRIMARY KEY, text STRING)",
+                f"INSERT INTO {name}.{table} SELECT i, 'row ' || i::STRING FROM generate_series(1, {rows}) AS g(i)",
+            )
+
+    @contextlib.contextmanager
+    def writing(self, turn: Callable[..., object], workers: Iterable[int]) -> Iterator[list[str]]:
+        """Let each worker repeat C(turn(run, worker, chance)) in a session of its own. Yield the errors so far.
+
+        C(run) runs a statement, and C(chance) is the worker's random generator. After an error it opens a new session.
+        """
+        failures: list[str] = []
+
+        def write(worker: int, over: threading.Event) -> None:
+            chance = random.Random(worker)
+            while not over.is_set():
+                try:
+                    with self.session(worker) as session:
+                        while not over.is_set():
+                            turn(lambda text: session.run(Statement(0, text), None), worker, chance)
+                except SqlError as error:
+                    failures.append(str(error))
+
+        with in_background(*(partial(write, worker) for worker in workers)):
+            yield failures
 
     def back_up(self, place: Destination, say: Callable[[str], None] = print, **wanted: Any) -> Backup:
         asked = take.BackupRequest({"name": "orders", "namespace": "shop"}, **wanted)
@@ -124,6 +170,12 @@ def place(tmp_path: Path) -> Directory:
 @pytest.fixture(autouse=True)
 def use_small_slices(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 50)
+
+
+@pytest.fixture
+def small_row_groups(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
+    monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
 
 
 _NUMBERS = itertools.count(1)

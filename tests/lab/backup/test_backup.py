@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A backup has all rows as of one moment, whatever is written, killed or lost meanwhile, and a restore returns them unchanged."""
 
+import csv
+import gzip
 import io
 import itertools
 import json
-import random
 import threading
 import time
 from collections import Counter
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import asdict, replace
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
@@ -18,9 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import parse_past_moment
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
 from backup.conftest import Killed
@@ -72,44 +71,21 @@ class Traffic:
 
     def __init__(self, live, databases):
         self.live, self.databases = live, databases
-        self.whole = not live.stand_in
-        self.done, self.failures = 0, list[str]()
-        self._over = threading.Event()
-        self._threads = [
-            threading.Thread(target=self._transfer_until_stopped, args=(worker,), daemon=True) for worker in (1, 2)
-        ]
+        self.done, self.failures, self._numbers = 0, [], itertools.count()
 
     @property
     def max_incomplete_transfers(self):
-        """How many transfers may be incomplete at any moment: none for the product, one for each worker and lost session of the stand-in."""
-        return 0 if self.whole else len(self._threads) + len(self.failures)
+        """How many transfers may be incomplete: for the stand-in, one for each worker and each lost session."""
+        return 2 + len(self.failures) if self.live.stand_in else 0
 
-    def __enter__(self):
-        for thread in self._threads:
-            thread.start()
-        end = time.monotonic() + 30
-        while self.done < 20:
-            assert time.monotonic() < end, f"nothing moves: {self.failures[-1:]}"
-            time.sleep(0.05)
-        return self
+    @contextmanager
+    def running(self):
+        with self.live.writing(self._transfer, (1, 2)) as self.failures:
+            until("money moves", lambda: self.done >= 20, 30, 0.05)
+            yield self
 
-    def __exit__(self, *_exc):
-        self._over.set()
-        for thread in self._threads:
-            thread.join(60)
-
-    def _transfer_until_stopped(self, worker):
-        chance, numbers = random.Random(worker), itertools.count(worker * 10_000_000)
-        while not self._over.is_set():
-            try:
-                with self.live.session(worker) as session:
-                    while not self._over.is_set():
-                        self._transfer(session, chance, next(numbers))
-                        self.done += 1
-            except SqlError as error:  # a node was killed, or two transactions conflict
-                self.failures.append(str(error))
-
-    def _transfer(self, session, chance, number):
+    def _transfer(self, run, _worker, chance):
+        number = next(self._numbers)
         source, target = chance.sample(self.databases, 2)
         giver, taker, amount = chance.randint(1, ACCOUNTS), chance.randint(1, ACCOUNTS), chance.randint(1, 9)
         texts = [
@@ -118,14 +94,14 @@ class Traffic:
             f"UPDATE {target}.accounts SET balance = balance + {amount} WHERE id = {taker}",
             f"INSERT INTO {target}.log VALUES ({number}, {taker}, {amount})",
         ]
-        for text in ["BEGIN", *texts, "COMMIT"] if self.whole else texts:
-            session.run(Statement(0, text), None)
+        for text in texts if self.live.stand_in else ["BEGIN", *texts, "COMMIT"]:
+            run(text)
+        self.done += 1
 
 
 def check_accounts_match_transfers(side, traffic):
     """Check that each account matches its log, that each transfer has both entries, and that the total amount is unchanged."""
-    wrong, ends = 0, Counter[int]()
-    money = 0
+    wrong, money, ends = 0, 0, Counter()
     for database in traffic.databases:
         balances = {row["id"]: row["balance"] for row in side.run(f"SELECT id, balance FROM {database}.accounts")}
         moved = dict.fromkeys(balances, 1000)
@@ -135,9 +111,6 @@ def check_accounts_match_transfers(side, traffic):
         wrong += sum(balances[account] != moved[account] for account in balances)
         money += sum(balances.values())
     halves = sum(count != 2 for count in ends.values())
-    print(
-        f"{len(ends)} transfers, {halves} half done, {wrong} accounts that differ from their log, {traffic.max_incomplete_transfers} allowed"
-    )
     assert len(ends) >= 20
     assert halves <= traffic.max_incomplete_transfers
     assert wrong <= traffic.max_incomplete_transfers
@@ -146,7 +119,7 @@ def check_accounts_match_transfers(side, traffic):
 
 def test_backup_during_transfers_is_consistent_after_a_restore(live, other, place, name):
     databases = bank(live, name)
-    with Traffic(live, databases) as traffic:
+    with Traffic(live, databases).running() as traffic:
         before = traffic.done
         backup = live.back_up(place, databases=databases)
         moved = traffic.done - before
@@ -162,7 +135,7 @@ def test_interrupted_backup_is_completed_with_the_same_moment(live, other, tmp_p
     """Interrupt each run after up to six writes, until the backup is complete. All runs must use the same moment."""
     databases = bank(live, name)
     root, runs, moments = str(tmp_path / "backups"), 0, set[str]()
-    with Traffic(live, databases) as traffic:
+    with Traffic(live, databases).running() as traffic:
         while not (found := [known for known in read_all_backups(Directory(root)) if known.finished]):
             runs += 1
             assert runs < 100
@@ -187,7 +160,7 @@ def test_backup_is_complete_although_a_node_is_killed(live, other, place, name):
                 killed.set()
                 live.cluster.kill(2)
 
-    with Traffic(live, databases) as traffic:
+    with Traffic(live, databases).running() as traffic:
         try:
             backup = live.back_up(Slow(place.url), databases=databases)
         finally:
@@ -206,9 +179,8 @@ def test_damaged_backup_file_is_found_before_the_restore_begins(live, other, pla
     data = bytearray(path.read_bytes())
     data[len(data) // 2] ^= 1
     path.write_bytes(data)
-    with pytest.raises(TaskError, match=f"{part.file} has changed") as refused:
+    with fails_with("damaged", part.file):
         other.restore(place, backup)
-    assert refused.value.reason == "damaged"
     assert not {row["database_name"] for row in other.run("SHOW DATABASES")} & set(databases)
 
 
@@ -260,9 +232,7 @@ def test_values_of_every_type_are_restored_unchanged(live, other, place, name):
     [item] = backup.catalogue.items
     parts = loading.list_table_parts(backup, [restore_plan.RestoredItem(item, name, item.name, item.name)])
     with live.open_retrying_session() as retrying_session:
-        assert all(loading.has_same_rows_as_backup(retrying_session, one) for one in parts), (
-            "marks of rows that were read are the database's"
-        )
+        assert all(loading.has_same_rows_as_backup(retrying_session, one) for one in parts)
     assert [item.same for item in other.restore(place, backup)] == [True]
     question = ", ".join(f"{column}::STRING AS {column}" for column in types)
     asked = f'SELECT {question} FROM {name}."odd ""name" ORDER BY rowid'
@@ -270,8 +240,7 @@ def test_values_of_every_type_are_restored_unchanged(live, other, place, name):
 
 
 def test_time_series_are_restored_and_only_changes_are_read_again(alone, place, name):
-    if alone.stand_in:
-        pytest.skip("the stand-in has no time series: run it on the product, --kwbase=PATH")
+    alone.require_product("time series")
     table = f"{name}.meters"
     alone.run(
         f"CREATE TS DATABASE {name} RETENTIONS 20000d PARTITION INTERVAL 2d",
@@ -321,17 +290,15 @@ def test_table_schema_is_restored_completely(live, other, place, name):
     backup = live.back_up(place, databases=(name,))
     other.restore(place, backup, databases={name: copy})
     other.run(f"INSERT INTO {copy}.things (id, name) VALUES (7, 'c')")
-    assert other.run(f"SELECT note FROM {copy}.things WHERE id = 7") == [{"note": "none"}]
-    with pytest.raises(TaskError) as refused:
+    assert other.value(f"SELECT note FROM {copy}.things WHERE id = 7") == "none"
+    with fails_with("constraint"):
         other.run(f"INSERT INTO {copy}.things (id, name) VALUES (8, 'a')")
-    assert refused.value.reason == "constraint"
-    with pytest.raises(TaskError, match="exists, and a restore never overwrites anything"):
+    with fails_with("exists", f"database {copy}"):
         other.restore(place, backup, databases={name: copy})
 
 
 def test_sequences_views_and_foreign_keys_are_restored(live, other, place, name):
-    if live.stand_in:
-        pytest.skip("the stand-in has none of them: run it on the product, --kwbase=PATH")
+    live.require_product("sequences, views and foreign keys")
     live.run(
         f"CREATE DATABASE {name}",
         f"CREATE SEQUENCE {name}.numbers START 5",
@@ -346,52 +313,34 @@ def test_sequences_views_and_foreign_keys_are_restored(live, other, place, name)
     assert other.run(f"SELECT name FROM {copy}.names ORDER BY name") == [{"name": "a"}, {"name": "b"}]
     other.run(f"INSERT INTO {copy}.things (name) VALUES ('c')")
     assert other.run(f"SELECT id FROM {copy}.things WHERE name = 'c'") == [{"id": 7}], "the sequence goes on"
-    with pytest.raises(TaskError) as refused:
+    with fails_with("constraint"):
         other.run(f"INSERT INTO {copy}.parts VALUES (3, 99)")
-    assert refused.value.reason == "constraint"
 
 
 @pytest.mark.parametrize("accident", ["DELETE FROM", "DROP TABLE"])
 def test_emptied_or_dropped_table_is_recovered(live, place, name, accident):
-    live.run(
-        f"CREATE DATABASE {name}",
-        f"CREATE TABLE {name}.lost (id INT8 PRIMARY KEY, text STRING)",
-        f"INSERT INTO {name}.lost SELECT i, 'row ' || i::STRING FROM generate_series(1, 130) AS g(i)",
-    )
-    then = live.run("SELECT cluster_logical_timestamp()::STRING AS moment")[0]["moment"]
+    live.create_database(name, "lost")
+    then = live.value("SELECT cluster_logical_timestamp()::STRING")
     live.run(f"{accident} {name}.lost")
     backup = live.back_up(place, tables=(f"{name}.lost",), as_of=then)
     live.restore(place, backup, tables={f"{name}.lost": "lost_before"})
-    assert live.run(f"SELECT count(*) AS rows, max(text) AS last FROM {name}.lost_before") == [
-        {"rows": 130, "last": "row 99"}
-    ]
+    found = live.run(f"SELECT count(*) AS rows, max(text) AS last FROM {name}.lost_before")
+    assert found == [{"rows": 130, "last": "row 99"}]
 
 
 def test_table_is_recovered_as_of_a_time_in_any_time_zone(live, place, name):
-    live.run(
-        f"CREATE DATABASE {name}",
-        f"CREATE TABLE {name}.lost (id INT8 PRIMARY KEY)",
-        f"INSERT INTO {name}.lost VALUES (1), (2)",
-    )
-    [told] = live.run("SELECT now()::TIMESTAMPTZ::STRING AS now")
-    then = datetime.fromisoformat(told["now"]).astimezone(timezone(timedelta(hours=8)))
+    live.create_database(name, "lost", rows=2)
+    utc = datetime.fromisoformat(live.value("SELECT now()::TIMESTAMPTZ::STRING")).astimezone(timezone.utc)
+    then = utc.astimezone(timezone(timedelta(hours=8)))
     live.run(f"DELETE FROM {name}.lost")
-    for typed in (
-        then.isoformat(),
-        f"{then.replace(tzinfo=None)} Asia/Shanghai",
-        f"{then.astimezone(timezone.utc).replace(tzinfo=None)}",
-    ):
+    for typed in (then.isoformat(), f"{then.replace(tzinfo=None)} Asia/Shanghai", str(utc.replace(tzinfo=None))):
         backup = live.back_up(place, tables=(f"{name}.lost",), as_of=parse_past_moment("as_of", typed, time.time()))
         assert backup.row_count == 2, typed
 
 
 def test_users_and_grants_are_restored(live, other, place, name):
-    live.run(
-        f"CREATE DATABASE {name}",
-        f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY)",
-        f"CREATE USER {name}_reader",
-        f"GRANT SELECT ON {name}.things TO {name}_reader",
-    )
+    live.create_database(name, "things", rows=1)
+    live.run(f"CREATE USER {name}_reader", f"GRANT SELECT ON {name}.things TO {name}_reader")
     backup = live.back_up(place, databases=(name,))
     other.restore(place, backup, include=("users", "grants"))
     [row] = [row for row in other.run(f"SHOW GRANTS ON TABLE {name}.things") if row["grantee"] == f"{name}_reader"]
@@ -400,9 +349,6 @@ def test_users_and_grants_are_restored(live, other, place, name):
 
 def test_backup_can_be_read_without_the_collection(live, place, name):
     """Any program that supports gzip and CSV can read it."""
-    import csv
-    import gzip
-
     live.run(f"CREATE DATABASE {name}", f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY, text STRING)")
     live.run(f"INSERT INTO {name}.things VALUES (1, 'a,b'), (2, 'say \"hi\"')")
     backup = live.back_up(place, databases=(name,))

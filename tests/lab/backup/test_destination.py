@@ -10,7 +10,7 @@ import socket
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import open_destination
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from local.bucket import served
 
@@ -35,26 +35,14 @@ def strict(tmp_path, monkeypatch):
     old, buckets = tmp_path / "old", tmp_path / "buckets"
     for folder in (old, buckets):
         folder.mkdir()
-    arguments = [
-        "--region",
-        "eu-lab-1",
-        "--virtual-domain",
-        "store.test",
-        "posix",
-        "--versioning-dir",
-        str(old),
-        str(buckets),
-    ]
+    storage = ("posix", "--versioning-dir", str(old), str(buckets))
+    arguments = ("--region", "eu-lab-1", "--virtual-domain", "store.test", *storage)
     found = socket.getaddrinfo
     monkeypatch.setattr(socket, "getaddrinfo", lambda _host, *more, **others: found("127.0.0.1", *more, **others))
     with served(buckets, *arguments, s3_region="eu-lab-1", s3_addressing_style="virtual") as options:
         options["s3_endpoint"] = options["s3_endpoint"].replace("127.0.0.1", "store.test")
-        client = open_destination(options)._client  # type: ignore[attr-defined]
-        client.create_bucket(
-            Bucket="lab",
-            ObjectLockEnabledForBucket=True,
-            CreateBucketConfiguration={"LocationConstraint": "eu-lab-1"},
-        )
+        client, region = open_destination(options)._client, {"LocationConstraint": "eu-lab-1"}
+        client.create_bucket(Bucket="lab", ObjectLockEnabledForBucket=True, CreateBucketConfiguration=region)
         kept = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}}
         client.put_object_lock_configuration(Bucket="lab", ObjectLockConfiguration=kept)
         yield options
@@ -73,9 +61,7 @@ def test_files_are_written_read_listed_and_deleted(anywhere):
     anywhere.write_file("a/b/one", io.BytesIO(content))
     anywhere.write_file("a/two", io.BytesIO(b"first"))
     anywhere.write_file("a/two", io.BytesIO(b"second"))
-    found = anywhere.open_file("a/b/one")
-    assert found is not None
-    with found:
+    with anywhere.open_file("a/b/one") as found:
         assert found.read() == content
     assert anywhere.open_file("a/three") is None
     assert anywhere.list_files() == ["a/b/one", "a/two"]
@@ -89,9 +75,7 @@ def test_strict_s3_store_accepts_small_and_large_files(strict):
     place.write_file("a/large", io.BytesIO(large))
     place.write_file("a/small", io.BytesIO(b"small"))
     for name, content in {"a/large": large, "a/small": b"small"}.items():
-        found = place.open_file(name)
-        assert found is not None
-        with found:
+        with place.open_file(name) as found:
             assert found.read() == content
     assert place.list_files() == ["a/large", "a/small"]
 
@@ -103,20 +87,14 @@ def test_s3_region_is_read_from_the_store_if_it_is_not_given(strict):
 
 
 def test_backup_is_written_to_and_restored_from_each_destination(live, other, anywhere, name):
-    live.run(
-        f"CREATE DATABASE {name}",
-        f"CREATE TABLE {name}.things (id INT8 PRIMARY KEY, text STRING)",
-        f"INSERT INTO {name}.things SELECT i, 'row ' || i::STRING FROM generate_series(1, 130) AS g(i)",
-    )
+    live.create_database(name, "things")
     backup = live.back_up(anywhere, databases=(name,))
     [compared] = other.restore(anywhere, backup)
     assert (compared.rows, compared.same) == (130, True)
 
 
 def test_wrong_s3_key_is_reported_without_showing_it(store):
-    with pytest.raises(
-        TaskError, match=r"s3://lab/backups cannot be read: .*(SignatureDoesNotMatch|signature)"
-    ) as refused:
+    with fails_with("destination", "s3://lab/backups") as refused:
         open_destination(store | {"s3_secret_key": "wrong"}).list_files()
-    assert refused.value.reason == "destination"
+    assert refused.match("SignatureDoesNotMatch|signature")
     assert "wrong" not in str(refused.value)

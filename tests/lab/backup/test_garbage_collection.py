@@ -5,7 +5,6 @@ import json
 import urllib.request
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import changed_rows, unchanged_slices
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from local.cluster import until
@@ -18,11 +17,8 @@ def run_garbage_collection(side, name):
     node = next(iter(side.cluster.nodes.values()))
     for row in side.run(f"SELECT range_id FROM kwdb_internal.ranges_no_leases WHERE database_name = '{name}'"):
         asked = {"queue": "gc", "range_id": row["range_id"], "skip_should_queue": True}
-        headers = {"Content-Type": "application/json"}
-        request = urllib.request.Request(
-            f"http://{node.http}/_admin/v1/enqueue_range", json.dumps(asked).encode(), headers
-        )
-        urllib.request.urlopen(request, timeout=60).close()
+        url, headers = f"http://{node.http}/_admin/v1/enqueue_range", {"Content-Type": "application/json"}
+        urllib.request.urlopen(urllib.request.Request(url, json.dumps(asked).encode(), headers), timeout=60).close()
 
 
 def is_garbage_collected(side, table, moment):
@@ -36,11 +32,8 @@ def is_garbage_collected(side, table, moment):
 
 
 @pytest.mark.thorough
-def test_backup_after_a_garbage_collection_has_exactly_the_current_rows(alone, other, place, name, monkeypatch):
-    if alone.stand_in:
-        pytest.skip("the stand-in keeps old rows: run it on the product, --kwbase=PATH")
-    monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
-    monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
+def test_backup_after_a_garbage_collection_has_exactly_the_current_rows(alone, other, place, name, small_row_groups):
+    alone.require_product("garbage collection")
     table = f"{name}.things"
     alone.run(
         f"CREATE DATABASE {name}",
@@ -51,7 +44,7 @@ def test_backup_after_a_garbage_collection_has_exactly_the_current_rows(alone, o
     )
     alone.back_up(place, databases=(name,))
     for hour in range(1, 3):
-        then = alone.run("SELECT cluster_logical_timestamp()::STRING AS moment")[0]["moment"]
+        then = alone.value("SELECT cluster_logical_timestamp()::STRING")
         alone.run(
             f"DELETE FROM {table} WHERE id > {hour * 100} AND id <= {hour * 100 + 30}",
             f"UPDATE {table} SET amount = {hour} WHERE id % 100 = {hour}",

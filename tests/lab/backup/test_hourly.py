@@ -4,38 +4,25 @@
 import itertools
 import json
 import random
-import threading
+import time
 import zlib
 from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    catalogue,
-    changed_rows,
-    retention,
-    saved_rows,
-    table_csv,
-    unchanged_slices,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue, retention, table_csv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
 from backup.conftest import Killed
 from backup.test_backup import FailingDirectory
+from backup.test_random_changes import read_rows_of_backup, read_rows_of_cluster
 
 ROWS = 1000  # twenty slices
 _COPIES = itertools.count()
 
-
-@pytest.fixture(autouse=True)
-def use_small_row_groups(monkeypatch):
-    monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
-    monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
+pytestmark = pytest.mark.usefixtures("small_row_groups")
 
 
 def create_filled_table(live, name, key="id INT8 PRIMARY KEY", value="i"):
@@ -65,23 +52,20 @@ def test_every_hourly_backup_can_be_restored_and_saves_only_changes(live, other,
     first = live.back_up(place, databases=(name,))
     held = {first.name: read_rows(live, table)}
     hours = {
-        "nothing": lambda: "SELECT 1",
-        "one row": lambda: f"UPDATE {table} SET name = 'other' WHERE id = {chance.randint(1, ROWS)}",
-        "scattered": lambda: f"UPDATE {table} SET amount = amount + 1 WHERE id % 97 = {chance.randint(0, 96)}",
-        "new at the end": lambda: (
-            f"INSERT INTO {table} SELECT i, 'new', 0 FROM generate_series({ROWS + 1}, {ROWS + 9}) AS g(i)"
-        ),
-        "gone": lambda: f"DELETE FROM {table} WHERE id >= 220 AND id <= 340",
-        "many at once": lambda: f"INSERT INTO {table} SELECT i, 'back', 1 FROM generate_series(221, 339) AS g(i)",
-        "before all": lambda: f"INSERT INTO {table} SELECT -i, 'before', 2 FROM generate_series(1, 7) AS g(i)",
+        "nothing": "SELECT 1",
+        "one row": f"UPDATE {table} SET name = 'other' WHERE id = {chance.randint(1, ROWS)}",
+        "scattered": f"UPDATE {table} SET amount = amount + 1 WHERE id % 97 = {chance.randint(0, 96)}",
+        "new at the end": f"INSERT INTO {table} SELECT {ROWS} + i, 'new', 0 FROM generate_series(1, 9) AS g(i)",
+        "gone": f"DELETE FROM {table} WHERE id >= 220 AND id <= 340",
+        "many at once": f"INSERT INTO {table} SELECT i, 'back', 1 FROM generate_series(221, 339) AS g(i)",
+        "before all": f"INSERT INTO {table} SELECT -i, 'before', 2 FROM generate_series(1, 7) AS g(i)",
     }
     added = {}
     for what, change in hours.items():
-        live.run(change())
+        live.run(change)
         backup = live.back_up(place, databases=(name,))
         held[backup.name] = read_rows(live, table)
         added[what] = backup.size_of_new_files / first.size
-    print({what: round(share, 3) for what, share in added.items()})
     assert added["nothing"] == 0
     assert added["one row"] < 0.05 and added["new at the end"] < 0.1 and added["scattered"] < 0.5
     for backup in read_all_backups(place):
@@ -109,10 +93,8 @@ def test_scattered_changes_are_saved_for_each_kind_of_primary_key(live, other, p
     table = create_filled_table(live, name, key, value)
     first = live.back_up(place, databases=(name,))
     for hour in (1, 2):
-        live.run(
-            f"UPDATE {table} SET amount = -{hour} WHERE amount % 700 = 0",
-            f"DELETE FROM {table} WHERE amount = {hour * 1407}",
-        )
+        live.run(f"UPDATE {table} SET amount = -{hour} WHERE amount % 700 = 0")
+        live.run(f"DELETE FROM {table} WHERE amount = {hour * 1407}")
         backup = live.back_up(place, databases=(name,))
         assert 0 < backup.size_of_new_files < first.size / 8
     order = "ORDER BY name"
@@ -126,7 +108,7 @@ def test_scattered_changes_are_saved_for_each_kind_of_primary_key(live, other, p
 def test_table_with_changes_everywhere_is_read_without_a_comparison(live, place, name, key, value, monkeypatch):
     """A comparison would cost the database more than reading all rows, in vain. When fewer rows change, they are compared again."""
     asked, real = [], table_csv.build_group_checksums_query
-    monkeypatch.setattr(table_csv, "build_group_checksums_query", lambda *wanted: asked.append(wanted) or real(*wanted))  # type: ignore[func-returns-value]
+    monkeypatch.setattr(table_csv, "build_group_checksums_query", lambda *wanted: asked.append(wanted) or real(*wanted))
     table = create_filled_table(live, name, key, value)
     hours = ["amount + 1"] * 3 + ["amount"] * 2
     compared, added = [], []
@@ -165,10 +147,8 @@ def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(live, oth
 def test_swapped_values_with_the_same_sum_of_checksums_are_saved(live, other, place, name):
     """Here the sum of the lines' CRC-32 is the same before and after the change."""
     before, after = ({7006: "f8c5d", 3798: "a80d8"}, {7006: "a80d8", 3798: "f8c5d"})
-    sums = {
-        sum(zlib.crc32(f'{number},"{text}",0'.encode()) for number, text in rows.items()) for rows in (before, after)
-    }
-    assert len(sums) == 1
+    lines = [[f'{number},"{text}",0'.encode() for number, text in rows.items()] for rows in (before, after)]
+    assert sum(map(zlib.crc32, lines[0])) == sum(map(zlib.crc32, lines[1]))
     table = create_filled_table(live, name)
     for held in (before, after):
         live.run(*(f"UPSERT INTO {table} VALUES ({number}, '{text}', 0)" for number, text in held.items()))
@@ -241,12 +221,12 @@ def test_missing_file_of_an_older_backup_is_reported_and_its_rows_are_read_again
     Path(place.url, first.path_of_data_file(cut)).write_bytes(b"half")
     backup = live.back_up(place, told.append, databases=(name,))
     [line] = told
-    assert f"backup {first.name} has missing or incomplete files" in line and lost.file in line and "and 1 more" in line
+    assert first.name in line and lost.file in line and "and 1 more" in line
     assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
-    with pytest.raises(TaskError, match=f"{lost.file} is missing"):
+    with fails_with("damaged", f"{lost.file} is missing"):
         other.restore(place, first, databases={name: f"{name}_first"})
     Path(place.url, backup.path_of_data_file(backup.parts[next(iter(first.parts))][-1])).unlink()
-    with pytest.raises(TaskError, match=f"of backup {first.name} is missing"):
+    with fails_with("damaged", f"of backup {first.name}"):
         other.restore(place, backup, databases={name: f"{name}_second"})
 
 
@@ -264,7 +244,7 @@ def test_backup_fails_if_an_older_file_disappears_meanwhile_and_the_next_is_comp
                 for file in files:
                     file.unlink(missing_ok=True)
 
-    with pytest.raises(TaskError, match="and 1 more of an older backup disappeared during this backup"):
+    with fails_with("damaged", "and 1 more"):
         live.back_up(Shared(place.url), databases=(name,))
     backup = live.back_up(place, databases=(name,))
     assert restore_and_read_rows(other, place, backup, name) == read_rows(live, table)
@@ -291,54 +271,22 @@ def test_backups_in_the_first_and_the_current_format_share_a_location(live, othe
 
 def test_rows_written_during_a_backup_are_saved_by_the_next_one(live, place, name):
     """The table has many ranges. Slow transactions write to a few of them at a time."""
-    table, over, failures = create_filled_table(live, name), threading.Event(), list[str]()
+    table, made = create_filled_table(live, name), []
     if not live.stand_in:
         live.run(f"ALTER TABLE {table} SPLIT AT SELECT i * 100 FROM generate_series(1, 9) AS g(i)")
 
-    def write(worker):
-        chance = random.Random(worker)
-        while not over.is_set():
-            try:
-                with live.session(worker) as session:
-                    while not over.is_set():
-                        first = (len(made) + 5 * worker) % 10 * 100
-                        row = first + chance.randint(1, 99)
-                        change = f"UPDATE {table} SET amount = amount + 1 WHERE id = {row}"
-                        for text in ["BEGIN", change, "COMMIT"] if not live.stand_in else [change]:
-                            session.run(Statement(0, text), None)
-                            over.wait(chance.random() / 5)
-            except SqlError as error:
-                failures.append(str(error))
+    def change_a_row(run, worker, chance):
+        row = (len(made) + 5 * worker) % 10 * 100 + chance.randint(1, 99)
+        change = f"UPDATE {table} SET amount = amount + 1 WHERE id = {row}"
+        for text in [change] if live.stand_in else ["BEGIN", change, "COMMIT"]:
+            run(text)
+            time.sleep(chance.random() / 5)
 
-    made = list[Backup]()
-    threads = [threading.Thread(target=write, args=(worker,), daemon=True) for worker in (1, 2)]
-    for thread in threads:
-        thread.start()
-    try:
+    with live.writing(change_a_row, (1, 2)):
         for _hour in range(6):
             made.append(live.back_up(place, databases=(name,)))
-    finally:
-        over.set()
-        for thread in threads:
-            thread.join(60)
-    taken = 0
-    for backup in made:
-        [item] = backup.catalogue.items
-        kept = [
-            row for part in backup.parts[item.id] for row in saved_rows.read_rows_of_part(place, backup, item, part)
-        ]
-        there = live.run(f"SELECT id, name, amount FROM {table} AS OF SYSTEM TIME '{backup.moment}' ORDER BY id")
-        assert sorted(kept, key=lambda row: int(row[0] or 0)) == [
-            [str(value) for value in row.values()] for row in there
-        ]
-        taken += sum(part.backup != "" for part in backup.parts[item.id])
-    assert taken, "nothing was taken from an older backup, which proves nothing"
-    assert (
-        len(
-            {
-                str(live.run(f"SELECT sum(amount) AS sum FROM {table} AS OF SYSTEM TIME '{backup.moment}'"))
-                for backup in made
-            }
-        )
-        > 1
-    )
+    saved = [read_rows_of_backup(place, backup) for backup in made]
+    assert saved == [read_rows_of_cluster(live, backup) for backup in made]
+    assert saved[0] != saved[-1], "nothing changed, which proves nothing"
+    reused = [part for backup in made for parts in backup.parts.values() for part in parts if part.backup]
+    assert reused, "nothing was taken from an older backup, which proves nothing"

@@ -4,7 +4,6 @@
 The examples are from the documentation of KWDB.
 """
 
-
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
     catalogue,
     restore_plan,
@@ -59,8 +58,9 @@ CREATE TABLE texts (a INT PRIMARY KEY, b STRING DEFAULT 'It''s Überall', c STRI
 """
 
 
-def format_statements(text, name):
-    return [line.format(name) for line in text.strip().splitlines()]
+def create_programs(live, name):
+    text = TABLES.strip() + PROGRAMS.rstrip() + ("" if live.stand_in else OF_THE_PRODUCT)
+    live.run(f"CREATE DATABASE {name}", f"SET database = {name}", *text.format(name).splitlines())
 
 
 def read_definitions(side, name):
@@ -70,18 +70,11 @@ def read_definitions(side, name):
     items = [{key: value for key, value in vars(item).items() if key != "id"} for item in found.items]
     people = [row for row in found.users if row["name"].startswith(f"{name}_")]
     zones = [row for row in found.zones if name in row["target"]]
-    return {
-        "programs": found.programs,
-        "items": sorted(items, key=str),
-        "grants": found.grants,
-        "zones": zones,
-        "users": people,
-    }
+    return found.programs, sorted(items, key=str), found.grants, zones, people
 
 
 def test_functions_triggers_audits_and_schedules_are_restored(live, other, place, name):
-    live.run(f"CREATE DATABASE {name}", *format_statements(TABLES, name))
-    live.run(f"SET database = {name}", *format_statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))
+    create_programs(live, name)
     backup = live.back_up(place, databases=(name,))
     assert backup.catalogue.left_out == {}
     kinds = {program.kind for program in backup.catalogue.programs}
@@ -99,20 +92,15 @@ def test_functions_triggers_audits_and_schedules_are_restored(live, other, place
 
 def test_database_with_functions_is_restored_under_another_name(live, place, name):
     """The names of schedules and audits are unique in a cluster. The restore keeps existing ones, and reports that."""
-    live.run(f"CREATE DATABASE {name}", *format_statements(TABLES, name))
-    live.run(f"SET database = {name}", *format_statements(PROGRAMS + ("" if live.stand_in else OF_THE_PRODUCT), name))
+    create_programs(live, name)
     before = read_definitions(live, name)
     backup, copy = live.back_up(place, databases=(name,)), f"{name}_copy"
     plan = restore_plan.plan_restore(backup, {name: copy}, None, ())
     live.restore(place, backup, databases={name: copy})
     with live.open_retrying_session() as retrying_session:
         left_out = users_and_settings.create_stored_programs(retrying_session, plan, users_and_settings.KINDS)
-    taken = (
-        []
-        if live.stand_in
-        else [f"audit {copy}.{name}_table", f"schedule {copy}.{name}_s1", f"schedule {copy}.{name}_s2"]
-    )
-    assert list(left_out) == taken
+    taken = [f"audit {copy}.{name}_table", f"schedule {copy}.{name}_s1", f"schedule {copy}.{name}_s2"]
+    assert list(left_out) == ([] if live.stand_in else taken)
     assert read_definitions(live, name) == before
-    found = {program.display_name: program for program in read_definitions(live, copy)["programs"]}
+    found = {program.display_name: program for program in read_definitions(live, copy)[0]}
     assert f"{copy}.public.orders" in found[f"trigger {copy}.orders.my_trigger"].create or live.stand_in

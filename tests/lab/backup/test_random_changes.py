@@ -7,11 +7,7 @@ from collections import Counter
 from contextlib import suppress
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    changed_rows,
-    saved_rows,
-    unchanged_slices,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import saved_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.unchanged_slices import WrittenKeyRanges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_identifier
@@ -34,11 +30,7 @@ _KEYS = {  # by kind of table: its key, and an expression that makes a key of a 
 _TEXTS = ["NULL", "''", "'NULL'", "','", "'\"'", "e'x\\ny'", "'é'", "' '", "'0'"]
 _FAR = [-(1 << 63), (1 << 63) - 1, -1, 0, 1 << 62, -(1 << 62)]
 
-
-@pytest.fixture(autouse=True)
-def use_small_row_groups(monkeypatch):
-    monkeypatch.setattr(changed_rows, "ROWS_PER_GROUP", 2)
-    monkeypatch.setattr(unchanged_slices, "_TOLERANCE", 0)  # otherwise all rows of the first minute count as changed
+pytestmark = pytest.mark.usefixtures("small_row_groups")
 
 
 class Changes:
@@ -124,14 +116,11 @@ class Changes:
 
 def read_rows_of_backup(place, backup):
     """Return the rows of each table in a backup."""
-    return {
-        item.name: Counter(
-            tuple(row)
-            for part in backup.parts[item.id]
-            for row in saved_rows.read_rows_of_part(place, backup, item, part)
-        )
-        for item in backup.catalogue.items
-    }
+    found = {item.name: Counter() for item in backup.catalogue.items}
+    for item in backup.catalogue.items:
+        for part in backup.parts[item.id]:
+            found[item.name].update(map(tuple, saved_rows.read_rows_of_part(place, backup, item, part)))
+    return found
 
 
 def read_rows_of_cluster(live, backup):
@@ -145,8 +134,7 @@ def read_rows_of_cluster(live, backup):
 
 
 def test_backup_after_random_changes_has_exactly_the_current_rows(live, other, place, name, monkeypatch):
-    if live.stand_in:
-        pytest.skip("only the product tells where nobody has written")
+    live.require_product("times of writes")
     untouched, real = Counter[bool](), WrittenKeyRanges.is_unchanged
 
     def counted(written, slice):
@@ -178,8 +166,7 @@ def test_backup_after_random_changes_has_exactly_the_current_rows(live, other, p
 
 def test_backup_is_complete_after_a_primary_key_was_changed_and_changed_back(live, place, name):
     """The engine writes all rows again to other ranges, and reports that no value was ever replaced there."""
-    if live.stand_in:
-        pytest.skip("only the product changes primary keys")
+    live.require_product("changes of primary keys")
     table = f"{name}.things"
     live.run(
         f"CREATE DATABASE {name}",

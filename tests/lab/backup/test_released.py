@@ -14,7 +14,6 @@ import json
 import zipfile
 from pathlib import Path
 
-import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
@@ -26,27 +25,21 @@ def unpack_backups(made_by, folder):
     return Directory(str(folder))
 
 
-@pytest.mark.parametrize("made_by", ["d5d7d12"])
-def test_backup_of_an_earlier_release_is_restored(other, tmp_path, made_by):
-    place = unpack_backups(made_by, tmp_path)
+def test_backup_of_an_earlier_release_is_restored(other, tmp_path):
+    place = unpack_backups("d5d7d12", tmp_path)
     [backup] = read_all_backups(place, "orders")
     # The stand-in does not support sequences, foreign keys and views.
     names = ["bank", "kinds"] if other.stand_in else ["bank", "kinds", "shop"]
-    compared = other.restore(place, backup, databases={name: f"{name}_{made_by}" for name in names})
-    assert {item.table.partition("_")[0] for item in compared if item.same} == set(names)
+    compared = other.restore(place, backup, databases={name: f"{name}_old" for name in names})
+    assert {item.table.partition("_")[0] for item in compared} == set(names)
     assert all(item.same for item in compared)
-    other.run(f"INSERT INTO bank_{made_by}.log (account, number) VALUES (1, 2)")
-    assert other.run(f"SELECT text FROM bank_{made_by}.log WHERE account = 1 AND number = 2") == [
-        {"text": "bank.public.log"}
-    ]
+    other.run("INSERT INTO bank_old.log (account, number) VALUES (1, 2)")
+    assert other.value("SELECT text FROM bank_old.log WHERE account = 1 AND number = 2") == "bank.public.log"
     if not other.stand_in:
-        assert other.run(f"SELECT name, owner FROM shop_{made_by}.owners ORDER BY name") == [
-            {"name": "a", "owner": "owner 1"},
-            {"name": "b", "owner": "owner 1"},
-        ]
-        assert other.run(f"INSERT INTO shop_{made_by}.items (name) VALUES ('c') RETURNING id, host") == [
-            {"id": 9, "host": "shop.example.com"}
-        ]
+        owners = other.run("SELECT name, owner FROM shop_old.owners ORDER BY name")
+        assert owners == [{"name": "a", "owner": "owner 1"}, {"name": "b", "owner": "owner 1"}]
+        added = other.run("INSERT INTO shop_old.items (name) VALUES ('c') RETURNING id, host")
+        assert added == [{"id": 9, "host": "shop.example.com"}]
 
 
 def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(other, tmp_path):
@@ -64,8 +57,7 @@ def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(othe
 
 
 def test_time_series_of_kwdb_3_1_are_restored(other, tmp_path):
-    if other.stand_in:
-        pytest.skip("it does not have all types of time series")
+    other.require_product("some types of time series")
     place = unpack_backups("kwdb-3.1.0", tmp_path)
     expected = json.loads((tmp_path / "expected.json").read_text())
     newest, _first = read_all_backups(place, "orders")

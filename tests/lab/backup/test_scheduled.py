@@ -23,18 +23,12 @@ def cluster(alone, monkeypatch):
 
     monkeypatch.setattr(scheduled.socket, "getaddrinfo", here)
     port = int(alone.cluster.nodes[1].sql.rpartition(":")[2])
-    return {
-        "name": "orders",
-        "namespace": "shop",
-        "port": port,
-        "domain": "lab",
-        "secure": False,
-        "options": {"keep": 1},
-    }
+    options = {"keep": 1}
+    return {"name": "orders", "namespace": "shop", "port": port, "domain": "lab", "secure": False, "options": options}
 
 
 def test_scheduled_backup_reports_its_result_when_it_ends(cluster, alone, tmp_path, monkeypatch):
-    alone.run("CREATE DATABASE shop", "CREATE TABLE shop.t (id INT PRIMARY KEY)", "INSERT INTO shop.t VALUES (1), (2)")
+    alone.create_database("shop", "things", rows=2)
     for name in ("SETTINGS", "CLAIM", "TERMINATION_LOG"):
         monkeypatch.setattr(scheduled, name, tmp_path / name)
     scheduled.SETTINGS.write_text(json.dumps(cluster))
@@ -51,7 +45,6 @@ def test_scheduled_backup_ends_if_the_server_stops_answering(cluster, alone, mon
     monkeypatch.setattr(scheduled, "_STATEMENT_TIMEOUT", 1)
     monkeypatch.setattr(psycopg_session, "_WATCHDOG_MARGIN", 1)
     process = alone.cluster.nodes[1].process
-    assert process
     with scheduled.build_session_opener(cluster)(0, None) as session:
         process.send_signal(signal.SIGSTOP)
         try:

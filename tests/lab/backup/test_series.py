@@ -4,26 +4,19 @@
 These tests require the product: --kwbase=PATH of a build with the time series engine.
 """
 
-from __future__ import annotations
-
 import itertools
 import random
 import threading
 import time
-from dataclasses import dataclass, field
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import saved_rows, series, table_csv, tags
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
-
-from backup.conftest import ClusterUnderTest
 
 DEVICES = 20
+WRITERS = 4
 ROUNDS = 20
 COPIES = itertools.count()
-Key = tuple[int, int]  # a Unix time in milliseconds, and a device
 
 
 @pytest.fixture(autouse=True)
@@ -47,79 +40,48 @@ def format_timestamp(milliseconds):
     return f"{format_utc(milliseconds // 1000)[:-1]}.{milliseconds % 1000:03}Z"
 
 
-@dataclass
 class Devices:
-    """Devices that write until the end of the block: mostly new values, some late ones, some replacements and deletions.
+    """Devices that write mostly new values, some late ones, some replacements and deletions.
 
-    C(acknowledged) has the values that the table must contain.
+    Each device has only one writer, so its last acknowledged value is the one that the table must contain.
     """
 
-    side: ClusterUnderTest
-    table: str
-    acknowledged: dict[Key, int | None] = field(default_factory=dict)  # None: deleted
-    places: dict[int, str] = field(default_factory=dict)
-    failures: list[str] = field(default_factory=list)
-    lock: threading.Lock = field(default_factory=threading.Lock)
-
-    def __post_init__(self):
-        self._over = threading.Event()
-        self._threads = [threading.Thread(target=self._write, args=(number,), daemon=True) for number in range(4)]
-
-    def __enter__(self):
-        for thread in self._threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_exc):
-        self._over.set()
-        for thread in self._threads:
-            thread.join(60)
+    def __init__(self, table):
+        self.table, self.lock = table, threading.Lock()
+        self.acknowledged = {}  # values by Unix time in milliseconds and device; None: deleted
+        self.places = {}
 
     def now(self):
         with self.lock:
             return dict(self.acknowledged), dict(self.places)
 
-    def _write(self, writer):
-        """Write for some devices. Each device has only one writer, so its last acknowledged value is the one in the database."""
-        chance, mine = random.Random(writer), range(writer, DEVICES, 4)
-        while not self._over.is_set():
-            try:
-                with self.side.session(0) as session:
-                    while not self._over.is_set():
-                        self._turn(chance, [*mine], lambda text: session.run(Statement(1, text), None))
-            except SqlError as error:
-                self.failures.append(str(error))
-
-    def _turn(self, chance, devices, run):
-        now, device = int(time.time() * 1000), chance.choice(devices)
-        what, hot = (
-            chance.random(),
-            time.time() // 10 * 0.37 % 1,
-        )  # corrections within ten seconds concern neighbouring values
+    def write(self, run, writer, chance):
+        now, device = int(time.time() * 1000), chance.choice(range(writer, DEVICES, WRITERS))
+        what = chance.random()
+        hot = time.time() // 10 * 0.37 % 1  # corrections within ten seconds concern neighbouring values
         known = sorted(key for key in self.now()[0] if key[1] == device)
         if what < 0.03 and known:
             key = known[int(len(known) * hot)]
-            run(f"DELETE FROM {self.table} WHERE ts = '{format_timestamp(key[0])}' AND device = {device}")  # type: ignore[operator]
+            run(f"DELETE FROM {self.table} WHERE ts = '{format_timestamp(key[0])}' AND device = {device}")
             written = {key: None}
         elif what < 0.05:
             place = f"hall {chance.randrange(1000)}"
-            run(f"UPDATE {self.table} SET place = '{place}' WHERE device = {device}")  # type: ignore[operator]
+            run(f"UPDATE {self.table} SET place = '{place}' WHERE device = {device}")
             with self.lock:
                 if device in self.places:
                     self.places[device] = place
             return
         else:
             late = chance.choice([0] * 27 + [3_000, 60_000, 3 * 86_400_000])
-            written = {
-                (now - late - step * 7, device): chance.randrange(10**9) for step in range(chance.randrange(1, 8))
-            }
+            times = [now - late - step * 7 for step in range(chance.randrange(1, 8))]
+            written = {(time_, device): chance.randrange(10**9) for time_ in times}
             if what < 0.15 and known:
                 written[known[int(len(known) * hot)]] = chance.randrange(10**9)
             rows = ", ".join(
-                f"('{format_timestamp(time_)}', {number} / 7, {number}, 'note {number}', {device}, 'hall {device}', 1.5)"
+                f"('{format_timestamp(time_)}', {number}.25, {number}, 'note {number}', {device}, 'hall {device}', 1.5)"
                 for (time_, _device), number in written.items()
             )
-            run(f"INSERT INTO {self.table} VALUES {rows.replace(' / 7', '.25')}")  # type: ignore[operator]
+            run(f"INSERT INTO {self.table} VALUES {rows}")
         with self.lock:
             self.acknowledged |= written
             self.places.setdefault(device, f"hall {device}")
@@ -140,9 +102,8 @@ def list_wrong_values(before, after, found):
 
 @pytest.mark.thorough
 def test_backup_of_time_series_has_every_acknowledged_value(alone, place, name):
-    table = create_time_series(alone, name)
-    chance = random.Random(5)
-    with Devices(alone, table) as devices:
+    devices, chance = Devices(create_time_series(alone, name)), random.Random(5)
+    with alone.writing(devices.write, range(WRITERS)) as failures:
         for turn in range(ROUNDS):
             time.sleep(chance.uniform(0.2, 4))
             before, places = devices.now()
@@ -153,12 +114,9 @@ def test_backup_of_time_series_has_every_acknowledged_value(alone, place, name):
             found, where = read_values_and_places(alone, f"{copy}.meters")
             lost = list_wrong_values(before, after, found)
             moved = [device for device, its in places.items() if later[device] == its != where.get(device, its)]
-            print(
-                f"{turn}: {len(before)} values, {backup.row_count} in the backup, {backup.size_of_new_files} of {backup.size} bytes new"
-            )
             assert (lost, moved, compared.differences, backup.catalogue.left_out) == ([], [], "", {})
             alone.run(f"DROP DATABASE {copy} CASCADE")
-    assert not devices.failures
+    assert not failures
 
 
 def read_saved_rows(place, backup):
@@ -173,10 +131,10 @@ def read_saved_rows(place, backup):
 )
 def test_cluster_settings_do_not_reduce_the_rows_of_a_backup(alone, place, name, setting):
     table = create_time_series(alone, name)
-    values = ", ".join(
+    rows = (
         f"('2026-12-{1 + number % 20} 01:00:00', 1.5, {number}, NULL, {number}, 'hall', 1)" for number in range(500)
     )
-    alone.run(f"INSERT INTO {table} VALUES {values}")
+    alone.run(f"INSERT INTO {table} VALUES {', '.join(rows)}")
     alone.run(f"SET CLUSTER SETTING {setting}")
     backup = alone.back_up(place, databases=(name,))
     assert sorted(int(row[2] or 0) for row in read_saved_rows(place, backup)) == list(range(500))
