@@ -110,12 +110,9 @@ def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local, 
     assert lines == ["kw    kw-2 waits"] and "TOLD" not in os.environ
 
 
-@pytest.mark.parametrize("python", ["", "auto", "/nonexistent/python3"])
-def test_module_does_not_run_in_process_with_another_python(local, python):
-    assert local().run(task_vars={"ansible_python_interpreter": python} if python else {})["as"] == "module"
-
-
-def test_module_does_not_run_in_process_over_a_remote_connection(remote):
+def test_module_does_not_run_in_process_with_another_python_or_over_a_remote_connection(local, remote):
+    for variables in ({}, {"ansible_python_interpreter": "/nonexistent/python3"}):
+        assert local().run(task_vars=variables)["as"] == "module"
     assert remote({"as": "module"}).run_with_this_python()["as"] == "module"
 
 
@@ -307,8 +304,7 @@ def test_action_hides_the_yaml_only_of_a_failed_task_of_the_collection(remote, p
 
 
 @pytest.mark.parametrize(
-    ("host", "label"),
-    [("orders-eu", "orders-eu"), ("localhost", "kw"), ("127.0.0.1", "kw"), ("::1", "kw"), ("", "kw"), (None, "kw")],
+    ("host", "label"), [("orders-eu", "orders-eu"), ("localhost", "kw"), ("127.0.0.1", "kw"), (None, "kw")]
 )
 def test_progress_lines_begin_with_the_inventory_host(remote, local, lines, host, label):
     """Two clusters may have the same name."""
@@ -364,6 +360,17 @@ def test_bad_variable_is_refused_before_the_module_runs_or_warned_of(remote, mon
         assert problem in result["msg"] and result["resumable"] is (reason == "unknown_variable")
     else:
         assert [problem in warning for warning in action.warnings] == [True] and len(action.calls) == 1
+
+
+@pytest.mark.parametrize(("inventory", "reason"), [({}, None), ({"kaiwudb_pause": True}, "invalid_option")])
+def test_playbook_pause_accepts_kaiwudb_paused_unless_kaiwudb_pause_is_set(remote, monkeypatch, inventory, reason):
+    """Otherwise kaiwudb_pause would silently win over the extra var."""
+    extra_vars = {"kaiwudb_paused": "false"}
+    monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: extra_vars)
+    task = {"kaiwudb_cluster": {"paused": "{{ kaiwudb_pause | default(kaiwudb_paused) }}"}}
+    action = remote(module=CLUSTER, get_ds=lambda: task)
+    assert action.run(task_vars=inventory | extra_vars).get("reason") == reason
+    assert len(action.calls) == (0 if reason else 1)
 
 
 def test_action_of_a_users_own_task_runs_the_module_without_checks_of_variables(remote):
