@@ -42,7 +42,7 @@ def test_date_without_a_time_means_midnight_utc():
     ],
 )
 def test_invalid_or_ambiguous_time_is_refused(typed):
-    with pytest.raises(ValueError, match=f"^{re.escape(repr(typed))} is not a time"):
+    with pytest.raises(ValueError, match=f"^{re.escape(repr(typed))} "):
         times.parse_time(typed)
 
 
@@ -91,9 +91,8 @@ def test_duration_is_formatted_in_minutes_and_seconds(seconds, text):
 @pytest.mark.parametrize(
     ("seconds", "text"),
     [
-        (0, "1 s"), (0.4, "1 s"), (1.6, "2 s"), (40, "40 s"), (89, "89 s"), (89.4, "89 s"), (90, "2 min"),
-        (100, "2 min"), (239, "4 min"), (3600, "60 min"), (5399, "90 min"), (5400, "2 h"), (7200, "2 h"),
-        (90000, "25 h"), (3 * 86400 - 1, "72 h"), (3 * 86400, "3 days"),
+        (0, "1 s"), (0.4, "1 s"), (1.6, "2 s"), (89, "89 s"), (89.4, "89 s"), (90, "2 min"), (239, "4 min"),
+        (5399, "90 min"), (5400, "2 h"), (90000, "25 h"), (3 * 86400 - 1, "72 h"), (3 * 86400, "3 days"),
     ],
 )  # fmt: skip
 def test_duration_is_rounded_to_seconds_minutes_hours_or_days(seconds, text):

@@ -142,13 +142,6 @@ def test_engine_command_with_a_write_that_may_have_run_is_not_repeated(failure, 
     assert build_engine(pods).run_sql_in_pod("SET CLUSTER SETTING a = 1", repeatable=True) == "INSERT 1\n"
 
 
-@pytest.mark.parametrize("others", [[], [CUT]])
-def test_engine_command_that_reads_is_repeated_once_if_the_connection_to_every_pod_was_lost(others):
-    pods = FakePods([CUT, STATUS], *others)
-    assert build_engine(pods).read_node_status()[0].id == 1
-    assert pods.called_pods == [*pods.answers, "kw-0"]
-
-
 @pytest.mark.parametrize(("failure", "rounds"), [(CUT, 2), (UNREACHABLE, 1), (KILLED, 1)])
 def test_engine_command_that_fails_in_every_pod_ends_with_an_engine_error(failure, rounds):
     pods = FakePods(failure, failure)
@@ -227,11 +220,12 @@ def test_call_of_the_engine_with_unreadable_output_fails_and_names_the_pod(query
         query(build_engine(FakePods("x\ny\n")))
 
 
-def test_engine_command_whose_output_was_lost_is_repeated_once():
+def test_engine_command_that_reads_is_repeated_once_if_its_output_or_connection_was_lost():
     """A busy machine can lose the output of a command in a pod, although the command succeeds."""
     assert build_engine(FakePods(["", "node_id\n3\n"])).read_node_id("kw-0") == 3
     assert build_engine(FakePods(["", "a\n1\n"])).run_queries("SELECT a") == [[{"a": "1"}]]
     assert build_engine(FakePods(["id,address\n1", STATUS])).read_node_status()[0].id == 1
+    assert build_engine(FakePods([CUT, STATUS])).read_node_status()[0].id == 1
 
 
 # ---- several queries at once, and over a SQL session

@@ -21,10 +21,7 @@ def test_node_status_is_parsed_by_column_name():
     whole, leaving = parse_recorded_status("node_status_all")[0], parse_recorded_status("node_status_decommission")[-1]
     assert (whole.gossiped_replicas, whole.is_decommissioning, whole.is_draining) == (58, False, False)
     assert (leaving.id, leaving.gossiped_replicas, leaving.is_decommissioning) == (4, 0, True)
-
-
-def test_node_status_with_null_and_missing_columns_is_parsed():
-    left = parse.parse_node_status("id,address,is_available,is_live\n4,NULL,false,NULL\n")[0]
+    [left] = parse.parse_node_status("id,address,is_available,is_live\n4,NULL,false,NULL\n")
     assert left == parse.NodeRow(id=4, is_available=False)
 
 

@@ -94,14 +94,6 @@ def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tm
     assert len(list(logs.glob("kwbase*"))) == 4
 
 
-@pytest.mark.parametrize("lead", ["", "exec ", "ulimit -n 65536 && exec "])
-@pytest.mark.parametrize("profile", PROFILES)
-def test_start_command_inside_a_shell_script_is_read(profile, lead):
-    text = lead + " ".join(build_command(profile))
-    for container in ({"command": ["/bin/bash", "-c", text]}, {"command": ["sh"], "args": ["-ec", text]}):
-        assert parse_start_settings(container) == StartSettings(PROFILES[profile].binary, True, None)
-
-
 @pytest.mark.parametrize(
     "container",
     [
@@ -123,10 +115,12 @@ def test_binary_is_unknown_if_the_command_does_not_name_it(container):
         ("/x/kwbase start --insecure=false --certs-dir='/x'", StartSettings("/x/kwbase", False, "/x")),
         ('exec "/x/kwbase" start --certs-dir "/x"', StartSettings("/x/kwbase", False, "/x")),
         ("exec /x/kwbase start --certs-dir /x --join a", StartSettings("/x/kwbase", False, "/x")),
+        ("ulimit -n 65536 && exec /x/bini start --insecure", StartSettings("/x/bini", True, None)),
     ],
 )
 def test_flags_and_quotes_of_a_start_command_are_read_as_by_a_shell(text, started):
-    assert parse_start_settings({"command": ["/bin/sh", "-c", text]}) == started
+    for container in ({"command": ["/bin/bash", "-c", text]}, {"command": ["sh"], "args": ["-ec", text]}):
+        assert parse_start_settings(container) == started
 
 
 SCRIPT = "exec /x/kwbase start --insecure --advertise-host $(hostname -f) \\\n --cache=25% --join 'a,b' && echo --not"

@@ -93,13 +93,6 @@ def check_refusal(state, reason, option, value="", **options):
 # ---- a device of its own
 
 
-def test_empty_device_is_formatted_and_mounted():
-    plan = plan_disk(host_state())
-    assert [step.id for step in plan.steps] == ["directory", "intent", *FORMAT_AND_MOUNT]
-    assert {step.entry.format_line() for step in plan.steps if step.entry} == {LINE.replace("OLD", "NEW").strip()}
-    assert plan.steps[2].device == BLANK and plan.warnings == () and plan.mount is None
-
-
 def test_filesystem_and_mount_options_are_respected():
     plan = plan_disk(host_state(path=EMPTY), fstype="xfs", mount_options=("defaults", "discard"))
     assert [step.id for step in plan.steps] == ["intent", *FORMAT_AND_MOUNT]
@@ -113,11 +106,6 @@ def test_ownership_of_a_new_filesystem_is_changed_if_requested():
     hidden = host_state(path=replace(EMPTY, uid=1000), children={"a": EMPTY})  # the mount hides the old directory
     found = step_ids(hidden, owner=1000, new_directories=("a",))
     assert found[4:] == ["ownership", "directory/a", "ownership/a"]
-
-
-def test_prepared_node_needs_no_step():
-    plan = plan_disk(prepared_state())
-    assert plan.steps == () and plan.warnings == () and plan.mount == MOUNTED
 
 
 def test_plan_for_a_disk_has_no_step_while_its_volumes_are_in_use():

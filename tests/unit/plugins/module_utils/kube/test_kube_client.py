@@ -418,7 +418,8 @@ def test_tls_verifies_the_server_and_sends_the_client_certificate(api, tmp_path)
 def test_client_sends_plain_requests_whole_to_a_proxy_and_tunnels_tls(api, refusing_url, login, header):
     proxy, address = api.url.replace("//", f"//{login}"), refusing_url.removeprefix("http://")
     api.answers = [(200, {"major": "1"}), (403, b"")]
-    assert Client({"host": refusing_url, "proxy": proxy}).server_version() == {"major": "1"}
+    plain = Client({"host": refusing_url, "proxy": proxy})
+    assert plain.server_version() == {"major": "1"} and plain.counts["reads"] == 1
     secure = Client({"host": f"https://{address}", "proxy": proxy, "validate_certs": False}, first_retry_seconds=0)
     with fails_with("ConnectionFailed", f"(through the proxy {api.url.removeprefix('http://')})", unsent=True):
         secure.server_version()

@@ -167,11 +167,7 @@ def test_message_on_the_error_channel_ends_the_connection_and_becomes_the_error_
 
 
 KUBELET = 'error sending request: Post "https://172.18.0.4:10250/exec/db/kw-1/kaiwudb{}": dial tcp 172.18.0.4:10250'
-
-
-def test_exec_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line():
-    body = json.dumps({"message": KUBELET.format("?command=timeout&command=%2Fbin%2Fsh&error=1")})
-    assert stream._build_handshake_error(500, body.encode(), "exec", POD).message == KUBELET.format("")
+COMMAND = "?command=timeout&command=%2Fbin%2Fsh&error=1"
 
 
 @pytest.mark.parametrize(
@@ -182,9 +178,10 @@ def test_exec_error_of_an_unreachable_kubelet_does_not_repeat_the_command_line()
         (403, b"no\n", "Forbidden", "no"),
         (404, b"x" * 1000, "NotFound", "x" * 300),
         (500, b'{"reason": "InternalError", "message": "no"}', "InternalError", "no"),
+        (500, json.dumps({"message": KUBELET.format(COMMAND)}).encode(), "Unknown", KUBELET.format("")),
         (502, None, "Unknown", "HTTP 502"),
     ],
 )
-def test_refused_exec_has_reason_and_message_of_the_answer(status, body, reason, message):
+def test_refused_exec_has_reason_and_message_of_the_answer_without_the_command_line(status, body, reason, message):
     error = stream._build_handshake_error(status, body, "exec", POD)
     assert (error.reason, error.message, error.pause) == (reason, message, 0)

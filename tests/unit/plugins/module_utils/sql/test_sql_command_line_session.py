@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """SQL over the engine's command line in a pod (transport exec)."""
 
+from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
@@ -17,7 +18,7 @@ OPTIONS = {"database": "bank", "user": "root", "timeout": 9, "repeatable": True}
 
 def build_session(answer):
     """Return a session whose engine returns this output, or raises this error."""
-    engine = Mock(run_sql_in_pod=Mock(side_effect=[answer]))
+    engine = SimpleNamespace(run_sql_in_pod=Mock(side_effect=[answer]))
     return CommandLineSession(engine, Login(database="bank"), statement_timeout=9)
 
 

@@ -2,6 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Queries over one SQL session: when it is opened, reopened at another pod, and given up."""
 
+import copy
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -36,8 +38,9 @@ class Server:
         self.log.append(f"open {target.pod}")
         self.logins.append((login.tls_mode, statement_timeout))
         self.take_next_answer(self.opening, target.pod, None)
-        self.pod = target.pod
-        return self
+        session = copy.copy(self)  # shares the answers and the log
+        session.pod = target.pod
+        return session
 
     def __enter__(self):
         return self
@@ -115,21 +118,15 @@ def test_query_with_a_syntax_error_keeps_its_session_and_is_not_sent_to_another_
     assert query("SELECT 1") and server.log == ["open kw-0", "kw-0 selec 1", "kw-0 SELECT 1"]
 
 
-@pytest.mark.parametrize("failure", [SqlError("login", "no"), KubeError(404, "NotFound", "gone")])
-def test_query_session_is_opened_at_the_next_pod_if_the_first_one_refuses(server, failure):
-    server.opening["kw-0"] = [failure]
-    assert build_runner(2)("SELECT 1") and server.log[:2] == ["open kw-0", "open kw-1"]
-
-
 def test_no_session_is_raised_without_pods_or_certificates_or_if_two_pods_refuse(server):
     with pytest.raises(NoSession, match="no pod serves"):
         build_runner(0)("SELECT 1")
     with pytest.raises(NoSession, match="certificate"):
         build_runner(1, command=["kwbase", "start", "--certs-dir=/certs"])("SELECT 1")
     assert server.log == []
-    for failure in (SqlError("library_missing", "needs psycopg 3"), KubeError(403, "Forbidden", "may not forward")):
+    for failure in (SqlError("library_missing", "psycopg"), SqlError("login", "no"), KubeError(403, "Forbidden", "no")):
         server.opening = {"kw-0": [failure], "kw-1": [failure]}
         with pytest.raises(NoSession) as caught:
             build_runner(3)("SELECT 1")
         assert str(caught.value) == str(failure)
-    assert server.log == ["open kw-0", "open kw-1"] * 2
+    assert server.log == ["open kw-0", "open kw-1"] * 3

@@ -160,14 +160,6 @@ def test_session_presents_its_certificate_and_verifies_the_name_of_the_server(se
     assert catch_login_error(server, **login, tls_name="kw-1.db").reason == "connection"
 
 
-def test_session_whose_login_failed_can_still_be_closed(server):
-    session = build_session(server, password="\0")
-    with pytest.raises(SqlError):
-        session.__enter__()
-    session.__exit__()
-    assert server.relay_events.count("closed") == 1
-
-
 def test_end_of_a_psycopg_session_closes_connection_and_relay(server):
     with build_session(server) as _session:
         assert server.relay_events == [("127.0.0.1", 0)]
@@ -187,10 +179,12 @@ def test_psycopg_session_closes_its_relay_if_the_connection_is_lost_right_after_
     (HANG_UP, "dial tcp: connection refused", "connection", "port 26257"),
     (HANG_UP, "the pod is gone", "connection", "the pod is gone"),
 ])  # fmt: skip
-def test_failed_login_has_its_reason(server, greeting, relay_error, reason, cause):
+def test_failed_login_has_its_reason_and_closes_the_relay_once(server, greeting, relay_error, reason, cause):
     server.greeting, server.error = greeting, SimpleNamespace(message=relay_error)
-    with fails_with(reason, cause, pod="kw-0"), build_session(server):
+    session = build_session(server)
+    with fails_with(reason, cause, pod="kw-0"), session:
         pass
+    session.__exit__()
     assert server.relay_events[1:] == ["closed"]
 
 

@@ -67,13 +67,6 @@ def run_script(server, text=INSERT, pod_count=2, **options):
     return run_statements(server, targets, StatementRequest(split_statements(text), **options))
 
 
-def test_statements_run_in_order_on_one_pod():
-    server = Server()
-    report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)")
-    assert server.log == ["kw-0", "CREATE TABLE t (a int)", INSERT, "closed"]
-    assert report.changed and report.pod == "kw-0" and [item.number for item in report.outcomes] == [1, 2]
-
-
 def test_statements_that_read_or_match_no_row_report_no_change():
     for single_transaction in (False, True):
         server = Server(SELECT=[[{"a": 1}]], UPDATE="UPDATE 0")
@@ -118,7 +111,7 @@ def test_no_other_pod_is_tried_after_a_statement_succeeded():
     server = Server(INSERT=["INSERT 0 1", SqlError("draining", "server is shutting down")])
     with pytest.raises(SqlError):
         run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)")
-    assert "kw-1" not in server.log
+    assert server.log == ["kw-0", INSERT, "INSERT INTO t VALUES (2)", "closed"]
 
 
 def test_script_is_tried_on_at_most_three_pods():
@@ -154,12 +147,6 @@ def test_unless_query_that_writes_is_refused():
         run_script(Server(DELETE=READ_ONLY), "SELECT 1", unless=Statement(0, "DELETE FROM t RETURNING a"))
 
 
-def test_single_transaction_commits_all_statements_together():
-    server = Server()
-    assert run_script(server, "INSERT INTO t VALUES (1); INSERT INTO t VALUES (2)", single_transaction=True).changed
-    assert server.log == ["kw-0", "BEGIN", INSERT, "INSERT INTO t VALUES (2)", "COMMIT", "closed"]
-
-
 def test_single_transaction_rolls_back_after_an_error():
     server = Server(INSERT=["INSERT 0 1", SqlError("constraint", "duplicate")])
     with pytest.raises(SqlError):
@@ -169,8 +156,9 @@ def test_single_transaction_rolls_back_after_an_error():
 
 def test_single_transaction_is_repeated_whole_after_a_serialization_failure():
     server = Server(COMMIT=[SqlError("serialization", "again"), None])
-    report = run_script(server, single_transaction=True)
-    assert len(report.outcomes) == 1 and server.log.count("BEGIN") == 2
+    report = run_script(server, f"DELETE FROM t; {INSERT}", single_transaction=True)
+    assert report.changed and [outcome.number for outcome in report.outcomes] == [1, 2]
+    assert server.log == ["kw-0", *["BEGIN", "DELETE FROM t", INSERT, "COMMIT"] * 2, "closed"]
 
 
 def test_single_transaction_runs_at_the_next_pod_if_the_connection_is_lost_before_commit():
