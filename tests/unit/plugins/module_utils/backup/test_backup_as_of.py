@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Conversion of past moments from the forms in which users type them to the form that the database accepts."""
 
+import time
 from datetime import datetime, timedelta, timezone
 
 import pytest
@@ -55,6 +56,10 @@ def test_as_of_without_a_time_zone_gives_a_hint_if_the_machine_does_not_use_utc(
         assert as_of.explain_assumed_time_zone(typed, CHINA) is None
 
 
-def test_time_is_shown_in_local_time_if_as_of_is_relative():
-    shown = as_of.format_in_typed_time_zone("-2h", NOW)
-    assert datetime.fromisoformat(shown.replace("Z", "+00:00")).timestamp() == NOW
+def test_time_is_shown_in_local_time_if_as_of_is_relative(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("TZ", "CST-8")
+        time.tzset()
+        shown = as_of.format_in_typed_time_zone("-2h", NOW)
+    time.tzset()
+    assert shown == "2026-12-21T20:00:00+08:00"

@@ -82,10 +82,10 @@ def test_cleanup_keeps_a_backup_that_is_being_restored(directory):
 
 
 def test_concurrent_cleanups_keep_all_files_that_are_needed(directory):
-    *_old, three, four = create_backup_chain(directory)
+    one, two, three, four = create_backup_chain(directory)
     with ThreadPoolExecutor() as threads:
-        for keep in (3, 2):
-            threads.submit(retention.remove_old_backups, directory, four, keep, None)
+        removed = threads.map(lambda keep: retention.remove_old_backups(directory, four, keep, None), (3, 2))
+    assert set().union(*removed) == {one.name, two.name}
     assert has_all_needed_files(directory, three, four)
 
 
