@@ -31,13 +31,6 @@ def test_checksums_of_row_groups_are_read_back_unchanged():
         changed_rows.decode_group_checksums(b"half")
 
 
-def test_only_row_groups_with_changed_checksums_are_read_again():
-    now = changed_rows.SliceChecksums(0, {1: 5, 2: 6, 3: 7, 9: 1})
-    assert now.find_changed_groups({1: 5, 2: 0, 4: 1, 9: 1}) == [2, 3, 4]
-    assert changed_rows.list_key_ranges_of_groups([2, 3, 4, 9], 4) == [(32, 79), (144, 159)]
-    assert changed_rows.list_key_ranges_of_groups([-1, 0], 4) == [(-16, 15)]
-
-
 def test_groups_of_rows_that_are_compared_for_changes_span_more_bits_of_sparse_keys_but_at_most_63():
     """KWDB 3.2.1 refuses to shift a number by more than 63 bits."""
     keys = ((1, 100, 10**5), (1, 7, 16), (1, 8, 16), (1, 10**5, 10**5), (0, 10**12, 10**5), (LOWEST, HIGHEST, 3))

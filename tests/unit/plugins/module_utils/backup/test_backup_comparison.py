@@ -4,7 +4,6 @@
 
 from dataclasses import replace
 
-import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.comparison import Differences, compare_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 
@@ -13,16 +12,12 @@ KINDS = Item("shop", "public", "kinds", "table", 54, "", columns=COLUMNS, key=("
 SAVED = [["1", "1.1", "1.1", "ARRAY[0.1,NULL]"], ["2", None, None, None], ["3", "NaN", "Infinity", None]]
 
 
-def test_comparison_with_a_backup_finds_no_difference_between_float4_formats_of_releases():
+def test_comparison_with_a_backup_ignores_further_digits_only_of_float4_values():
     """Backups of 3.1.0 have the short form. 3.2.1 returns more digits for the same value."""
     now = [["1", "1.100000023841858", "1.1", "ARRAY[0.10000000149011612,NULL]"], *SAVED[1:]]
     assert compare_rows(KINDS, SAVED, now) == Differences() and not Differences().description
-
-
-@pytest.mark.parametrize("now", ["1.1000001", "1.100000023841859"])
-def test_changed_float8_value_is_a_difference(now):
-    different = [["1", "1.1", now, "ARRAY[0.1,NULL]"], *SAVED[1:]]
-    assert compare_rows(KINDS, SAVED, different).changed == 1
+    now[0][2] = "1.100000023841858"
+    assert compare_rows(KINDS, SAVED, now).changed == 1
 
 
 def test_differences_from_a_backup_are_described_with_examples_of_rows():

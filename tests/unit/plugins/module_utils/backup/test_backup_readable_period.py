@@ -63,12 +63,12 @@ def test_last_readable_moment_is_offered_in_the_time_zone_that_was_typed(typed, 
     error = add_period_to_error(TaskError("GC threshold", "too_old"), "-7200s", typed, "shop.items")
     offered = error.facts["last"]
     assert abs(parse_utc(offered) - parse_utc(last)) <= 1 and offered[19:] == last[19:]
-    assert f"as_of={offered}" in error.msg and error.facts["resumable"] is False
+    assert re.search(f"shop.items .*as_of={re.escape(offered)}", error.msg) and error.facts["resumable"] is False
     assert parse_past_moment("as_of", offered, NOW)
 
 
 def test_table_without_any_readable_period_is_reported_as_not_found():
-    error = add_period_to_error(TaskError("x", "not_found"), "-7200s", "-2h", "shop.nosuch")
+    error = add_period_to_error(TaskError("x", "not_found"), "-30s", "-30s", "shop.orders", "shop.nosuch")
     assert (error.reason, error.facts) == ("not_found", {"resumable": False})
     assert "shop.nosuch" in error.msg and "25 h" in error.msg
     other = TaskError("no answer", "timeout")
@@ -81,8 +81,3 @@ def test_as_of_before_the_cluster_existed_is_refused_with_the_first_possible_tim
     error = add_period_to_error(refused, "-3600s", "-1h")
     assert abs(parse_utc(error.facts["first"]) - (NOW - 840)) < 2 and "as_of=" not in error.msg
     assert add_period_to_error(refused, "-120s", "-2m") is refused
-
-
-def test_error_for_several_tables_names_the_one_that_is_unreadable():
-    error = add_period_to_error(TaskError("x", "not_found"), "-30s", "-30s", "shop.orders", "shop.items")
-    assert "shop.items" in error.msg

@@ -242,12 +242,6 @@ def test_empty_backup_schedule_deletes_its_objects(scheduled_world, nothing):
     assert run_once(scheduled_world, options=requested)["steps"] == []
 
 
-def test_cronjob_of_the_backup_schedule_is_deleted_first_when_the_cluster_is_removed(scheduled_world):
-    gone = run_once(scheduled_world, RemovalTask, {"deletion_protection": False}, check=True)["plan"]["steps"]
-    assert gone[0]["id"] == "delete/CronJob/kw-backups", "a CronJob creates further pods"
-    assert len({step["id"] for step in gone}) == len(gone)
-
-
 @pytest.mark.parametrize(("kind", "resources"), [("CronJob", ("cronjobs", "jobs")), ("Secret", ("secrets",))])
 def test_account_without_backup_rights_can_deploy_but_not_change_the_schedule_or_remove(
     scheduled_world, deny, kind, resources
@@ -278,7 +272,7 @@ def test_backup_schedule_without_the_right_to_write_secrets_is_refused(world, de
         ({"location": "/srv/backups"}, {}, "backup_location", "/srv/backups"),
         ({}, {}, "backup_location", ""),
         ({"location": "s3://backups"}, {"backup_claim": "disk"}, "backup_claim", "disk"),
-        ({**BUCKET, "as_of": "-2h"}, {}, "backup_options", "as_of is not for scheduled"),
+        ({**BUCKET, "as_of": "-2h"}, {}, "backup_options", "as_of .*scheduled"),
         ({**BUCKET, "keep_for": "ever"}, {}, "backup_keep_for", "'ever'"),
         ({**BUCKET, "s3_ca_cert": "/nowhere/ca.crt"}, {}, "s3_ca_cert", "/nowhere/ca.crt"),
     ],

@@ -32,14 +32,6 @@ def forecast_for(free, *tables):
     return growth.forecast_disk_usage(stores, {1, 2, 3}, tables)
 
 
-def test_fullest_disk_determines_when_space_runs_out():
-    """3,000 rows a second of 45 bytes on three disks: 3.6 GiB a day on each."""
-    forecast = forecast_for([400, 300, 400], METERS)
-    assert (forecast.used_percent, forecast.growth_per_day) == (40, 3000 * 45 * DAY)
-    assert forecast.seconds_until_full == pytest.approx(300 * GIB / (3000 * 45 / 3))
-    assert forecast.seconds_until_stable is None
-
-
 def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives():
     forecast = forecast_for([400] * 3, replace(METERS, kept=30 * DAY))
     assert (forecast.seconds_until_full, forecast.stable_percent) == (None, 42)  # from 20 %
@@ -120,6 +112,7 @@ def test_statistics_are_not_queried_unless_all_ranges_are_known_to_have_a_majori
 
 
 def test_status_shows_disks_time_series_and_errors():
+    """3,000 rows a second of 45 bytes add 3.6 GiB a day to each of three disks. The fullest one counts."""
     states = SeriesTable("plant", "states", 30 * DAY, NOW - 2 * HOUR, rate=0.0, rows=450, size=42086, steady=True)
     statistics = figures.Figures(series.SeriesReport(NOW, (METERS, states)), (("42703", 441), ("XX000", 2)), 17.6)
     disks = forecast_for([400, 300, 400], METERS, states)

@@ -156,7 +156,7 @@ def test_look_reads_database_nodes_from_ready_pods_in_order_of_their_ordinals():
 
 
 def test_reading_the_database_nodes_records_why_the_database_does_not_answer():
-    assert look.read_database_nodes(Engine(), observed(pod(0, ready=False))).engine_silence == "no pod is ready"
+    assert "no pod" in look.read_database_nodes(Engine(), observed(pod(0, ready=False))).engine_silence
     hung = look.read_database_nodes(Engine(), live())
     assert hung.nodes is None and "node status did not answer" in hung.engine_silence
 

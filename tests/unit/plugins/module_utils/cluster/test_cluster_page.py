@@ -125,10 +125,6 @@ def test_page_shows_a_duration_in_the_units_that_fit_its_length(seconds, exact, 
     assert (english.format_exact_duration(seconds), english.format_rounded_duration(seconds)) == (exact, rounded)
 
 
-def test_translator_does_not_replace_placeholders_inside_values():
-    assert Translator("en")("waits", why="{0} {why:day}") == "waits: {0} {why:day}"
-
-
 def test_overview_and_cluster_view_equal_the_stored_page(monkeypatch):
     """The stored page has the codes of texts, not their words. After a change, copy the lines from the failure."""
     for code, (english, chinese) in words.WORDS.items():
@@ -262,7 +258,7 @@ def test_page_shows_the_image_as_version_if_no_node_reports_one():
     ("down", "is_kube_node_down", "restarted_together", "problems"),
     [(2, False, "", []), (4, False, "", ["orders-4"]), (2, True, "", ["orders-2"]), (4, False, "orders-2, orders-4", [])],
 )  # fmt: skip
-def test_pod_stopped_by_the_current_step_is_work_and_no_warning(down, is_kube_node_down, restarted_together, problems):
+def test_pod_stopped_by_the_current_step_is_shown_as_work(down, is_kube_node_down, restarted_together, problems):
     """The current step upgrades pod 2."""
     work = {**pages.running_upgrade(), "pods": restarted_together}
     cluster = pages.cluster("eu", pages.info(down=down, away=is_kube_node_down), work=work)

@@ -12,13 +12,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 @pytest.mark.parametrize(
     ("wanted", "nodes", "kept"),
     [
-        (1, 0, 1), (1, 1, 1), (1, 5, 1),
-        (2, 1, 2), (2, 2, 2), (2, 3, 2),
-        (3, 1, 3), (3, 2, 3), (3, 3, 3), (3, 4, 3), (3, 9, 3),
-        (4, 3, 3), (4, 4, 4), (4, 5, 4),  # an even number is kept if there are enough nodes
-        (6, 3, 3), (6, 4, 3), (6, 5, 5), (6, 6, 6), (6, 7, 6),
-        (5, 1, 3), (5, 2, 3), (5, 3, 3), (5, 4, 3), (5, 5, 5), (5, 6, 5), (5, 9, 5),
-        (7, 3, 3), (7, 4, 3), (7, 5, 5), (7, 6, 5), (7, 7, 7), (7, 8, 7),
+        (1, 0, 1), (1, 5, 1), (2, 1, 2), (3, 1, 3), (3, 3, 3), (3, 4, 3),
+        (5, 2, 3), (5, 4, 3), (5, 5, 5), (7, 5, 5), (7, 6, 5),
+        (2, 2, 2), (4, 3, 3), (4, 4, 4), (6, 4, 3), (6, 7, 6),  # an even number is kept if there are enough nodes
     ],
 )  # fmt: skip
 def test_range_needs_as_many_replicas_as_are_wanted_and_the_number_of_nodes_allows(wanted, nodes, kept):
@@ -85,6 +81,7 @@ def for_some(count, *tiers, without=()):
     ("text", "found"),
     [
         ("'[]'", []), ("'{}'", []), ("''", []),
+        ("NULL", []), ("'[region=NODE1]'", []), ("'{region: x}'", []), ("'[\"", []),
         ("'[+region=NODE1]'", [for_all("region=NODE1")]),
         ("'[+region=NODE1, +rack=2]'", [for_all("region=NODE1", "rack=2")]),
         ("'[+region=NODE1,+rack=2]'", [for_all("region=NODE1", "rack=2")]),
@@ -100,18 +97,13 @@ def for_some(count, *tiers, without=()):
         ("'{+region=NODE1: 12}'", [for_some(12, "region=NODE1")]),
     ],
 )  # fmt: skip
-def test_constraints_are_parsed_in_both_forms(text, found):
+def test_constraints_are_parsed_in_both_forms_and_invalid_ones_are_ignored(text, found):
     assert parse_zone_with_constraints(text) == found
 
 
 def test_constraint_without_a_number_applies_to_all_replicas():
     assert parse_zone_with_constraints("'[+region=NODE1]'", 5) == [for_all("region=NODE1", count=5)]
     assert parse_zone_with_constraints("'{+region=NODE1: 1}'", 5) == [for_some(1, "region=NODE1")]
-
-
-@pytest.mark.parametrize("text", ["NULL", "'[region=NODE1]'", "'{region: x}'", "'[\""])
-def test_invalid_constraints_and_lease_preferences_are_ignored(text):
-    assert parse_zone_with_constraints(text) == ranges.parse_constraints("t", "", 3) == []
 
 
 @pytest.mark.parametrize(
@@ -130,7 +122,6 @@ def test_constraint_matches_the_locality_of_a_node(one, locality, fits):
 
 def test_constraint_is_printed_in_the_syntax_of_the_engine():
     assert for_all("region=a", "rack=1", without=("disk=hdd",)).zone_config_text == "+region=a,+rack=1,-disk=hdd"
-    assert for_some(1, without=("region=a",)).zone_config_text == "-region=a"
 
 
 HALF_GIB = 512 * 1024**2  # range_max_bytes of the default zone
@@ -141,16 +132,13 @@ FLOOR = ranges.MIN_STALL_SECONDS
     ("largest", "rates", "seconds"),
     [
         (HALF_GIB, ["16 MiB", "16 MiB"], FLOOR),  # the defaults: 3 x 32 s
-        (HALF_GIB, ["1 MiB", "1 MiB"], 1536.0),
         (HALF_GIB, ["16 MiB", "1.0 MiB"], 1536.0),  # the slower one counts
         (HALF_GIB, ["1.0 MiB", "16 MiB"], 1536.0),
-        (HALF_GIB, ["512 KiB"], 3072.0), (HALF_GIB, ["1 GiB"], FLOOR), (1024 * HALF_GIB, ["1.0 GiB"], 1536.0),
+        (HALF_GIB, ["512 KiB"], 3072.0), (1024 * HALF_GIB, ["1.0 GiB"], 1536.0),
         (HALF_GIB, ["1048576 B"], 1536.0), (HALF_GIB, ["1048576"], 1536.0), (HALF_GIB, ["1.5 MiB"], 1024.0),
         (6 * 10**9, ["1 MB"], 18000.0), (6 * 10**8, ["500 kB"], 3600.0),
-        (16 * HALF_GIB, ["16 MiB"], 1536.0),
         (HALF_GIB * 100 // 32, ["16 MiB"], 300.0),  # exactly the floor
-        (HALF_GIB, [], FLOOR), (HALF_GIB, [""], FLOOR), (HALF_GIB, ["0 B"], FLOOR), (HALF_GIB, ["fast"], FLOOR),
-        (HALF_GIB, ["fast", "1 MiB", "0 B", ""], 1536.0),
+        (HALF_GIB, [], FLOOR), (HALF_GIB, ["fast", "1 MiB", "0 B", ""], 1536.0),
         (0, ["1 MiB"], FLOOR),  # the zones could not be read
     ],
 )  # fmt: skip

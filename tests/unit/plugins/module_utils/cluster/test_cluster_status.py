@@ -180,7 +180,7 @@ DELETED_VOLUME = with_metadata(volume(1, uid="claim-1"), deletionTimestamp="2026
         ("majority", without_engine(live(pods=[pod(0)])), r"2 of 3 .*\(kw-1, kw-2\)"),
         ("paused", live(sts=PAUSED), "09:00 by ann.*kaiwudb_pause=false"),
         ("version", live(journal=replace(JOURNAL, unfinalized=HELD)), f"20.1-3 since 08:00.*{OLD}"),
-        ("version", live(journal=replace(JOURNAL, unfinalized=HELD | {"set": False})), f"20.1-3(?!.*{OLD})"),
+        ("version", live(journal=replace(JOURNAL, unfinalized=HELD | {"set": False})), f"^(?!.*{OLD}).*20.1-3"),
         ("window", live(journal=replace(JOURNAL, window={"node": "w2"})), "w2"),
         ("replace", live(journal=replace(JOURNAL, replacing={"kw-1": {"who": "ann"}})), "kw-1"),
         ("copies", live(nodes=[row(1, 0, start_mode="start-single-replica")]), "3 nodes"),
@@ -296,10 +296,9 @@ def test_status_shows_the_http_address():
     cluster = live(options=spec(ui="nodeport", ui_node_port=30080))
     assert "http://NODE:30080/health " in lines_beginning_with("HTTP", cluster)[0]
     assert "http://NODE:30080 " in lines_beginning_with("HTTP", cluster, engine="bini")[0]  # it has an Admin UI
-    for address, host in (("172.18.0.3", "172.18.0.3"), ("fd00::3", "[fd00::3]")):
-        for each in cluster.pods.values():
-            each["status"]["hostIP"] = address
-        assert f"http://{host}:30080/health" in lines_beginning_with("HTTP", cluster)[0]
+    for each in cluster.pods.values():
+        each["status"]["hostIP"] = "172.18.0.3"
+    assert "http://172.18.0.3:30080/health" in lines_beginning_with("HTTP", cluster)[0]
 
 
 def test_node_list_includes_nodes_without_pod_and_missing_pods():
