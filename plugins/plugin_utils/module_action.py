@@ -124,7 +124,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         problems += typed_arguments.explain_invalid_values(self.MODULE.arguments, self._task.args, self._variable_names)
         name = self._variable_names.get("paused") if "paused" in self.MODULE.arguments else None
         # Playbook pause reads kaiwudb_paused, too, unless kaiwudb_pause is set.
-        if name and (name != "kaiwudb_pause" or name in self._variables):
+        if name and (name != "kaiwudb_pause" or self._variables.get(name) not in (None, "")):
             problems += mistyped_variables.explain_wrong_pause_variable(load_extra_vars(self._loader), name)
         for name in mistyped_variables.OUTPUT_FILES:
             if path := self._templar.template(self._variables.get(name) or ""):
