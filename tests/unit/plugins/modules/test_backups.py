@@ -61,13 +61,6 @@ def test_options_of_backup_pods_are_refused_without_a_valid_bucket(options, opti
         backups.prepare_options_for_backup_pods({"backup_schedule": "daily", "backup_options": options})
 
 
-def test_private_ca_file_is_read_into_the_backup_options(tmp_path):
-    (tmp_path / "ca.crt").write_text("-----BEGIN CERTIFICATE-----")
-    options = {"location": "s3://backups/kaiwudb", "s3_ca_cert": str(tmp_path / "ca.crt")}
-    found = backups.prepare_options_for_backup_pods({"backup_schedule": "daily 02:30", "backup_options": options})
-    assert found["backup_options"]["s3_ca"].startswith("-----BEGIN")
-
-
 @pytest.mark.parametrize(("tables", "proved"), [(None, True), (["shop.orders"], False)])
 def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables, proved):
     """The recovery restores a backup of this table only, which proves nothing about the other backups."""

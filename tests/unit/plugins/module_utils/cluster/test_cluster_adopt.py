@@ -7,6 +7,7 @@ This is also true if a run is killed.
 
 import copy
 import json
+import re
 from contextlib import suppress
 from dataclasses import replace
 
@@ -207,19 +208,19 @@ def test_cluster_with_a_volume_of_a_provisioner_is_adopted_as_dynamic_storage(wo
 @pytest.mark.parametrize(
     ("path", "value", "obstacle"),
     [
-        ("StatefulSet kw spec volumeClaimTemplates 0 metadata name", "data", "claims are called data"),
-        ("StatefulSet kw spec serviceName", "db", "headless Service is db"),
+        ("StatefulSet kw spec volumeClaimTemplates 0 metadata name", "data", "called data"),
+        ("StatefulSet kw spec serviceName", "db", "Service is db"),
         ("StatefulSet kw spec ordinals", {"start": 1}, " 1"),
         ("StatefulSet kw spec replicas", 2, "2 pods"),
         ("StatefulSet kw spec replicas", 1, "1 pod"),
-        ("StatefulSet kw spec template spec containers 0 command 2", f"{COMMAND} -s /data", "data is not only"),
+        ("StatefulSet kw spec template spec containers 0 command 2", f"{COMMAND} -s /data", "data .* only"),
         ("StatefulSet kw metadata ownerReferences", [{"kind": "Kwdb", "name": "x"}], "Kwdb x"),
-        ("StatefulSet kw spec template spec containers 0 volumeMounts 0 mountPath", "/x", "data is not only"),
-        ("Service kw spec clusterIP", "10.0.0.1", "Service kw is not headless"),
+        ("StatefulSet kw spec template spec containers 0 volumeMounts 0 mountPath", "/x", "data .* only"),
+        ("Service kw spec clusterIP", "10.0.0.1", "not headless"),
         ("Service kw-public spec selector", {"app": "web"}, "Service kw-public belongs"),
         ("Service kw-public spec ports", [{"port": 5432}], "port 5432"),
-        ("Pod kw-1 status conditions", [], "kw-1 is not ready"),
-        ("Pod kw-1 metadata labels controller-revision-hash", "r0", "kw-1 does not have the newest"),
+        ("Pod kw-1 status conditions", [], "kw-1 .* ready"),
+        ("Pod kw-1 metadata labels controller-revision-hash", "r0", "kw-1 .* newest"),
     ],
 )
 def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(world, path, value, obstacle):
@@ -231,7 +232,7 @@ def test_cluster_with_an_obstacle_to_adoption_is_refused_without_changes(world, 
     item[int(last) if last.isdigit() else last] = value
     error = failure(adopt, world)
     assert error.reason == "not_adoptable" and world.writes == []
-    assert obstacle in " ".join(error.facts["obstacles"])
+    assert any(re.search(obstacle, text) for text in error.facts["obstacles"])
 
 
 def test_adoption_with_a_wrong_cluster_domain_is_refused(world):

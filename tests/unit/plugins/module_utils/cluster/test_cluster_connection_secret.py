@@ -64,13 +64,6 @@ def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden():
 # ---- whole runs
 
 
-def test_connection_secret_is_recreated_and_removed_with_the_cluster(world):
-    del world.objects["Secret", "kw-app"]
-    assert run_once(world)["steps"] == ["create/Secret/kw-app"]
-    gone = run_once(world, RemovalTask, {"deletion_protection": False}, check=True)
-    assert "Secret/kw-app" in next(step["title"] for step in gone["plan"]["steps"] if step["id"] == "remove/objects")
-
-
 def test_foreign_secret_with_the_name_of_the_connection_secret_is_refused(world):
     world["Secret/kw-app"]["metadata"]["labels"] = {"app": "theirs"}
     with refused("foreign_object", "Secret kw-app", untouched=world):

@@ -97,23 +97,17 @@ def test_nodes_that_will_leave_are_recorded_before_a_scale_in():
 @pytest.mark.parametrize(
     ("step", "task"),
     [
-        (Step("settle", "x"), CLUSTER),
+        (Step("settle", "x", "upgrade"), CLUSTER),
         (Step("close", "x"), CLUSTER),
         (Step("pause", "x"), CLUSTER),
         (Step("remove/pods", "x", "remove"), RemovalTask(KW)),
         (Step("volume/kw-3", "x", "create"), ClusterTask(KW, volumes_only=True)),
     ],
 )
-def test_step_without_an_operation_is_not_recorded(step, task):
+def test_step_without_an_operation_or_in_a_plan_that_only_waits_is_not_recorded(step, task):
     ctx = upgrade_context(live())
     record_step(ctx, step, task=task)
     assert ctx.client.sent == [] and ctx.observed.journal == JOURNAL
-
-
-def test_plan_that_only_waits_writes_no_journal_entry():
-    ctx = upgrade_context(live())
-    record_step(ctx, planned=(Step("settle", "x"),))
-    assert ctx.client.sent == []
 
 
 @pytest.mark.parametrize(

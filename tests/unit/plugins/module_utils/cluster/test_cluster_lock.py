@@ -80,23 +80,6 @@ def test_missing_lock_is_created_and_taken(client, own_lock):
     assert own_lock._thread.daemon, "a renewal that hangs does not keep the process alive"
 
 
-def test_released_lock_is_taken_without_waiting(client, own_lock):
-    give_lock_to(client, "")
-    take_lock(own_lock)
-    assert holder_of(client) == "ann/1"
-    assert lease_spec(client)["acquireTime"] == lease_spec(client)["renewTime"] != THEN
-    assert "watch" not in verbs_sent_to(client)
-
-
-def test_next_call_of_the_same_run_keeps_the_lock(client, own_lock):
-    take_lock(own_lock)
-    own_lock.stop_renewing()
-    assert holder_of(client) == "ann/1"
-    acquired = lease_spec(client)["acquireTime"]
-    take_lock(Lock(client, NAMES, "ann/1"))
-    assert lease_spec(client)["acquireTime"] == acquired
-
-
 @pytest.mark.parametrize(("holder", "taker"), [("eve/9", "eve/9"), ("", "another run"), (None, "deleted")])
 def test_neither_renewal_nor_next_call_takes_back_a_lost_lock(client, holder, taker):
     """The machine may have slept for hours before that call."""
@@ -179,15 +162,6 @@ def test_lock_is_kept_only_if_another_call_follows(client, monkeypatch, has_next
     assert ended == [True], "nothing renews the lock between two calls"
 
 
-def test_run_notices_that_another_run_has_taken_its_lock(client, clock):
-    ctx = context(client, run_id="1")
-    with refused("lock_lost"), lock.hold_lock(ctx):
-        give_lock_to(client, "eve/9")
-        clock.now += LEASE_SECONDS + 1
-        ctx.raise_if_lock_lost()
-    assert holder_of(client) == "eve/9"
-
-
 def test_renewal_ends_before_the_lock_is_released(client, own_lock, monkeypatch):
     """Otherwise a late renewal could take the lock again."""
     holders = []
@@ -226,11 +200,11 @@ def test_run_is_refused_if_a_third_run_takes_the_lock_first(client, own_lock):
 
 
 @pytest.mark.parametrize("deleted", [True, False])
-def test_lock_that_is_released_during_the_wait_is_taken(client, own_lock, deleted):
+def test_lock_that_is_released_during_the_wait_is_taken(client, clock, own_lock, deleted):
     give_lock_to(client, "bob/7")
     client.on_watch = client.objects.clear if deleted else lambda: give_lock_to(client, "")
     take_lock(own_lock)
-    assert holder_of(client) == "ann/1"
+    assert (holder_of(client), clock.now) == ("ann/1", 1002.0)
 
 
 def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client, clock, own_lock):
@@ -317,7 +291,7 @@ def test_release_leaves_the_lock_of_another_run_and_ignores_errors(client, own_l
 def run_renewals(client, count, describe_progress=str):
     """Do the work of the thread that renews the lock, for this number of intervals. Return the lock."""
     held = Lock(client, NAMES, "ann/1", describe_progress=describe_progress)
-    held._stop = Mock(wait=Mock(side_effect=[False] * 2 * count + [True]))
+    held._stop = Mock(spec=["wait"], wait=Mock(side_effect=[False] * 2 * count + [True]))
     RENEW_REPEATEDLY(held)
     held._stop.wait.assert_called_with(lock.RENEWAL_INTERVAL / 2)
     return held

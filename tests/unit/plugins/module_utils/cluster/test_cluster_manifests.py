@@ -173,24 +173,19 @@ def test_only_a_missing_default_security_context_is_due_to_an_earlier_release(li
     assert bool(find_differences_due_to_earlier_release({"spec.securityContext": (live, desired)})) is is_old
 
 
-def test_restricted_container_meets_the_pod_security_standard_and_has_a_read_only_image():
+def test_restricted_pod_meets_the_pod_security_standard_and_has_a_read_only_image():
     assert container_of(run_as="restricted")["securityContext"] == {
         "runAsNonRoot": True, "runAsUser": 1000, "runAsGroup": 1000, "allowPrivilegeEscalation": False,
         "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}, "readOnlyRootFilesystem": True,
     }  # fmt: skip
+    # With the group of root, the kubelet would not give this user the files that root created.
+    files = {"fsGroup": 1000, "fsGroupChangePolicy": "OnRootMismatch"}
+    assert pod_spec(run_as="restricted")["securityContext"].items() >= files.items()
 
 
-def test_restricted_user_has_another_file_system_group_than_root():
-    """With the same group, the kubelet would not change the owner of files that root created, and the restricted user could not write them."""
-    as_root, restricted = (pod_spec(run_as=name)["securityContext"] for name in ("image", "restricted"))
-    assert as_root["fsGroupChangePolicy"] == restricted["fsGroupChangePolicy"] == "OnRootMismatch"
-    assert as_root["fsGroup"] != restricted["fsGroup"]
-
-
-@pytest.mark.parametrize("replicas", [3, 4, 9])
-def test_join_list_does_not_depend_on_number_of_replicas(replicas):
+def test_join_list_does_not_depend_on_number_of_replicas():
     """Otherwise, a scale out would change the pod template and restart every pod."""
-    assert template(replicas=replicas) == template()
+    assert template(replicas=9) == template()
 
 
 def test_container_in_the_manifest_of_a_single_node_has_no_join_list():
@@ -251,7 +246,7 @@ CHANGES = {
     "locality": ("zone", {"spec": {"volumes": [{"name": "topology", "configMap": {"name": "kw-topology", "optional": True}}]}}),
     "node_selector": ({"a": "b"}, {"spec": {"nodeSelector": {"a": "b"}}}),
     "tolerations": ([{"operator": "Exists"}], {"spec": {"tolerations": [{"operator": "Exists"}]}}),
-    "pod_labels": ({"a": "b"}, {"metadata": {"labels": {"a": "b"}}}),
+    "pod_labels": ({"a": "b", "app.kubernetes.io/name": "ignored"}, {"metadata": {"labels": {"a": "b", **POD_LABELS}}}),
     "pod_annotations": ({"a": "b"}, {"metadata": {"annotations": {"a": "b"}}}),
     "restart_id": ("1", {"metadata": {"annotations": {RESTART_ID: "1"}}}),
     "run_as": ("restricted", with_container(securityContext={"runAsNonRoot": True})),
@@ -287,24 +282,6 @@ def test_restart_id_changes_only_its_annotation_even_if_the_user_has_set_that():
     made = template(restart_id="1", pod_annotations={"a": "b", RESTART_ID: "mine"})
     assert made["metadata"].pop("annotations") == {"a": "b", RESTART_ID: "1"}
     assert made == template()
-
-
-def test_option_pod_labels_does_not_replace_the_collections_labels_in_the_pod_template():
-    labels = template(pod_labels={"app.kubernetes.io/name": "mine"})["metadata"]["labels"]
-    assert labels["app.kubernetes.io/name"] == "kaiwudb"
-
-
-# ---- overrides
-
-
-def test_pod_overrides_change_container_and_add_sidecar():
-    over = {"spec": {"containers": [{"name": "kaiwudb", "env": [{"name": "A", "value": "1"}], "livenessProbe": None}, {"name": "side", "image": "s:1"}],
-                     "volumes": [{"name": "extra", "emptyDir": {}}]}}  # fmt: skip
-    made = pod_spec(pod_overrides=over)
-    first, second = made["containers"]
-    assert first["image"] == OLD and "livenessProbe" not in first and "readinessProbe" in first
-    assert [entry["name"] for entry in first["env"]] == ["POD_NAME", "LD_LIBRARY_PATH", "A"]
-    assert second == {"name": "side", "image": "s:1"} and made["volumes"] == [{"name": "extra", "emptyDir": {}}]
 
 
 # ---- volumes

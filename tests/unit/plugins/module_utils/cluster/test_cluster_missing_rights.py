@@ -64,7 +64,8 @@ def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes(storag
         assert (right in needed) is (storage == "local")
 
 
-def test_claim_that_is_retained_needs_the_right_to_patch_it():
+def test_close_step_needs_the_right_to_patch_a_claim_only_if_that_is_retained():
+    assert needed_rights(plan_of_steps("close")) == RIGHTS_OF_EVERY_RUN
     retained = Plan("", (Step("close", "", policy="retain"),))
     assert needed_rights(retained) == [*RIGHTS_OF_EVERY_RUN, "patch persistentvolumeclaims"]
 

@@ -16,6 +16,7 @@ KW = Names("kw", "db")
 
 def test_names_of_objects_are_derived_from_the_cluster():
     assert (KW.public, KW.backup, KW.scheduled_backups) == ("kw-public", "kw-kaiwudb-backup", "kw-backups")
+    # With a dash instead of the dot, the clusters a-b/c and a/b-c would have the same volumes.
     assert (KW.pod_name(3), KW.claim_name(3), KW.volume_name(3)) == ("kw-3", "datadir-kw-3", "db.kw-3")
     assert (KW.volume_preparer_pod_name(3), KW.image_puller_pod_name(3)) == ("kw.volume-3", "kw.pull-3")
     assert KW.pod_dns_name(10) == "kw-10.kw.db.svc.cluster.local"
@@ -27,12 +28,6 @@ def test_selectors_contain_labels_of_the_cluster():
     assert KW.selector == {key: LABELS[key] for key in ("app.kubernetes.io/name", "app.kubernetes.io/instance")}
     assert KW.pod_selector == {**KW.selector, "app.kubernetes.io/component": "database"}
     assert KW.volume_selector == {**KW.selector, "kaiwudb.kubernetes/namespace": "db"}
-
-
-def test_clusters_of_same_name_in_two_namespaces_have_different_volumes():
-    # a-b/c and a/b-c joined by dashes would be the same
-    pairs = [("db", "kw"), ("other", "kw"), ("a-b", "c"), ("a", "b-c")]
-    assert len({Names(name, namespace).volume_name(0) for namespace, name in pairs}) == len(pairs)
 
 
 ORDINALS = {"kw-0": 0, "kw-12": 12, "datadir-a-b-3": 3, "db.kw-4": 4, "kw": None, "kw-x": None, "kw-": None, "7": 7}

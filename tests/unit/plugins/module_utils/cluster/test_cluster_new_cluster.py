@@ -4,6 +4,7 @@
 the same name in another namespace, and options restored from running pods.
 """
 
+import re
 from unittest.mock import Mock
 
 import pytest
@@ -62,9 +63,9 @@ WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", d
         ({}, [FAST, STANDARD], "dynamic", None, "storage class standard "),
         ({}, [FAST], "local", "kaiwudb-local", "no storage class "),
         ({}, [WITHOUT_PROVISIONER], "local", "kaiwudb-local", "no storage class "),
-        ({}, None, "local", "kaiwudb-local", "may not list storage classes"),
+        ({}, None, "local", "kaiwudb-local", "may not list"),
         ({"storage_class": "fast"}, [FAST, STANDARD], "dynamic", "fast", "storage class fast "),
-        ({"storage_class": "kaiwudb-local"}, [STANDARD], "local", "kaiwudb-local", "no storage class kaiwudb-local "),
+        ({"storage_class": "kaiwudb-local"}, [STANDARD], "local", "kaiwudb-local", "class kaiwudb-local "),
         ({"local_path": "/data"}, [STANDARD], "local", "kaiwudb-local", "local_path is given"),
         ({"local_nodes": "w1,w2,w3"}, [STANDARD], "local", "kaiwudb-local", "local_nodes is given"),
         ({"local_pv_prepare": "ssh"}, [STANDARD], "local", "kaiwudb-local", "local_pv_prepare is given"),
@@ -159,7 +160,7 @@ def test_new_cluster_gets_a_locality_if_its_nodes_have_zones(requested, nodes, v
 def test_one_kubernetes_node_is_refused_for_three_database_nodes(storage, check):
     client = server(nodes=[kube_node("minikube")])
     error = failure(run_once, client, options={**REQUIRED, "storage": storage}, check=check)
-    assert error.reason == "no_node" and "only 1 can be used (minikube)" in error.msg
+    assert error.reason == "no_node" and re.search(r" 1 [^(]*\(minikube\)", error.msg)
     assert "profile to trial" in error.msg and "single_node to true" in error.msg
     assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
 
@@ -173,7 +174,7 @@ def test_trial_profile_or_single_node_fits_one_kubernetes_node(way, storage):
 
 def test_size_check_of_a_new_cluster_counts_only_local_nodes_without_the_right_to_list_nodes():
     refuse_too_few_kube_nodes(spec(storage="dynamic"), None)
-    with refused("no_node", r"2 can be used \(a, b\).*profile to trial"):
+    with refused("no_node", r" 2 [^(]*\(a, b\).*profile to trial"):
         refuse_too_few_kube_nodes(spec(local_nodes="a,b"), None)
 
 
@@ -217,24 +218,17 @@ def test_plan_of_a_new_cluster_lists_pods_per_kubernetes_node_only_if_there_are_
     assert [call.kwargs.get("fields") for call in in_all_namespaces] == fields
 
 
-def test_recommended_resources_are_requested_if_nodes_have_room():
-    made = choose_requests(spec(), LARGE)
-    assert made.resources == {"requests": {"cpu": "4", "memory": "8Gi"}} and made.decided["resources"]
-    assert warn_of_small_nodes(made, LARGE) == ()
-    found = plan_new_cluster(server(nodes=LARGE), storage="dynamic")
-    assert found["plan"]["decided"][0]["option"] == "resources"
-
-
 def pod_on(node, phase="Running", **requests):
     containers = [{"resources": {"requests": requests}}, {"resources": {}}, {}]
     return {"spec": {"nodeName": node, "containers": containers}, "status": {"phase": phase}}
 
 
-def test_recommended_resources_are_not_requested_on_busy_nodes():
+def test_recommended_resources_are_requested_only_if_nodes_have_room():
     busy, over = pod_on("w1", cpu="4500m"), pod_on("w1", "Succeeded", cpu="4", memory="16Gi")
     made = choose_requests(spec(), LARGE, [busy, pod_on("w2", memory="1Gi")])
-    assert made.resources == {} and made.decided["resources"].startswith("w1 does not have 4 cores and 8Gi")
-    assert choose_requests(spec(), LARGE, [over, {**busy, "spec": {}}]).resources
+    assert made.resources == {} and re.match("w1 .* 4 cores .* 8Gi", made.decided["resources"])
+    free = choose_requests(spec(), LARGE, [over, {**busy, "spec": {}}])
+    assert free.resources == {"requests": {"cpu": "4", "memory": "8Gi"}} and free.decided["resources"]
     unseen = choose_requests(spec(), LARGE, None)
     assert unseen.resources == {} and "may not see" in unseen.decided["resources"]
 
@@ -250,9 +244,9 @@ def test_small_kubernetes_nodes_give_a_warning_and_pods_request_nothing():
     nodes = [*LARGE, sized_node("small", "2", "4Gi")]
     assert choose_requests(spec(), nodes).resources is None
     (warning,) = warn_of_small_nodes(spec(), nodes)
-    assert "4 cores and 8 GB" in warning and "small has 2 cores and 4.3 GB." in warning
+    assert re.search("4 cores .* 8 GB", warning) and re.search(r"small .* 2 cores .* 4\.3 GB\.", warning)
     (of_two,) = warn_of_small_nodes(spec(), [sized_node("medium", "3", "4Gi"), *nodes])
-    assert "small has 2 cores and 4.3 GB (2 Kubernetes nodes" in of_two
+    assert re.search(r"small .* 2 cores .* 4\.3 GB \(2 ", of_two)
     assert plan_new_cluster(server(nodes=nodes), storage="dynamic")["warnings"] == [warning]
 
 

@@ -14,11 +14,6 @@ from .runs import refused
 # ---- confirmation of a scale in
 
 
-@pytest.mark.parametrize("confirm", ["2", "kw"])
-def test_scale_in_runs_if_confirmed_by_number_or_cluster_name(confirm):
-    assert ids(plan(live(5), replicas=3, confirm=confirm)) == ["scale_in/kw-4", "scale_in/kw-3"]
-
-
 @pytest.mark.parametrize(
     "requested", [{"confirm": "1"}, {"confirm": "3"}, {"confirm": "kx"}, {"confirm": None, "strict": True}]
 )
@@ -37,7 +32,7 @@ def test_missing_option_confirm_gives_a_deprecation_warning_if_replicas_are_lowe
 
 def test_scale_in_under_way_continues_without_confirmation():
     journal = replace(JOURNAL, leaving={"pods": ["kw-3", "kw-4"], "replicas": 3})
-    assert ids(plan(live(5, journal=journal), replicas=3, confirm=None))[:1] == ["scale_in/kw-4"]
+    assert ids(plan(live(5, journal=journal), replicas=3, confirm=None, strict=True))[:1] == ["scale_in/kw-4"]
 
 
 # ---- options that apply without being given

@@ -44,7 +44,7 @@ def test_proposal_shows_decimals_only_for_low_rates(devices, rate):
     [
         (("", "1s"), "size_devices"), ((0, "1s"), "size_devices"), (("3_000", "1s"), "size_devices"),
         ((1, "often"), "size_every"), ((1, 0), "size_every"), ((1, "1s", -1), "size_values"), ((1, "1s", 1, "ever"), "size_retention"),
-        ((1, "1s", 1, "365"), "write 365d for days"), ((1, "1s", 1, 365), "write 365d for days"),
+        ((1, "1s", 1, "365"), "365d"), ((1, "1s", 1, 365), "365d"),
     ],
 )  # fmt: skip
 def test_invalid_load_is_refused_with_the_name_of_its_option(requested, option):

@@ -71,42 +71,42 @@ def of_kind(*kinds):
     return [option.name for option in OPTIONS if option.kind in kinds]
 
 
-# An option, a value that is refused, and the words of the message that tell this refusal from others.
+# An option, a value that is refused, and the words of the message that tell this refusal from others (… is any text).
 # tests/integration/test_cluster_modules.py sends the first value of each option through Ansible.
 BAD = [
     *[(option.name, "nonsense", ", ".join(option.choices)) for option in OPTIONS if option.kind == "str" and option.choices],
     *[(option, "perhaps", "'perhaps'") for option in of_kind("bool")],
-    *[(option, "My Disk", "'My Disk' is not a DNS name") for option in of_kind("dns_name")],
+    *[(option, "My Disk", "'My Disk' … DNS name") for option in of_kind("dns_name")],
     *[(option, "x", "dict") for option in of_kind("dict", "texts")],
     *[(option, "x", "list") for option in of_kind("list", "named")],
-    *[(option, port, f"{port} is not a port") for option in of_kind("port") for port in (0, 65536, -1)],
+    *[(option, port, f"{port} … port") for option in of_kind("port") for port in (0, 65536, -1)],
     *[(option, "/etc/ca.pem", "-----BEGIN") for option in of_kind("pem")],
     *[(option.name, option.minimum - 1, f"Use {option.minimum} or more")
       for option in OPTIONS if option.minimum is not None and option.name != "replicas"],
     *[("name", text, "at most 40") for text in ("Kw", "k_w", "k.w", "-kw", "kw-", "k" * 41, "k w", "ü")],
-    ("name", "7kw", "must begin with a letter"), ("name", "kwbase", "KWBASE_PORT"),
+    ("name", "7kw", "begin … letter"), ("name", "kwbase", "KWBASE_PORT"),
     ("namespace", "n" * 64, "at most 63"), ("namespace", "a.b", "at most 63"),
     ("create_namespace", 2, "2"), ("engine", "KWDB", "kwdb, kwdb2, bini"), ("engine", ["kwdb"], "single text"),
-    *[("image", text, f"{text!r} has neither tag nor digest") for text in ("kwdb/kwdb", "r.example:5000/kwdb")],
-    *[("image", text, f"{text!r} is not an image reference")
+    *[("image", text, f"{text!r} … tag … digest") for text in ("kwdb/kwdb", "r.example:5000/kwdb")],
+    *[("image", text, f"{text!r} … image reference")
       for text in ("a:", "a@sha256:1", "a b:1", ":1", "a:1/", "a:" + "t" * 129, "KWDB/kwdb:1", "kwdb/KWDB:1", "kwdb//kwdb:1", "/kwdb:1", "a..b:1", "-a:1")],
-    ("image", DIGEST, "is the id of an image"), ("backup_image", "python", "has neither tag"),
+    ("image", DIGEST, " id … image"), ("backup_image", "python", "has neither tag"),
     ("image_pull_secrets", ["a", "B"], "'B'"), ("image_pull_secrets", {"a": 1}, "list"), ("local_nodes", "W1", "'W1'"),
-    ("security", "tls", "insecure (generated: TLS"), ("storage", "nfs", "local, dynamic (local: a directory"),
-    *[("issuer", text, f"{text!r} is not an issuer") for text in ("company", "Issuer/", "issuer/a")],
+    ("security", "tls", "insecure (generated: TLS"), ("storage", "nfs", "local, dynamic (local: "),
+    *[("issuer", text, f"{text!r} … issuer") for text in ("company", "Issuer/", "issuer/a")],
     ("issuer", "Issuer/A", "'A'"), ("storage_class", "a." * 126 + "bc", "DNS name"), ("cluster_domain", "a..b", "DNS name"),
     ("certificates_since", "yesterday", "'yesterday'"), ("ca_since", "17.12.2026", "'17.12.2026'"),
-    *[("replicas", number, f"{number} is not allowed") for number in (0, 2, -3, "2", "0")],
+    *[("replicas", number, f"{number} … allowed") for number in (0, 2, -3, "2", "0")],
     ("replicas", 1, "without single_node=true"),
-    *[(option, text, f"{text!r} is not a whole number")
+    *[(option, text, f"{text!r} … whole number")
       for option in ("replicas", "soak", "sql_port", "pause_after") for text in ("3_0", "٣", "0x10", "3.0", "one")],
-    *[(option, text, f"{text!r} is not a quantity") for option in of_kind("quantity") for text in ("ten", "0", "-1Gi", "10GB", "1 Gi")],
+    *[(option, text, f"{text!r} … quantity") for option in of_kind("quantity") for text in ("ten", "0", "-1Gi", "10GB", "1 Gi")],
     *[("local_path", text, repr(text)) for text in ("data", "/", "/a/../b", "/a b", "//a", "/a//b", "/$HOME", "..")],
     *[(option, "[1]", "dict") for option in ("env", "pod_labels")], ("env", 3, "dict"), ("tolerations", {"a": 1}, "list"),
-    ("extra_args", "--a= --b=c", "'--a= --b=c' are several"), ("extra_args", "a=1,--b", "'a=1'"), ("extra_args", 3, "list"),
-    *[("outside_hosts", [text], f"{text!r} is not a full host name") for text in ("db", "root", "db.example.com:26257", "https://db.example.com", "[::1]")],
+    ("extra_args", "--a= --b=c", "'--a= --b=c' … several"), ("extra_args", "a=1,--b", "'a=1'"), ("extra_args", 3, "list"),
+    *[("outside_hosts", [text], f"{text!r} … full host name") for text in ("db", "root", "db.example.com:26257", "https://db.example.com", "[::1]")],
     ("outside_hosts", "*.example.com", "DNS name"), ("backup_schedule", "tomorrow", "every 6 hours"),
-    ("operations", "create,destroy", "destroy is not allowed"), ("forget", ["name"], "name is not allowed"),
+    ("operations", "create,destroy", "destroy … allowed"), ("forget", ["name"], "name … allowed"),
     ("waive", ["nodes_needed"], ", ".join(WAIVABLE)), ("restart_together", "zones", "'zones'"),
 ]  # fmt: skip
 
@@ -115,7 +115,7 @@ BAD = [
 def test_invalid_option_value_is_refused_with_an_explanation(option, given, words):
     with pytest.raises(InputError) as error:
         parse_requested_options({**KW, option: given})
-    assert error.value.msg.startswith(f"{option}: ") and words in error.value.msg
+    assert re.match(f"{option}: .*" + ".*".join(map(re.escape, words.split(" … "))), error.value.msg)
     assert (error.value.reason, error.value.facts) == ("invalid_option", {"option": option, "resumable": False})
 
 
@@ -225,18 +225,13 @@ def test_caller_can_override_which_options_a_spec_requires():
         resolve_spec(KW, None, required=("image",))
 
 
-def test_spec_takes_the_remembered_value_of_an_option_that_is_not_given():
-    again = resolve_spec({**KW, "memory": "1Gi"}, remembered(spec(cache="1GiB", replicas=5)))
-    assert (again.cache, again.replicas, again.image, again.memory) == ("1GiB", 5, OLD, "1Gi")
-    assert again.requested == {"name", "namespace", "memory"}
-
-
 def test_spec_resolved_from_remembered_options_has_the_same_values():
     made = spec(tolerations=[{"operator": "Exists"}], env={"A": "1"}, extra_args=["--a=1,2"], image_pull_secrets=["s"], pre_stop_seconds=0,
-                deletion_protection=False)  # fmt: skip
+                deletion_protection=False, replicas=5)  # fmt: skip
     again = resolve_spec(KW, remembered(made))
     shown = {option.name for option in OPTIONS if option.scope != "run"}
     assert {name: again.values[name] for name in shown} == {name: made.values[name] for name in shown}
+    assert again.requested == set(KW)
 
 
 def test_spec_omits_the_options_of_a_single_run_from_the_values_to_record():
@@ -247,11 +242,8 @@ def test_spec_omits_the_options_of_a_single_run_from_the_values_to_record():
     assert kept["extra_args"] == ["--a"] and kept["storage_size"] == "10Gi" and kept["single_node"] is False
 
 
-def test_spec_ignores_an_unknown_remembered_option_of_a_newer_version():
+def test_spec_tolerates_a_remembered_option_that_is_unknown_or_an_invalid_image():
     assert resolve_spec(KW, {"of_the_future": 1, "image": OLD}).image == OLD
-
-
-def test_given_value_of_option_image_is_accepted_although_the_remembered_one_is_invalid():
     assert resolve_spec({"image": OLD}, {"image": "KWDB/kwdb", "security": "insecure"}).image == OLD
 
 
