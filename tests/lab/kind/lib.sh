@@ -81,6 +81,11 @@ docker_engine() {
   docker_answers && return 0                      # where an init system runs, the package has started its service
   say "no Docker engine answers: starting Debian's dockerd (KAIWUDB_LAB_NO_DOCKER=1 forbids it; log: .lab/log/dockerd.log)"
   install -D -m 755 "$kind_dir/runc-capped" "$engine_dir/runc-capped"   # the engine may outlive this checkout
+  # A killed engine leaves its pid files. If another process has such a pid by now, dockerd takes it for the old engine.
+  local file
+  for file in /var/run/docker.pid /var/run/docker/containerd/containerd.pid; do
+    [ ! -f "$file" ] || grep -qsxE 'dockerd|containerd' "/proc/$(cat "$file")/comm" || rm -f "$file"
+  done
   setsid nohup dockerd --add-runtime capped="$engine_dir/runc-capped" --default-runtime capped \
     >"$lab/log/dockerd.log" 2>&1 </dev/null 9>&- &
   echo $! >"$lab/dockerd.pid"
