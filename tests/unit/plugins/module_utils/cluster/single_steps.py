@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -205,10 +204,6 @@ def context_with_settings(
     ctx.engine = Settings(settings or {}, setting_age)  # type: ignore[assignment]
     ctx.read_health = lambda: health or engine_health()  # type: ignore[method-assign]
     return ctx
-
-
-def gate_summaries(gates: list[Gate]) -> list[tuple[str, str, str, bool]]:
-    return [(gate.name, gate.value, gate.limit, gate.holds) for gate in gates]
 
 
 NOT_YET = Verdict(False, "pod kw-2 is Pending", pod="kw-2")

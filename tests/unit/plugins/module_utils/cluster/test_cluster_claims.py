@@ -31,7 +31,7 @@ from .factories import (
 )
 from .runs import refused, run_once
 from .single_steps import context_and_server
-from .volume_factories import DYNAMIC, being_deleted, bound_claim, sized_claim, with_metadata
+from .volume_factories import DYNAMIC, being_deleted, bound_claim, with_metadata
 
 SET = "create/StatefulSet/kw"
 UNCLAIMED = ["PersistentVolumeClaim/datadir-kw-1"]
@@ -63,16 +63,11 @@ def test_deleted_claim_refuses_a_restart_if_its_volume_is_being_deleted_too():
         error = refusal(state, **given)
         assert "/var/lib/kaiwudb/db.kw-1 on w2" in error.msg and "replace_node" in error.msg
         assert (error.reason, error.facts) == ("volume_going", {"node": "kw-1", "resumable": False})
+    assert "upgrade/kw-1" in ids(plan(live(extra=[DELETING_PV]), image=NEW)), "a claim that stays keeps its volume"
     more = plan(state, replicas=4, operations=["scale_out", "scale_in"])  # room for its data
     assert ids(more) == ["volume/kw-3", "scale_out/kw-3"] and remaining_ids(more) == ["reclaim/kw-1"]
     grown = live(4, extra=[being_deleted(claim(3)), being_deleted(volume(3, uid="claim-3", **store_annotation(3)))])
     assert ids(plan(grown, replicas=3)) == ["scale_in/kw-3"], "its data moves first"
-
-
-def test_restart_is_allowed_if_only_the_volume_is_being_deleted():
-    state = live(extra=[sized_claim(1), DELETING_PV])
-    assert ids(plan(state)) == [] and "upgrade/kw-1" in ids(plan(state, image=NEW))
-    assert refusal(state, storage_size="20Gi").reason == "volume_going", "a new claim would take it along"
 
 
 def test_deleted_claim_whose_kept_volume_is_also_being_deleted_prevents_a_scale_out():

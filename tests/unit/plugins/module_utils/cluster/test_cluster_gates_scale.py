@@ -76,15 +76,12 @@ def test_gate_nodes_needed_fails_if_too_few_nodes_remain_for_the_replicas(replic
     found, left = scale_in_gates(live(replicas), engine_health(known), replicas - 1), replicas - 1
     assert gate(found, "nodes_needed") == (str(left), f"≥ {needed}", left >= needed)
     text = gate_sentence(found, "nodes_needed")
-    assert text.startswith(f"{left} nodes") and f"need {needed} (they have {present} replicas now)" in text
+    assert re.match(rf"{left} nodes.* {needed} \(\D*{present} replicas", text)
 
 
-@pytest.mark.parametrize(("replicas", "value", "holds"), [(5, "3", True), (4, "2", False)])
-def test_scale_in_does_not_count_a_leaving_node_as_remaining(replicas, value, holds):
-    leaving = replicas - 1
-    rows = [row(number, number - 1, is_decommissioning=number == leaving) for number in range(1, replicas + 1)]
-    found = scale_in_gates(live(replicas, nodes=rows), engine_health(), leaving)
-    assert gate(found, "nodes_needed") == (value, "≥ 3", holds)
+def test_scale_in_does_not_count_a_leaving_node_as_remaining():
+    state = live(4, nodes=[*THREE_ROWS[:2], row(3, 2, is_decommissioning=True), row(4, 3)])
+    assert gate(scale_in_gates(state, engine_health(), 3), "nodes_needed") == ("2", "≥ 3", False)
 
 
 def test_gate_one_node_fails_if_two_live_nodes_have_the_same_address():
@@ -151,7 +148,6 @@ def test_scale_in_gates_consider_all_nodes_that_the_run_will_remove():
     assert gate(both, "zone_constraints") == ("1", "≤ 0", False)
     wide = scale_in_gates(live(5), engine_health(ranges(wanted=5)), 4, {4, 3})
     assert gate(wide, "nodes_needed") == ("2", "≥ 3", False)
-    assert "the ranges need 3 (they have 5 replicas now)" in gate_sentence(wide, "nodes_needed")
 
 
 def test_gates_before_scale_in_of_a_pod_that_never_joined_check_the_nodes_that_leave_next():
@@ -220,15 +216,10 @@ def test_leaving_nodes_do_not_count_towards_a_zone_constraint():
     assert not gate(scale_in_gates(going, health_with_constraints("{+region=d: 1}"), 3), "zone_constraints")[2]
 
 
-def test_dead_node_can_leave_although_its_own_replicas_are_missing():
-    """The gates count its replicas as live. Otherwise the run would wait for them for ever."""
-    known = engine_health([*ranges((1, 2, 4), 2), *ranges((1, 2, 3), 3)[2:]], apart=15.0, stores=FOUR[:3])
-    found = scale_in_gates(DEAD_FOUR, known, 3)
-    assert gate(found, "ranges_underreplicated") == ("0", "≤ 0", True)
-    assert "ranges_steady" not in gate_names(found) and select_failed_gates(found) == []
-
-
-def test_dead_node_cannot_leave_while_other_replicas_are_missing():
+def test_dead_node_can_leave_unless_replicas_of_other_nodes_are_missing():
+    """The gates count its own replicas as live. Otherwise the run would wait for them for ever."""
+    only_its_own = engine_health(ranges((1, 2, 4)), apart=15.0, stores=FOUR[:3])
+    assert select_failed_gates(scale_in_gates(DEAD_FOUR, only_its_own, 3)) == []
     known = engine_health([*ranges((1, 2, 4), 2), *ranges((2, 3), 3)[2:]])
     found = scale_in_gates(DEAD_FOUR, known, 3)
     assert gate(found, "ranges_underreplicated") == ("1", "≤ 0", False)

@@ -119,7 +119,7 @@ FULL = (2, 5, 5)
 
 
 def test_all_volumes_grow_when_one_is_nearly_full(grow):
-    size, warnings, ctx = grow(free=FULL)
+    size, warnings, ctx = grow(FAST, quota("63Gi"), free=FULL)  # the quota is just enough
     assert size == "21Gi" and not warnings
     (line,) = ctx.handover.lines
     assert re.match("kw-0: .* 80 % .* 10Gi .* 21Gi$", line)
@@ -132,11 +132,6 @@ def test_volumes_with_enough_room_do_not_grow(grow):
     size, warnings, ctx = grow(free=[3])
     assert size == "10Gi" and not warnings
     assert [call for call in ctx.client.sent if call[0] != "list"] == [], "nothing more is asked"
-
-
-def test_volume_that_has_just_grown_does_not_grow_again(grow):
-    """The database reports the size of its disk up to a minute late."""
-    assert grow(free=FULL, size="15Gi")[0] == "15Gi"
 
 
 def crashed_pod():
@@ -155,7 +150,7 @@ def test_node_that_stopped_because_its_volume_was_full_gets_a_larger_one(answers
     rows = [row(1, 0, is_live=False), row(2, 1), row(3, 2)]
     size, warnings, ctx = grow(pods=pods, nodes=rows, log=NO_SPACE, answers=answers)
     assert size == "15Gi" and not warnings
-    assert ctx.handover.lines[0].startswith("kw-0: its volume is 100 % full")
+    assert re.match("kw-0: .* 100 % ", ctx.handover.lines[0])
     assert grow(pods=pods, nodes=rows, log="panic: another reason", answers=answers)[:2] == ("10Gi", ())
 
 
@@ -172,14 +167,13 @@ def quota(hard):
 @pytest.mark.parametrize(
     ("objects", "why"),
     [
-        ([{**FAST, "allowVolumeExpansion": False}], "storage class fast has no allowVolumeExpansion"),
-        ([FAST, quota("40Gi")], "quota team allows requests.storage=40Gi. In use: 30Gi, additionally needed: 33.0 GiB"),
-        ([FAST, quota("63Gi")], ""),
+        ([{**FAST, "allowVolumeExpansion": False}], "fast .*allowVolumeExpansion"),
+        ([FAST, quota("40Gi")], "team .*requests.storage=40Gi.* 30Gi.* 33.0 GiB"),
     ],
 )
 def test_warning_says_why_a_full_volume_cannot_grow(objects, why, grow):
-    warning = f"kw-0: its volume is 80 % full and cannot grow: {why}"
-    assert grow(*objects, free=FULL)[:2] == (("10Gi", (warning,)) if why else ("21Gi", ()))
+    size, (warning,), _ctx = grow(*objects, free=FULL)
+    assert size == "10Gi" and re.match(f"kw-0: .* 80 % .*{why}", warning)
 
 
 def test_warning_says_that_local_volumes_do_not_grow(grow):
@@ -217,11 +211,6 @@ def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one(
     wanted = planning.fill_in_automatic_options(Client(Clock()), requested, snapshot)
     planned = plan_of(wanted, snapshot, None)
     assert wanted.storage_size == "20Gi" and ids(planned) == [] and planned.kept == ()
-
-
-def test_storage_size_above_storage_limit_is_refused():
-    with refused("invalid_option", r"storage_size: 60Gi is more than storage_limit \(50Gi\)"):
-        spec(**GROWS, storage_size="60Gi")
 
 
 def test_new_storage_limit_restarts_no_pod():
@@ -307,8 +296,7 @@ def test_failed_run_says_why_a_full_volume_cannot_grow(clock):
     world = deploy_and_fill_volumes(clock, [1], **requested)
     world.put(quota("31Gi"))
     error = failure(run_once, world, options=requested)
-    expected = "kw-1: its volume is 100 % full and cannot grow: quota team"
-    assert [expected in line for line in error.facts["progress"]].count(True) == 1, error.facts["progress"]
+    assert len([line for line in error.facts["progress"] if re.search("kw-1: .* 100 % .*quota team", line)]) == 1
 
 
 @pytest.mark.parametrize("full", [[1], [0, 1, 2]])

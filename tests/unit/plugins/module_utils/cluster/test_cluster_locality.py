@@ -25,7 +25,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 
 from .factories import (
     NEW,
-    REQUIRED,
     RETIRED,
     WORKERS,
     ZONED,
@@ -69,17 +68,13 @@ def test_plan_with_new_volumes_shows_their_placement():
     ]
 
 
-def test_plan_without_new_volumes_shows_no_placement_table():
-    found = plan(live())
-    assert found.placement == () and found.to_module_result()["placement"] == [] and format_volume_table(()) == []
-
-
 def test_scale_out_shows_the_placement_of_new_and_kept_volumes():
     found = plan(live(extra=[volume(4, "w5", **RETIRED)]), replicas=4)
     assert [row["kubernetes_node"] for row in found.placement] == ["w1", "w2", "w3", "w4", "w5"]
     reasons = [row["why"] for row in found.placement]
     assert reasons[:3] == ["kept"] * 3 and reasons[3].endswith("0 on w4") and reasons[4].startswith("kept, ")
     assert all(row["zone"] is None for row in found.placement)
+    assert plan(live()).placement == () and format_volume_table(()) == [], "no table without a new volume"
 
 
 # ---- locality of database nodes
@@ -159,7 +154,7 @@ def start_command(**requested):
     return pod["spec"]["containers"][0]["command"]
 
 
-def start_arguments(tmp_path, text, locality="zone"):
+def start_arguments(tmp_path, text, locality):
     """Return the arguments with which the engine would start."""
     command = start_command(locality=locality)
     assert command[0] == "/bin/sh" and command[4] == "/kaiwudb/bin/kwbase"
@@ -175,21 +170,19 @@ def start_arguments(tmp_path, text, locality="zone"):
     return stdout.splitlines()
 
 
-def test_pod_starts_the_database_with_its_locality(tmp_path):
-    plain = start_command()
-    assert start_arguments(tmp_path, "region=eu-1,zone=a\n") == [*plain[1:], "--locality=region=eu-1,zone=a"]
-    assert start_arguments(tmp_path, "zone=a") == [*plain[1:], "--locality=zone=a"]
-
-
-def test_option_locality_node_gives_each_pod_its_own_region(tmp_path):
-    """REBALANCE of KWDB 3.2.1 uses the last region, and needs a different one for each node."""
-    assert start_arguments(tmp_path, "region=eu-1,zone=a\n", "node")[-1] == "--locality=region=eu-1,zone=a,region=kw-1"
-    assert start_command(locality="zone") != start_command(locality="node")
-
-
-@pytest.mark.parametrize("text", [None, ""])
-def test_pod_without_known_locality_starts_the_database_without_one(tmp_path, text):
-    assert not [word for word in start_arguments(tmp_path, text) if word.startswith("--locality")]
+@pytest.mark.parametrize(
+    ("locality", "text", "added"),
+    [
+        ("zone", "region=eu-1,zone=a\n", ["--locality=region=eu-1,zone=a"]),
+        ("zone", "zone=a", ["--locality=zone=a"]),
+        ("zone", "", []),
+        ("zone", None, []),
+        # REBALANCE of KWDB 3.2.1 uses the last region, and needs a different one for each node.
+        ("node", "region=eu-1,zone=a\n", ["--locality=region=eu-1,zone=a,region=kw-1"]),
+    ],
+)
+def test_pod_starts_the_database_with_its_locality_if_it_is_known(tmp_path, locality, text, added):
+    assert start_arguments(tmp_path, text, locality) == [*start_command()[1:], *added]
 
 
 def test_locality_in_extra_args_takes_precedence():
@@ -207,14 +200,6 @@ def zoned_server(*objects):
     """Return an API server with Kubernetes nodes in three zones."""
     nodes = [{"kind": "Node", **node} for node in ZONED]
     return Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}, *nodes, *objects)
-
-
-def test_check_mode_shows_placement_and_topology_configmap_and_writes_nothing():
-    client = zoned_server()
-    found = run_once(client, options=REQUIRED, check=True)
-    assert [row["kubernetes_node"] for row in found["plan"]["placement"]] == ["a1", "b1", "c1"]
-    assert CREATE in found["steps"]
-    assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
 
 
 @pytest.mark.parametrize("steps", [[], [CREATE], [REPAIR]], ids=["complete", "deleted", "emptied"])

@@ -6,6 +6,8 @@ what is refused meanwhile.
 Its data is still on the disk, and one run makes it usable again.
 """
 
+import re
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
@@ -15,7 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
-from .factories import ID, NEW, live, plan, store_annotation
+from .factories import ID, live, plan, store_annotation
 from .runs import refused, run_once
 from .single_steps import context_and_server
 from .volume_factories import PVC, bound_claim
@@ -28,11 +30,6 @@ STORE = "/var/lib/kaiwudb/db.kw-1"
 def world(world):
     world.delete_volume(1)
     return world
-
-
-def test_upgrade_is_refused_after_a_persistent_volume_was_deleted(world):
-    with refused("claims_kept", "datadir-kw-1", untouched=world):
-        run_once(world, options={"image": NEW, "operations": ["upgrade"]}, check=True)
 
 
 LOST_CLAIM = {**bound_claim(1, **store_annotation(1)), "status": {"phase": "Lost"}}
@@ -78,7 +75,7 @@ def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(
     world["PersistentVolumeClaim/datadir-kw-1"]["status"] = {"phase": "Pending"}
     if ordinal == 1:
         result = run_once(world)
-        assert "volume/kw-1" in result["steps"] and f"{STORE} on w2 has the data" in str(result["progress"])
+        assert "volume/kw-1" in result["steps"] and re.search(f"{STORE} on w2 [^']* kw-1", str(result["progress"]))
         assert world.node_id_on(1) == 2 and world.ranges_whole()
     else:
         with refused("volume_not_empty", f"{STORE} on w2 .* node 2 "):

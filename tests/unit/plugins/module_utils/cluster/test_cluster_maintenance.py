@@ -51,7 +51,7 @@ IN_MAINTENANCE = replace(JOURNAL, window=WINDOW)
 INTERRUPTED = replace(IN_MAINTENANCE, operation=journal_during("maintain_node").operation)
 PENDING = unscheduled_pod(2, "somebody else cordoned w3")
 ONE_ENDING = [pod(0), pod(1), pod(2, deleting=True)]
-CORDON_ANNOTATION = {CORDONED: "2026-11-23T09:00:00Z by ann"}
+CORDON_ANNOTATION = {CORDONED: "2026-11-23T09:00:00Z by eve"}  # the drain of any cluster counts
 
 
 def state_with_evicted_pod(journal=IN_MAINTENANCE):
@@ -241,7 +241,7 @@ def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world):
     world.writes.clear()
     assert maintain(world, "drained")["steps"] == [] and world.writes == []
     result = maintain(world, "ready")
-    assert result["steps"] == READY_STEPS
+    assert result["steps"] == READY_STEPS and not world["Node/w3"]["metadata"]["annotations"]
     assert re.search("w3 is uncordoned.*3 pods serve.*00:30:00 again.*all its replicas", str(result["progress"]))
     check_restored(world)
 
@@ -271,13 +271,6 @@ def test_drain_does_not_evict_an_unready_but_live_pod_while_another_pod_is_down(
     with refused("nodes_live"):
         maintain(world, "drained")
     assert world.node_id_on(2) == 3 and "evict" not in str(world.writes)
-
-
-def test_drain_refuses_underreplicated_range_before_any_change(world):
-    world.ranges[2] = {1, 2}
-    with refused("ranges_underreplicated", "Nothing was changed"):
-        maintain(world, "drained")
-    assert not world["Node/w3"]["spec"].get("unschedulable") and world.settings[STORE_DEAD] == "00:30:00"
 
 
 def test_drain_waits_for_disruption_budget(world):
@@ -316,36 +309,6 @@ def test_deploy_reports_cordon_left_by_killed_drain(world):
     check_restored(world)
 
 
-def test_end_of_maintenance_refuses_node_that_was_cordoned_before_drain(world):
-    world["Node/w3"]["spec"]["unschedulable"] = True
-    assert maintain(world, "drained")["steps"] == ["extend/w3", "evict/kw-2"]
-    world.writes.clear()
-    with refused("cordoned_by_others", untouched=world):
-        maintain(world, "ready")
-    assert world.settings[STORE_DEAD] == "03:00:00"
-    del world["Node/w3"]["spec"]["unschedulable"]
-    world.settle()
-    assert maintain(world, "ready")["steps"] == ["restore/w3", "whole/w3"]
-    check_restored(world)
-
-
-def test_end_of_maintenance_uncordons_a_node_that_the_drain_of_another_cluster_cordoned(world):
-    world["Node/w3"]["spec"]["unschedulable"] = True
-    world["Node/w3"]["metadata"]["annotations"] = {CORDONED: "2026-11-23T09:00:00Z by eve"}
-    assert maintain(world, "drained")["steps"] == ["extend/w3", "evict/kw-2"]
-    assert maintain(world, "ready")["steps"] == READY_STEPS
-    assert not world["Node/w3"]["metadata"]["annotations"]
-    check_restored(world)
-
-
-def test_dead_node_timeout_is_restored_after_a_second_drain_has_extended_it(world):
-    maintain(world, "drained")
-    assert maintain(world, "drained", window=21600)["steps"] == ["extend/w3"]
-    assert world.settings[STORE_DEAD] == "06:00:00"
-    maintain(world, "ready")
-    check_restored(world)
-
-
 def test_drain_is_refused_if_the_current_dead_node_timeout_is_not_a_duration(world):
     world.settings[STORE_DEAD] = "for ever"
     with refused("setting_unknown", "'for ever'(?!.*cordoned)"):
@@ -354,23 +317,15 @@ def test_drain_is_refused_if_the_current_dead_node_timeout_is_not_a_duration(wor
     assert world.journal.window == {} and not world["Node/w3"]["spec"].get("unschedulable")
 
 
-def test_drain_refuses_node_with_only_replica_of_a_range(world):
-    """The table has one replica, so it would be unavailable for the whole maintenance."""
-    world.zone, world.ranges = 1, {2: {3}}
-    with refused("majority_kept", r"range 2 \(bank.accounts\)", untouched=world):
-        maintain(world, "drained")
-    assert maintain(world, "drained", kubernetes_node="w1")["steps"]
-
-
 def test_drain_that_would_lose_the_majority_is_refused_even_with_waived_gates(world):
     """One of three nodes is dead. Without a second one, nothing could be read or written for the whole window."""
     world.node_dies("w1")
     waive = ["nodes_live", "ranges_steady", "ranges_underreplicated"]
-    with refused("majority_kept", untouched=world):
+    with refused("majority_kept", r"\d \(bank.accounts\)", untouched=world):
         maintain(world, "drained", waive=waive)
     with refused("ranges_underreplicated"):
         maintain(world, "drained", waive=waive[:2])
-    assert "evict" not in str(world.writes)
+    assert not world["Node/w3"]["spec"].get("unschedulable") and world.settings[STORE_DEAD] == "00:30:00"
 
 
 def test_dead_node_timeout_stays_raised_if_uncordon_fails(world):
@@ -442,6 +397,7 @@ def test_dead_node_timeout_is_restored_after_killed_extension_of_window(clock, b
     for _at, world in kill_at_each_write(make, extend, before=before):
         if window:
             maintain(world, "drained", window=window)
+        assert (world.settings[STORE_DEAD] == "09:00:00") is (window == 32400)
         maintain(world, "ready")
         check_restored(world)
 

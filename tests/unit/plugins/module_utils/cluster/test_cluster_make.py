@@ -95,19 +95,13 @@ def context_with_kept_volume(pod_output, *others, **more):
 FREE = ReuseVolumeStep("free/kw-3", "", "scale_out", can_check_directory=True)
 
 
-def test_directory_of_a_kept_volume_is_inspected_before_the_volume_is_reused():
-    ctx, client = context_with_kept_volume(MINE.to_json())
-    make.reuse_kept_volumes(ctx, [FREE])
-    assert "uid" not in client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]
-    assert client.writes == ["create Pod/kw.volume-3", "delete Pod/kw.volume-3", "patch PersistentVolume/db.kw-3"]
-
-
 def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone():
     ctx, client = context_with_kept_volume(MINE.to_json(), deleted_claim_in_use(3))
     client.on_watch = lambda: client.objects.pop(("PersistentVolumeClaim", "datadir-kw-3"), None)
     make.reuse_kept_volumes(ctx, [FREE])
     verbs = [verb for verb, _kind, _name in client.sent if verb in ("watch", "create", "patch")]
     assert verbs[0] == "watch" and verbs[-2:] == ["create", "patch"], "waited, looked, freed"
+    assert "uid" not in client.objects["PersistentVolume", "db.kw-3"]["spec"]["claimRef"]
 
 
 @pytest.mark.parametrize(

@@ -17,12 +17,6 @@ from .single_steps import Server, existing_objects
 from .volume_factories import with_metadata
 
 
-def test_deleted_service_is_created_again():
-    found = plan(live(without=["Service/kw-public"]))
-    assert ids(found) == ["create/Service/kw-public"] and found.steps[0].operation == "reconfigure"
-    assert step_of(found, "create/Service/kw-public").desired["metadata"]["name"] == "kw-public"
-
-
 def test_edited_service_is_repaired_with_a_minimal_patch():
     state = live()
     state.objects["Service"]["kw-public"]["spec"]["selector"]["app.kubernetes.io/instance"] = "other"

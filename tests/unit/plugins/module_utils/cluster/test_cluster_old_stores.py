@@ -4,7 +4,6 @@
 option volumes keeps, archives or wipes it.
 """
 
-import re
 from unittest.mock import DEFAULT, Mock
 
 import pytest
@@ -335,17 +334,12 @@ def run_removal_steps(server, *parts, **requested):
     return ctx.handover.lines
 
 
-def test_option_volumes_wipe_keeps_claims_in_a_removal_until_their_stores_are_erased():
-    server = Server(*map(bound_claim, range(3)), *(volume(number, uid=f"claim-{number}") for number in range(3)))
+def test_removal_with_volumes_wipe_erases_stores_with_and_without_claims():
+    server = Server(bound_claim(0), volume(0, uid="claim-0"), volume(1, uid="old"), volume(3, uid="old", **RETIRED))
     lines = run_removal_steps(server, "pods", "claims", "volumes", volumes="wipe")
-    assert lines == ["pods deleted", "3 volumes deleted (volumes=wipe)", "claims deleted"]
-    assert remaining_volumes(server) == [] and sorted(server.wiped) == [f"datadir-kw-{number}" for number in range(3)]
-
-
-def test_option_volumes_wipe_also_erases_old_stores_without_claims_in_a_removal():
-    server = Server(volume(0, uid="old-0"), volume(3, uid="old-3", **RETIRED))
-    run_removal_steps(server, "volumes", volumes="wipe")
-    assert remaining_volumes(server) == [] and sorted(server.wiped) == ["datadir-kw-0", "datadir-kw-3"]
+    assert [line.partition(" deleted")[0] for line in lines] == ["pods", "1 volume", "claims", "2 volumes"]
+    assert "volumes=wipe" in lines[-1]
+    assert remaining_volumes(server) == [] and sorted(server.wiped) == [f"datadir-kw-{number}" for number in (0, 1, 3)]
 
 
 @pytest.mark.parametrize("policy", ["archive", "delete", "wipe", "retain"])
@@ -366,7 +360,7 @@ OF_OTHER_CLUSTER = {STORE_IDENTITY: StoreIdentity(OTHER, 4).to_json()}
 
 def test_scale_out_refuses_a_kept_volume_of_another_cluster():
     state = live(extra=[volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)])
-    message = f"db.kw-3 .*node 4 of cluster {OTHER}.* another name"
+    message = f"db.kw-3 .*node 4 .*{OTHER}.* another name"
     for policy in ("retain", "delete"):
         with refused("store_foreign", message, node="kw-3", resumable=False):
             plan(state, replicas=4, volumes=policy)
@@ -404,14 +398,14 @@ def test_scale_out_refuses_an_existing_claim_of_another_cluster():
 @pytest.mark.parametrize(
     ("annotations", "owner"),
     [
-        (RETIRED, "the data of a node that left (2026-11-23T09:30:00Z)"),
-        ({**RETIRED, **IDENTITY_OF_NODE_4}, f"the data of node 4 of cluster {ID}, which left (2026-11-23T09:30:00Z)"),
-        (IDENTITY_OF_NODE_4, f"the data of node 4 of cluster {ID}, which was decommissioned"),
+        (RETIRED, "a node .*2026-11-23T09:30:00Z"),
+        ({**RETIRED, **IDENTITY_OF_NODE_4}, f"node 4 .*{ID}.*2026-11-23T09:30:00Z"),
+        (IDENTITY_OF_NODE_4, f"node 4 .*{ID}, .* decommissioned"),
     ],
 )
 def test_refusal_of_the_old_store_of_a_removed_node_says_whose_data_it_is(annotations, owner):
     state = live(extra=[volume(3, "w4", uid="old", **annotations)], nodes=[*THREE_ROWS, removed_row(4, 3)])
-    with refused("store_retired", re.escape(owner), node="kw-3"):
+    with refused("store_retired", owner, node="kw-3"):
         plan(state, replicas=4)
 
 

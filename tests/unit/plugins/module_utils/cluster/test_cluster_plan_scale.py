@@ -86,19 +86,14 @@ def cluster_scaled_in_by_hand(storage="local", *, noted=True, **more):
     return live(3, **{"options": spec(storage=storage), "extra": kept, "nodes": rows, **more})
 
 
-@pytest.mark.parametrize("noted", [False, True])
+@pytest.mark.parametrize(("noted", "address"), [(False, 3), (True, None)], ids=["by-address", "by-store-identity"])
 @pytest.mark.parametrize(("storage", "what"), [("local", "volume db.kw-3"), ("dynamic", "claim datadir-kw-3")])
-def test_scale_out_plan_refuses_an_unmarked_store_of_a_node_that_left(storage, what, noted):
-    state = cluster_scaled_in_by_hand(storage, noted=noted)
+def test_scale_out_plan_refuses_an_unmarked_store_of_a_node_that_left(storage, what, noted, address):
+    state = cluster_scaled_in_by_hand(storage, noted=noted, nodes=[*THREE_ROWS, removed_row(4, address)])
     assert re.search(f"{what} .*node 4", refusal_of_retired_store(state, replicas=4))
     found = plan(state, replicas=4, volumes="archive")
     assert ids(found) == [*(["reuse/kw-3", "volume/kw-3"] if storage == "local" else ["drop/kw-3"]), "scale_out/kw-3"]
     assert step_of(found, ids(found)[0]).decommissioned_id == 4 and found.steps[-1].title == "replicas 3 → 4"
-
-
-def test_plan_after_kubectl_scale_refuses_the_store_of_a_node_that_left_even_if_its_address_is_forgotten():
-    nameless = cluster_scaled_in_by_hand(nodes=[*THREE_ROWS, removed_row(4)])
-    assert "node 4" in refusal_of_retired_store(nameless, replicas=4)
 
 
 @pytest.mark.parametrize(

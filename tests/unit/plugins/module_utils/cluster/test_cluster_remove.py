@@ -190,12 +190,6 @@ def test_removal_of_a_paused_cluster_is_refused():
             plan_removal_of(live(sts=marked), **requested)
 
 
-def test_interrupted_removal_continues_without_the_statefulset():
-    """Only a StatefulSet can have the mark of a pause."""
-    journal = replace(JOURNAL, operation={"name": "remove", "options": {"image": OLD}})
-    assert ids(plan_removal(REMOVE, live(without=["StatefulSet/kw"], journal=journal)))[0] == "remove/pods"
-
-
 def test_removal_plan_names_claims_whose_data_the_storage_class_erases():
     requested = spec_for(PROVISIONED, operations=["remove"], volumes="delete")
     found = plan_removal(requested, PROVISIONED, erased_claims=["datadir-kw-0"])
@@ -261,7 +255,7 @@ def test_removal_of_pods_without_a_statefulset_still_needs_confirmation(clock, r
 def test_interrupted_removal_continues_without_checking_deletion_protection_again(clock):
     """The StatefulSet is gone and the pods are ending, so the content of the cluster can no longer be checked."""
     state = live(without=["StatefulSet/kw"], journal=journal_during("remove", options={"security": "insecure"}))
-    assert plan_by_module(clock, state, confirm="kw")[0].steps
+    assert ids(plan_by_module(clock, state, confirm="kw")[0])[0] == "remove/pods"
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,7 @@
 rollout.
 """
 
+import re
 from dataclasses import replace
 from unittest.mock import Mock
 
@@ -85,9 +86,9 @@ def test_deploy_that_repairs_a_deleted_claim_and_pod_reports_that_the_data_was_l
     world.delete("PersistentVolumeClaim", "datadir-kw-1")
     world.delete("Pod", "kw-1")
     world.erase_store(1)
-    lost = "kw-1 has lost its data and now serves as a new database node. To remove the old node 2, run playbook replace_node with kaiwudb_node=kw-1"
-    result = run_once(world, options=DEPLOY)
-    assert lost in result["progress"] and not any("with its data" in line for line in result["progress"])
+    progress = run_once(world, options=DEPLOY)["progress"]
+    (lost,) = (line for line in progress if re.match("kw-1 .*lost.* node 2, .*replace_node .*kaiwudb_node=kw-1$", line))
+    assert "with its data" not in str(progress)
     assert lost in run_once(world, options=DEPLOY)["warnings"], "as long as it is so"
 
 

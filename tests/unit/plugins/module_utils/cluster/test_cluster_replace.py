@@ -243,7 +243,7 @@ def test_new_volume_avoids_the_lost_kubernetes_node_unless_the_user_chooses_it()
     assert plan_for(state, workers_with_w3(), target="w3").steps[2].node == "w3"
     with refused("no_node", "w2 already has (?!.*another disk)"):
         plan_for(state, workers_with_w3(), target="w2")
-    with refused("no_node", "Or give w3 itself as kubernetes_node, when it has another disk"):
+    with refused("no_node", "w3 .*kubernetes_node.*another disk"):
         plan_for(state, WORKERS[:3])
     with refused("no_node"):
         plan_for(state, workers_with_w3(), local_nodes=["w3"])
@@ -306,9 +306,9 @@ def test_plan_of_a_replacement_starts_again_if_the_new_kubernetes_node_is_lost()
     extra = [CLAIM, with_metadata(volume(2, "w4", uid="c2"), uid="v2")]
     state = state_with_dead_node(rows=LEAVING, journal=journal_of_replacement(), extra=extra, pods=WAITING)
     found = plan_for(state, workers_without("w3", "w4"))
-    why = "Kubernetes node w4 does not exist any more"
-    lost = lost_node.Replacement("kw-2", (3,), (3,), "c2", "v2", ("w3", "w4"), "node_gone", why, "w4")
-    assert ids(found) == ALL_STEPS[1:] and found.steps[0].lost_node == lost
+    lost = lost_node.Replacement("kw-2", (3,), (3,), "c2", "v2", ("w3", "w4"), "node_gone", on="w4")
+    assert ids(found) == ALL_STEPS[1:] and replace(found.steps[0].lost_node, why="") == lost
+    assert "node w4 " in found.steps[0].lost_node.why
     assert found.steps[1].node == "w5"
     assert ids(plan_for(state)) == ALL_STEPS[3:], "where the new place is there, it is waited for"
     assert ids(plan_for(state, target="w5")) == ALL_STEPS[1:], "unless another one is named"

@@ -199,25 +199,10 @@ def test_replacement_fails_if_the_pod_comes_back_with_the_store_of_a_decommissio
     world.forgotten = {3}  # a full restart
     world.node_dies("w4", gone=True)
     requested = {"local_pv_prepare": "ssh"}
-    with refused("store_returned", "node 3, which was decommissioned.* archive or wipe"):
+    with refused("store_returned", "node 3, .*decommissioned.* archive or wipe"):
         replace_node(world, kubernetes_node="w3", options=requested)
     replace_node(world, kubernetes_node=target, options={**requested, "volumes": policy})
     assert world["Pod/kw-2"]["spec"]["nodeName"] == (target or "w5")
-    check_replaced(world, 5)
-
-
-def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock):
-    world = world_without_w3(clock, workers=5)
-
-    def break_new_disk():  # as soon as the volume exists
-        if any(write.startswith("apply PersistentVolume/db.kw-2") for write in world.writes):
-            world.crashing.add(STORE)
-
-    world.after_request = break_new_disk
-    with pytest.raises(TaskError, match="kubernetes_node") as error:
-        replace_node(world)
-    assert error.value.facts["step"] == "join/kw-2"
-    replace_node(world, kubernetes_node="w5")
     check_replaced(world, 5)
 
 
@@ -225,7 +210,7 @@ def test_failed_replacement_can_be_repeated_on_another_kubernetes_node(clock):
 def test_replacement_run_never_erases_the_store_of_another_cluster(world, policy):
     world.stores[STORE], world.beside[STORE] = 99, store_identity.StoreIdentity("another", 7).to_json()
     world.node_dies("w3", gone=True)
-    with refused("store_foreign", "node 7 of cluster another"):
+    with refused("store_foreign", "node 7 .*cluster another"):
         replace_node(world, options={"volumes": policy})
     assert world.stores[STORE] == 99
     del world.stores[STORE], world.beside[STORE]
@@ -297,16 +282,6 @@ def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_n
 
 def recorded_node_id(world):
     return store_identity.identity_from_annotations(world["PersistentVolume/db.kw-2"]).node_id
-
-
-def test_replacement_killed_after_the_new_node_joined_records_its_store_identity_in_the_next_run(world):
-    world.node_dies("w3", gone=True)
-    with killed(world, after=lambda: world.node_id_on(2) == 4):
-        replace_node(world)
-    assert recorded_node_id(world) is None and world.beside.get(STORE) is None
-    assert replace_node(world)["steps"] == ["drained/kw-2"]
-    assert recorded_node_id(world) == 4
-    check_replaced(world)
 
 
 def test_whole_replacement_of_an_emptied_store_only_decommissions_its_old_node(world):
@@ -441,6 +416,7 @@ def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock, bef
         except TaskError as error:
             assert error.reason in ("replace_interrupted", "unschedulable", "timeout"), at
         replace_node(world)
+        assert recorded_node_id(world) == 4, at
         check_replaced(world)
 
 

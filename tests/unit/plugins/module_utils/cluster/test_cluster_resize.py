@@ -148,8 +148,9 @@ def test_resize_changes_only_storage_size_in_the_stored_options():
     state = cluster_with_small_claims()
     note = json.loads(resize.build_options_annotation_with_size(state, "20Gi"))
     assert list(note.items()) == sorted({**state.stored_options, "storage_size": "20Gi"}.items())
-    both = plan(state, **GROW, cache="2GiB")
-    assert [name for name in ids(both) if name.startswith("reconfigure/")], "the cache is rolled out all the same"
+    both = ids(plan(state, **GROW, image=NEW))
+    assert both[0] == "template/kw" and "upgrade/kw-2" in both, "the image is rolled out all the same"
+    assert "reconfigure/kw-2" in ids(plan(state, **GROW, cache="2GiB"))
     assert "repair/StatefulSet/kw" not in ids(plan(state, **GROW))
     assert "repair/StatefulSet/kw" in ids(plan(state, **GROW, ui="nodeport"))
 
@@ -488,8 +489,3 @@ def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(gates, monkey
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: None)
     replace_small_volume(ctx, RENEW)
     assert client.writes == []
-
-
-def test_resize_and_upgrade_are_planned_together():
-    found = ids(plan(cluster_with_small_claims(), **GROW, image=NEW))
-    assert found[0] == "template/kw" and "upgrade/kw-2" in found

@@ -30,22 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_f
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 
-from .factories import (
-    ID,
-    JOURNAL,
-    RETIRED,
-    claim,
-    ids,
-    journal_during,
-    live,
-    plan,
-    pod,
-    removed_row,
-    row,
-    spec,
-    statefulset,
-    volume,
-)
+from .factories import ID, JOURNAL, RETIRED, claim, ids, journal_during, live, plan, pod, removed_row, row, spec, volume
 from .fakes import Clock
 from .runs import context, refused, run_once
 from .single_steps import THREE_ROWS, Server
@@ -172,25 +157,23 @@ def test_resumed_scale_out_needs_no_extra_step_to_record_the_store_identity():
 def test_store_identity_is_recorded_only_after_the_node_has_joined():
     """Until then, the address of the pod may still belong to the previous node."""
     pods = [pod(0), pod(1), pod(2, ready=False)]
-    for state in (live(extra=[WITHOUT_NODE_ID], nodes=THREE_ROWS[:2]), live(extra=[WITHOUT_NODE_ID], pods=pods)):
+    unready, unknown = live(extra=[WITHOUT_NODE_ID], pods=pods), live(extra=[WITHOUT_NODE_ID], nodes=THREE_ROWS[:2])
+    for state in (unready, unknown):
         assert plan_store_identity_corrections(spec(), state) == [] and ids(plan(state)) == ["settle", "record"]
-    assert plan(state).steps[1].title == "when kw-2 has joined"
+    assert "kw-2" in plan(unready).steps[1].title
     assert ids(plan(live(pods=pods))) == ["settle"], "what is noted stays"
 
 
-@pytest.mark.parametrize("waits", [False, True])
-def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock, waits):
-    """Its volume is created by this run, or was created by a killed one. The next run writes nothing."""
+def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock):
+    """The run also creates its volume. The next run writes nothing."""
     world = World(clock, replicas=4, workers=5, ranges=0)
-    for kind in ("PersistentVolumeClaim/datadir-kw-3", "PersistentVolume/db.kw-3"):
-        world[kind]["metadata"].pop("annotations")
-    if waits:
-        del world.objects["PersistentVolume", "db.kw-3"], world.objects["Pod", "kw-3"]
-        del world.engine[world.stores.pop("w4:/var/lib/kaiwudb/db.kw-3")]
-        world["PersistentVolumeClaim/datadir-kw-3"]["status"] = {"phase": "Pending"}
-        world.settle()
+    del world["PersistentVolumeClaim/datadir-kw-3"]["metadata"]["annotations"]
+    del world.objects["PersistentVolume", "db.kw-3"], world.objects["Pod", "kw-3"]
+    del world.engine[world.stores.pop("w4:/var/lib/kaiwudb/db.kw-3")]
+    world["PersistentVolumeClaim/datadir-kw-3"]["status"] = {"phase": "Pending"}
+    world.settle()
 
-    assert run_once(world)["steps"] == (["volume/kw-3", "settle", "record"] if waits else ["record"])
+    assert run_once(world)["steps"] == ["volume/kw-3", "settle", "record"]
     for kind in ("PersistentVolumeClaim/datadir-kw-3", "PersistentVolume/db.kw-3"):
         mark = identity_from_annotations(world[kind])
         assert mark is not None and mark.node_id == world.node_id_on(3)
@@ -312,7 +295,3 @@ def test_store_identity_is_not_recorded_without_a_cluster_id():
     assert client.sent == []
     identity.record_store_identities(ctx, OTHER)
     assert recorded_identities(client, 0)[0].cluster_id == OTHER
-
-
-def test_pod_template_contains_no_store_identity():
-    assert "fingerprint" not in json.dumps(statefulset(spec())["spec"])

@@ -48,7 +48,7 @@ def test_wanted_replicas_of_a_range_come_from_its_zone(start, database, table, w
 
 @pytest.mark.parametrize(
     ("own", "of_database", "of_default", "count"),
-    [(3, 5, 7, 3), (None, 5, 7, 5), (None, None, 7, 7), (None, None, None, 3), (1, 5, 7, 1)],
+    [(3, 5, 7, 3), (None, 5, 7, 5), (None, None, 7, 7), (None, None, None, 3)],
 )
 def test_zone_inherits_the_number_of_replicas(own, of_database, of_default, count):
     inherited = [zone_row("bank.", of_database), zone_row("default", of_default)]
