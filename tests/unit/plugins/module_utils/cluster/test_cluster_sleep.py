@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STOPPED
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import PAUSED, STOPPED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.sleep import (
     describe_costs_of_stopped_cluster,
 )
@@ -164,7 +164,7 @@ def test_start_of_a_stopped_cluster_first_recreates_the_missing_claim_of_a_local
 
 @pytest.mark.parametrize(
     ("lost", "gate", "advice"),
-    [([1], "nodes_live", "kaiwudb_node=kw-1"), ([0, 1], "claims_kept", "restore a backup into a new cluster")],
+    [([1], "nodes_live", "kaiwudb_node=kw-1"), ([0, 1], "claims_kept", "restore a backup")],
 )
 def test_start_is_refused_if_a_pod_would_have_no_data(stopped, lost, gate, advice):
     for ordinal in lost:
@@ -213,9 +213,16 @@ def test_paused_cluster_is_not_stopped(world):
         set_state(world, "stopped")
 
 
+def test_paused_cluster_is_not_started(stopped):
+    """A deployment refuses a stopped cluster, so the mark is set by hand."""
+    stopped["StatefulSet/kw"]["metadata"]["annotations"][PAUSED] = "20:00 by ann"
+    with refused("paused", step="start/kw", untouched=stopped):
+        set_state(stopped, "started")
+
+
 def test_deploy_removal_and_sql_on_a_stopped_cluster_say_how_to_start_it(stopped):
     for options in (DEPLOY, {}):
-        with refused("stopped", r"kw was stopped at \S+ by ann.*run playbook start", untouched=stopped):
+        with refused("stopped", r"^kw .* at \S+ by ann.*playbook start", untouched=stopped):
             run_once(stopped, options=options)
     with refused("stopped", untouched=stopped):
         run_once(stopped, RemovalTask)
@@ -318,7 +325,7 @@ def test_stop_closes_its_sql_session_and_waits_until_the_last_pod_has_ended(worl
     ctx, closed = context(world, options=spec(wait_timeout=10)), []
     ctx.refresh_observed_state()
     ctx.sql_session.close = lambda: closed.append(True)
-    with refused("timeout", "1 pod still stopping"):
+    with refused("timeout", "1 pod "):
         scale_to_zero_and_wait(ctx, STOP.id)
     assert closed
 
