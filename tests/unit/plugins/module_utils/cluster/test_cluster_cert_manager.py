@@ -299,5 +299,6 @@ def test_failed_certificate_is_deleted_and_requested_again(world):
 def test_certificate_objects_of_cert_manager_are_deleted_before_their_issuer_and_secrets():
     """While a Certificate exists, cert-manager recreates its Secret."""
     state = live(options=spec(**ISSUED))
-    position = ids(plan_removal(spec_for(state, operations=["remove"]), state)).index
-    assert position("delete/Certificate/kw-node") < position("delete/Issuer/kw-ca") < position("remove/objects")
+    steps = ids(plan_removal(spec_for(state, operations=["remove"]), state))
+    in_order = ["delete/Certificate/kw-node", "delete/Issuer/kw-ca", "remove/objects"]
+    assert [step for step in steps if step in in_order] == in_order

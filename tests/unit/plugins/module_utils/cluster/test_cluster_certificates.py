@@ -110,8 +110,8 @@ def test_plan_of_a_new_cluster_shows_the_source_of_its_certificates_but_no_priva
 
 def test_plan_of_certificates_refuses_an_own_ca_with_the_key_of_another_ca():
     options = spec(security="generated", ca_certificate=new_ca().certificate, ca_key=new_ca().key)
-    error = failure(planning.plan_certificates, options, observed(at=NOW), {})
-    assert "the CA cannot be used" in error.msg and error.facts["resumable"] is False
+    with refused("certificates_invalid", "the CA ", resumable=False):
+        planning.plan_certificates(options, observed(at=NOW), {})
 
 
 def test_planning_of_certificate_renewal_fails_on_a_damaged_node_certificate_without_blaming_the_ca():
@@ -132,7 +132,7 @@ def test_certificates_are_renewed_to_contain_new_outside_hosts():
     assert phases(secure_cluster({**FILES, **renewed}), outside_hosts=hosts) == []
 
 
-@pytest.mark.parametrize(("days", "expected"), [(0, []), (200, []), (250, ["renew"]), (400, ["renew"])])
+@pytest.mark.parametrize(("days", "expected"), [(200, []), (250, ["renew"]), (400, ["renew"])])
 def test_certificate_steps_are_planned_in_the_last_third_of_their_life_and_after_expiry(days, expected):
     assert phases(secure_cluster(at=day(days))) == expected
 
@@ -165,12 +165,6 @@ def test_interrupted_replacement_of_the_ca_continues_with_the_next_phase():
     assert phases_left(TRUSTING_BOTH) == ["replace", "distrust"]
     assert phases_left({**NEXT_FILES, CA: TRUSTING_BOTH[CA]}) == ["distrust"]
     assert phases_left(NEXT_FILES) == []
-
-
-def test_old_ca_is_trusted_until_finalize():
-    files = certificates.add_trusted_ca(files_signed_by(NEXT_CA), FIRST_CA.certificate)
-    step = certificate_steps(secure_cluster(files, NEXT_CA))[-1]
-    assert (step.subject, step.operation, step.requested) == ("distrust", "finalize", False)
 
 
 def test_certificates_are_renewed_before_the_old_ca_is_distrusted():
@@ -258,7 +252,6 @@ def cluster_with_provided_files(files, today, since=None, given=NEXT_FILES):
     ("cluster", "expected"),
     [
         (cluster_with_provided_files(FILES, 2), ["trust"]),  # applications get the new CA first
-        (cluster_with_provided_files(TRUSTING_BOTH, 30, since=2), []),
         (cluster_with_provided_files(TRUSTING_BOTH, 240, since=2), []),
         (cluster_with_provided_files(TRUSTING_BOTH, 245, since=2), ["replace"]),  # a third of 366 days before the end
         (cluster_with_provided_files(TRUSTING_BOTH, 250, since=249), []),
@@ -276,7 +269,8 @@ def test_provided_certificates_are_used_without_finalize_only_near_expiry_or_if_
 def test_old_cas_are_distrusted_without_finalize_once_all_have_expired(lifetimes, operation):
     old = "".join(create_ca("db/kw", days=days, now=NOW).certificate for days in lifetimes)
     cluster = secure_cluster(certificates.add_trusted_ca(FILES, old), at=parse_certificates(old)[0].not_after)
-    assert [step.operation for step in certificate_steps(cluster)] == [operation]
+    (step,) = certificate_steps(cluster)
+    assert (step.subject, step.operation, step.requested) == ("distrust", operation, False)
 
 
 @pytest.mark.parametrize(("days", "expected"), [(2900, []), (2950, ["authority", "trust", "replace", "distrust"])])

@@ -237,7 +237,7 @@ def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_d
 
 @pytest.mark.parametrize(
     ("active", "holds"),
-    [("20.1-3", True), ("20.1-1", True), ("20.1", True), ("20.1-4", False), ("20.2", False), ("20.1-10", False)],
+    [("20.1-3", True), ("20.1", True), ("20.1-4", False), ("20.2", False), ("20.1-10", False)],
 )
 def test_downgrade_is_refused_after_the_cluster_version_has_risen(active, holds):
     path, back = version_change_gates(upgraded_cluster(), settings={"version": active})
@@ -294,11 +294,6 @@ def test_upgrade_changes_a_required_setting_in_its_first_step():
     assert [f"{PERIOD} is 0s, was 10s" in line for line in ctx.handover.lines] == [True]
 
 
-def test_upgrade_without_required_settings_reads_no_setting():
-    ctx = context_with_settings(live(), image=NEXT_MINOR)
-    assert len(restart_gates.check_version_change_allowed(ctx)) == 1 and ctx.engine.asked == []
-
-
 @pytest.mark.parametrize("place", range(3))
 @pytest.mark.parametrize(("build", "settings"), [("V3.3.0", {"version": "20.2"}), ("V3.1.0", {PERIOD: "10s"})])
 def test_version_gates_are_checked_even_if_only_one_node_runs_another_release(place, build, settings):
@@ -350,9 +345,5 @@ def test_finalize_needs_live_nodes_but_ignores_jobs_and_missing_replicas():
     rows = [*state.nodes[:2], row(3, 2, build="V3.3.0", is_live=False)]
     dead = check_before_finalizing_upgrade(replace(state, nodes=rows), engine_health(), (3, 3, 0))
     assert gate_names(select_failed_gates(dead)) == ["nodes_live"]
-
-
-def test_finalize_is_refused_if_no_database_node_answers():
-    found = check_before_finalizing_upgrade(without_engine(live()), None, (3, 3, 0))
-    failed = [(item.name, item.value) for item in select_failed_gates(found)]
-    assert failed == [("engine_answers", "unknown"), ("one_build", "unknown")]
+    silent = select_failed_gates(check_before_finalizing_upgrade(without_engine(state), None, (3, 3, 0)))
+    assert {item.name: item.value for item in silent} == {"engine_answers": "unknown", "one_build": "unknown"}

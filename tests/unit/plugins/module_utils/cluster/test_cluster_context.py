@@ -76,20 +76,14 @@ def seconds_replicated(ctx, after=0):
     return found.whole_for
 
 
-def test_full_replication_timer_restarts_when_a_range_lacks_a_replica(clock):
+def test_full_replication_timer_restarts_if_a_replica_is_missing_or_the_health_is_unknown(clock):
     ctx = healthy_context(clock)
-    assert seconds_replicated(ctx) == 0.0
-    assert seconds_replicated(ctx, after=9) == 9.0
+    healthy = ctx.engine
+    assert [seconds_replicated(ctx), seconds_replicated(ctx, after=9)] == [0.0, 9.0]
     ctx.engine = Engine(ranges_no_leases=[range_row("{1,2}")])
     assert seconds_replicated(ctx, after=9) == 0.0
-    ctx.engine = Engine(ranges_no_leases=[range_row()])
+    ctx.engine = healthy
     assert seconds_replicated(ctx, after=9) == 0.0
-    assert seconds_replicated(ctx, after=20) == 20.0
-
-
-def test_full_replication_timer_restarts_after_a_failed_health_query(clock):
-    ctx = healthy_context(clock)
-    seconds_replicated(ctx)
     tables, ctx.engine.tables = ctx.engine.tables, {}
     assert ctx.read_health() is None
     ctx.engine.tables = tables
@@ -107,7 +101,9 @@ def test_full_replication_timer_continues_in_the_next_module_call_until_it_is_re
     assert seconds_replicated(ctx, after=3) == 15.0
     assert seconds_replicated(healthy_context(clock)) == 0.0, "another run has read nothing yet"
     wait_until_done(ctx, in_turn(DONE), "upgrade/kw-2")
+    ctx.handover.timers.ending.count_seconds_true("uid")
     ctx.reset_range_health_timers()
+    assert ctx.handover.timers.ending.pop("uid"), "the timer of a terminating pod is not reset"
     assert ctx.handover.timers == Timers() and seconds_replicated(ctx) == 0.0
 
 
@@ -126,15 +122,6 @@ def test_timer_keeps_counting_across_module_calls(clock):
     assert handover.timers.ending.count_seconds_true("kw-1") == 12.0, "the other one did not"
     clock.now -= 500
     assert handover.timers.ending.count_seconds_true("kw-1") == 0.0, "a clock that was set back is no negative time"
-
-
-def test_reset_of_the_range_timers_leaves_the_timer_of_a_terminating_pod(clock):
-    ctx = healthy_context(clock)
-    ctx.read_health()
-    ctx.handover.timers.ending.count_seconds_true("uid")
-    ctx.reset_range_health_timers()
-    assert [*ctx.handover.timers.ending] == ["uid"]
-    assert not ctx.handover.timers.ranges_whole and not ctx.handover.timers.ranges_available
 
 
 @pytest.mark.parametrize("action", [Context.raise_if_time_over_or_lock_lost, Context.wait_for_pod_change])

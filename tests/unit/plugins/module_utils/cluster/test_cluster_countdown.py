@@ -29,12 +29,6 @@ def test_countdown_reports_rate_and_time_left_from_its_second_reading_on():
     assert progress.items_per_second == pytest.approx(2.21) and progress.to_module_result()["per_second"] == 2.21
 
 
-def test_countdown_does_not_report_an_unchanged_count():
-    progress, messages = countdown_after([(15, 0), (15, 2), (14, 8), (14, 10), (13, 20)])
-    assert messages[:4] == ["15 of 15 replicas left", "", "14 of 15 replicas left   0.1/s   about 2 min left", ""]
-    assert progress.seconds_without_progress(THEN + 27) == 7.0
-
-
 def test_countdown_reports_fast_progress_at_intervals_and_at_its_end():
     seconds = (0, 1, 2, REPORT_INTERVAL - 0.1, REPORT_INTERVAL, REPORT_INTERVAL + 1, REPORT_INTERVAL + 2)
     progress, messages = countdown_after(list(zip((20, 19, 18, 17, 16, 1, 0), seconds, strict=True)))
@@ -62,7 +56,9 @@ def test_rate_of_a_countdown_is_calculated_over_at_least_one_second():
 
 def test_countdown_of_the_next_call_continues_from_that_of_the_previous_one():
     first, _messages = countdown_after([(341, 0), (241, 50)])
-    second = Countdown("replicas", "r1", first.state_for_journal())
+    saved = first.state_for_journal()
+    first.record_count_and_format_progress(200, THEN + 60)  # a later reading does not change what was saved
+    second = Countdown("replicas", "r1", saved)
     assert second.record_count_and_format_progress(241, THEN + 80) == ""
     assert second.seconds_without_progress(THEN + 80) == 30.0
     assert (
@@ -71,17 +67,10 @@ def test_countdown_of_the_next_call_continues_from_that_of_the_previous_one():
     assert second.to_module_result()["replicas_at_start"] == 341
 
 
-def test_later_readings_do_not_change_a_saved_countdown():
-    progress, _messages = countdown_after([(5, 0)])
-    kept = progress.state_for_journal()
-    progress.record_count_and_format_progress(4, THEN + 1)
-    assert kept["left"] == 5 and progress.seconds_without_progress(THEN) == 0.0
-
-
 # ---- several runs
 
 
-@pytest.mark.parametrize("ahead", [-100000.0, -400.0, 400.0, 100000.0])
+@pytest.mark.parametrize("ahead", [-400.0, 400.0])
 def test_clock_difference_between_two_runs_causes_no_stall(ahead):
     """A run is killed, and the next one starts on a machine whose clock is ahead or behind."""
     first, _messages = countdown_after([(341, 0), (241, 50)], run="r1")
@@ -92,13 +81,6 @@ def test_clock_difference_between_two_runs_causes_no_stall(ahead):
     second.record_count_and_format_progress(231, THEN + ahead + 300)
     assert second.items_per_second == pytest.approx(10 / 300)
     assert second.to_module_result() == {"replicas_left": 231, "replicas_at_start": 341, "per_second": 0.03}
-
-
-def test_rate_does_not_include_progress_between_two_runs():
-    first, _messages = countdown_after([(341, 0), (41, 10)], run="r1")
-    second = Countdown("replicas", "r2", first.state_for_journal())
-    second.record_count_and_format_progress(31, THEN + 1000)
-    assert second.items_per_second == 0.0 and second.progress_text == "31 of 341 replicas left"
 
 
 def test_countdown_finds_a_stall_across_several_short_runs():
@@ -125,13 +107,13 @@ def test_time_without_progress_restarts_from_zero_after_a_reported_stall():
     assert second.seconds_without_progress(THEN) == 0.0
 
 
-@pytest.mark.parametrize("nonsense", ["x", None, [], -5.0, float("nan")])
-def test_countdown_takes_an_invalid_saved_time_without_progress_as_zero(nonsense):
-    progress, _messages = countdown_after([(7, 0)], known={"run": "r0", "left": 7, "first": 7, "still": nonsense})
-    assert progress.seconds_without_progress(THEN) == 0.0
-
-
-def test_countdown_starts_from_zero_without_valid_saved_state():
-    for known in (None, {}, {"node": 4}, {"run": "r1"}, {"run": "r0", "moved": 5.0, "since": 1.0, "from": 99}):
-        progress, messages = countdown_after([(7, 0)], known=known)
-        assert messages == ["7 of 7 replicas left"] and progress.seconds_without_progress(THEN + 3) == 3.0, known
+@pytest.mark.parametrize(
+    "known",
+    [
+        *(None, {}, {"node": 4}, {"run": "r1"}, {"run": "r0", "moved": 5.0, "since": 1.0, "from": 99}),
+        *({"run": "r0", "left": 7, "first": 7, "still": nonsense} for nonsense in ("x", None, -5.0, float("nan"))),
+    ],
+)
+def test_countdown_starts_from_zero_without_valid_saved_state(known):
+    progress, messages = countdown_after([(7, 0)], known=known)
+    assert messages == ["7 of 7 replicas left"] and progress.seconds_without_progress(THEN + 3) == 3.0

@@ -30,10 +30,12 @@ def cluster_whose_third_node_has(**fields):
 
 
 def test_healthy_cluster_passes_all_gates_before_a_disruption():
-    gates = gates_of(live())
+    """Decommissioned nodes do not count."""
+    gates = gates_of(live(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3), removed_row(5)]))
     of_ranges = ["ranges_unavailable", "ranges_underreplicated", "ranges_steady"]
     assert list(gates) == ["engine_answers", "nodes_live", "nodes_settled", *of_ranges, "jobs_running"]
     assert all(gate.holds and not gate.waived for gate in gates.values())
+    assert summary(gates["nodes_live"]) == ("3 of 3", "all", True)
 
 
 UNREADY = [pod(number, ready=False) for number in range(3)]
@@ -88,11 +90,6 @@ def test_gate_nodes_live_advises_to_replace_a_pod_that_lost_its_data():
     state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
     text = gates_of(state)["nodes_live"].sentence
     assert "kw-1 has lost" in text and "kaiwudb_node=kw-1" in text
-
-
-def test_gate_nodes_live_ignores_decommissioned_nodes():
-    state = live(nodes=[row(1, 0), row(2, 1), row(3, 2), removed_row(4, 3), removed_row(5)])
-    assert summary(gates_of(state)["nodes_live"]) == ("3 of 3", "all", True)
 
 
 @pytest.mark.parametrize(

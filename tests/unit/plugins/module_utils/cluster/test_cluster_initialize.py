@@ -30,7 +30,7 @@ def test_initialization_refuses_a_pod_with_the_store_of_a_decommissioned_node(cl
     state = live(4, journal=known, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)])
     ctx, client = context_and_server(state, clock)
     ctx.engine = Engine()
-    with contextlib.nullcontext() if ordered else refused("store_retired", "pod kw-3 came back"):
+    with contextlib.nullcontext() if ordered else refused("store_retired", "pod kw-3 "):
         initialize.verify_and_record_initialization(ctx, STEP)
     assert ctx.observed.journal.cluster_id == (ID if ordered else None)
     assert ordered or client.writes == []

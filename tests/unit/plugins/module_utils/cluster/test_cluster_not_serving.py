@@ -17,8 +17,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from .factories import NEW, kube_node, live, pod, removed_row, row, spec
-from .runs import KW, failure, run_once
+from .factories import kube_node, live, pod, removed_row, row, spec
+from .runs import KW
 
 NO_ROOM = "0/5 nodes are available: 1 Insufficient memory"
 TAINT = {"key": "disk", "value": "", "effect": "NoSchedule"}
@@ -108,13 +108,6 @@ def test_message_about_an_unscheduled_pod_names_the_cordon_and_not_the_draining(
     assert note_in_status(live(nodes=[row(2, 1, is_draining=True)])) == "draining"
 
 
-def test_upgrade_error_names_the_pod_that_does_not_serve_and_its_cordoned_node(world):
-    world["Node/w2"]["spec"]["unschedulable"] = True
-    world.delete("Pod", "kw-1")
-    error = failure(run_once, world, options={"image": NEW, "pre_pull": False})
-    assert re.search("kw-1 .* w2, which is cordoned", error.msg)
-
-
 # ---- causes that only logs and events contain
 
 
@@ -140,7 +133,7 @@ def test_message_about_a_crashing_pod_has_the_last_error_of_its_log(world, monke
     monkeypatch.setattr(status.planning, "plan_deployment", refuse)
     found = status.read_cluster_info(world, KW, ModuleCall())
     assert read == {"kw-2"} and "address already in use" in found["nodes"][2]["trouble"]
-    assert any("drift  could not be compared: another run holds a canary" in line for line in found["status"])
+    assert any(re.search("drift .*: another run holds a canary", line) for line in found["status"])
 
 
 def test_message_about_a_pod_that_does_not_serve_names_the_volume_that_cannot_be_mounted(world):

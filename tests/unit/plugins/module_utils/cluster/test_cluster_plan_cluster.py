@@ -115,7 +115,7 @@ PLANS = {
     "scale-in killed right before its end": (live(journal=SCALING_IN), {}, SCALE_IN),
     "claim retained after a scale-in": (live(extra=[claim(3, **RETIRED)]), {}, []),
     "claims without pods": (LEFT_CLAIMS, {}, ["scale_in/kw-4", "scale_in/kw-3"]),
-    "one of these needed again": (LEFT_CLAIMS, {"replicas": 4}, ["volume/kw-3", "scale_in/kw-4", "scale_out/kw-3"]),
+    "left claim needed again": (LEFT_CLAIMS, {"replicas": 4}, ["volume/kw-3", "scale_in/kw-4", "scale_out/kw-3"]),
     # ---- a run that was killed
     "Service missing after an interrupted create": (NO_SERVICE_YET, {}, ["create/Service/kw", SET]),
     "initialize interrupted": (live(journal=journal_during("initialize", "initialize")), {}, ["initialize"]),
@@ -124,6 +124,9 @@ PLANS = {
     "repair interrupted, scale-out": (live(journal=REPAIRING), {"replicas": 4}, ["volume/kw-3", "scale_out/kw-3"]),
     "repair complete, pods down": (live(pods=[pod(0), pod(1)], journal=REPAIRING), {}, ["settle", "close"]),
     "upgrade interrupted at its last pod": (AT_LAST_POD, {}, ["upgrade/kw-0"]),
+    "decommission, left to its own module": (live(journal=journal_during("decommission", "decommission/4")), {}, []),
+    "recommission, left to its own module": (live(journal=journal_during("recommission")), {}, []),
+    "step without an operation": (live(journal=journal_during("", "upgrade/kw-0")), {}, []),
 }
 
 
@@ -177,8 +180,8 @@ def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes
     error = refusal(observed(), [*WORKERS[:2], kube_node("w3", cordoned=True)])
     assert error.reason == "no_node" and "kw-2" in error.msg and "w3 is cordoned" in error.msg
     dynamic = live(options=spec(**DYNAMIC))
-    says = "4 replicas need as many Kubernetes nodes with anti_affinity=required, but only 3 can be used"
-    assert refusal(dynamic, WORKERS[:3], replicas=4).why == says
+    says = refusal(dynamic, WORKERS[:3], replicas=4).why
+    assert re.fullmatch(r"4 replicas .* anti_affinity=required, .* 3 [\w ]+", says)
     one_cordoned = [*WORKERS[:3], kube_node("w4", cordoned=True)]
     assert refusal(dynamic, one_cordoned, replicas=4).why == f"{says} (w4 is cordoned)"
     assert ids(plan(dynamic, WORKERS[:2])) == [], "no pod is added"
@@ -192,22 +195,14 @@ def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes
     [{}, {"step": ""}, {"step": "nonsense"}, {"step": "upgrade/kw-0", "image": NEW}, {"step": "scale_out/kw-7"}, {"step": "scale_in/kw-1"},
      {"step": "upgrade/kw-9", "image": OLD}, {"step": "reclaim/kw-7"}, {"step": "upgrade/kw-3", "image": OLD},
      {"step": "scale_out/kw-3"}, {"step": "reclaim/kw-3"}, {"step": "create/Service/kw"},
-     {"step": "initialize/kw-0"}, {"step": "prepull"}, {"step": "preserve"}, {"step": "finalize"}],
+     {"step": "initialize/kw-0"}, {"step": "prepull"}, {"step": "preserve"}, {"step": "finalize"},
+     {"step": "polish/kw-1"}],
 )  # fmt: skip
 def test_plan_has_only_the_step_close_if_an_interrupted_operation_has_nothing_left_to_do(operation):
-    """Otherwise, the journal would keep its operation under way for ever."""
+    """Otherwise, the journal would keep its operation under way for ever. Another release may write unknown steps."""
     found = plan(live(journal=replace(JOURNAL, operation=Operation("x", **operation))))
-    title = "x of an earlier run is over"
-    assert (found.steps, found.changes) == ((Step("close", title),), {})
-
-
-@pytest.mark.parametrize(
-    "operation",
-    [Operation("decommission", step="decommission/4"), Operation("recommission"), Operation(step="upgrade/kw-0")],
-)
-def test_plan_of_deploy_has_no_steps_for_an_unfinished_operation_of_the_decommission_module(operation):
-    """Only kaiwudb_node_decommission ends its own operations."""
-    assert ids(plan(live(journal=replace(JOURNAL, operation=operation)))) == []
+    (step,) = found.steps
+    assert step == Step("close", step.title) and step.title.startswith("x ") and found.changes == {}
 
 
 def test_plan_of_a_run_that_may_not_upgrade_still_has_the_step_that_waits_for_a_pod_that_is_down():

@@ -89,7 +89,12 @@ def test_same_name_elsewhere_causes_a_warning_only_in_a_new_namespace(empty_worl
 
 @pytest.mark.parametrize(
     ("requested", "volumes_only", "warnings"),
-    [({"image": NEWER, "replicas": 4}, False, {"stream", "upgrade"}), ({}, False, {"stream"}), ({}, True, set())],
+    [
+        ({"image": NEWER, "replicas": 4}, False, ["stream", "upgrade"]),
+        ({"restart_id": "7"}, False, ["stream"]),
+        ({}, False, ["stream"]),
+        ({}, True, []),
+    ],
 )
 def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_concern(
     world, monkeypatch, requested, volumes_only, warnings
@@ -97,7 +102,7 @@ def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_conce
     monkeypatch.setattr(planning.sql_objects, "list_missing_stream_table_warnings", lambda _ctx: ["stream"])
     monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda _ctx: ["upgrade"])
     result = run_once(world, options=requested, volumes_only=volumes_only, check=True)
-    assert {"stream", "upgrade"}.intersection(result["warnings"]) == warnings
+    assert sorted(text for text in result["warnings"] if text in ("stream", "upgrade")) == warnings
 
 
 def test_planning_reads_the_pods_of_the_given_kubernetes_nodes_or_none_if_that_is_forbidden(clock):

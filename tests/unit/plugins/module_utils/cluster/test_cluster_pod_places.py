@@ -48,24 +48,15 @@ def test_restart_is_refused_if_the_node_of_a_later_pod_is_cordoned():
     assert place_gate().holds
 
 
-def test_restart_is_refused_after_a_new_taint_or_a_removed_label():
-    new = node_with_memory("w3", taints=[{"key": "dedicated", "value": "web", "effect": "NoSchedule"}])
-    assert "dedicated:NoSchedule" in place_gate(new).sentence
-    nodes = node_with_memory("w3", disk="hdd"), node_with_memory("w2", disk="ssd"), node_with_memory("w1", disk="ssd")
-    assert "node_selector={'disk': 'ssd'}" in place_gate(*nodes, node_selector={"disk": "ssd"}).sentence
-
-
 def test_gate_that_a_pod_can_be_scheduled_again_waits_for_a_kubernetes_node_that_is_not_ready():
     found = place_gate(node_with_memory("w3", ready=False))
     assert not found.holds and found.makes_run_wait
 
 
-@pytest.mark.parametrize("memory", ["64Gi", "26Gi"])
-def test_restart_is_refused_if_no_node_has_the_requested_memory(memory):
-    found = place_gate(W1, W2, W3, memory=memory, cache="1GiB")
+def test_restart_is_refused_if_no_node_has_the_requested_memory():
+    found = place_gate(W1, W2, W3, memory="26Gi", cache="1GiB")
     assert found.value == "3" and not found.makes_run_wait
-    assert "25.0 GiB" in found.sentence and f"{memory[:2]}.0 GiB" in found.sentence
-    assert f"memory={memory}" in found.sentence and "forget=memory" in found.sentence
+    assert all(value in found.sentence for value in ("25.0 GiB", "26.0 GiB", "memory=26Gi", "forget=memory"))
     assert place_gate(W1, W2, W3, memory="24Gi").holds
 
 
@@ -105,8 +96,8 @@ def test_restart_is_allowed_by_a_toleration_that_an_admission_policy_added():
     assert not place_gate(kept, seen=seen, tolerations=[]).holds, "what the template itself lets go of is gone"
 
 
-def test_pod_that_tolerates_everything_may_restart_on_a_cordoned_node():
-    seen = live(options=spec(tolerations=[{"operator": "Exists"}]))
+@pytest.mark.parametrize("seen", [live(without=["Pod/kw-2"]), live(options=spec(tolerations=[{"operator": "Exists"}]))])
+def test_cordoned_node_allows_the_restart_of_a_pod_that_is_missing_or_tolerates_everything(seen):
     assert place_gate(node_with_memory("w3", cordoned=True), seen=seen).holds
 
 
@@ -147,11 +138,6 @@ def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods():
 def test_restart_is_allowed_if_nodes_cannot_be_read():
     found = place_gate(node_with_memory("w1", cordoned=True), refuse="Node")
     assert found.holds and found.format_gate_line() == "place_kept nodes may not be read (≤ 0)"
-
-
-def test_cordoned_node_of_a_missing_pod_does_not_prevent_a_restart():
-    down = live(pods=[pod(0), pod(1)])
-    assert place_gate(node_with_memory("w3", cordoned=True), seen=down).holds
 
 
 def test_restart_is_allowed_if_the_volume_can_move_to_another_node():

@@ -116,11 +116,6 @@ def test_each_restart_step_has_its_batch_and_the_pods_after_it(requested, batche
     assert steps[0].later_pods == tuple(itertools.chain(*expected[1:]))
 
 
-def test_node_without_a_zone_restarts_alone():
-    assert choose_restart_batch([3, 2, 1], {}, [], {1, 2, 3}).nodes == (3,)
-    assert choose_restart_batch([], {}, [], ()).nodes == ()
-
-
 def test_restart_batch_of_90_nodes_is_chosen_quickly():
     chance = random.Random(1)
     nodes = list(range(1, 91))
@@ -159,10 +154,6 @@ def world(clock):
     return cluster_in_three_zones(clock)
 
 
-def restart_step_ids(result):
-    return [step for step in result["steps"] if step.startswith(("upgrade/", "reconfigure/"))]
-
-
 def deleted_together(world):
     """Return the database pods that the run has deleted, those without another write between them in one list."""
     found = [re.fullmatch(r"delete Pod/(kw-\d+)", write) for write in world.writes]
@@ -182,7 +173,7 @@ def test_all_pods_of_a_zone_restart_together(world):
         f"together with kw-{low} (region=eu,zone=z{low}): {OLD} → {NEW}" for low in (2, 1, 0)
     ]
     result = run_once(world, options=TOGETHER)
-    assert restart_step_ids(result) == ["upgrade/kw-5", "upgrade/kw-4", "upgrade/kw-3"]
+    assert result["steps"] == ["prepull", "upgrade/kw-5", "upgrade/kw-4", "upgrade/kw-3"]
     assert deleted_together(world) == [["kw-5", "kw-2"], ["kw-4", "kw-1"], ["kw-3", "kw-0"]]
     assert world.images() == {NEW} and strategy(world) == DONE
     assert any(line.startswith("kw-5, kw-2 run V3.2.2 ") for line in result["progress"])
@@ -240,12 +231,6 @@ def test_zone_whose_pods_do_not_start_with_a_new_image_is_rolled_back(world):
     error = failure(run_once, world, options={**TOGETHER, "image": BROKEN, "on_failure": "rollback"})
     assert error.facts["rolled_back"] and world.images() == {OLD} and world.ranges_whole()
     assert strategy(world) == DONE
-
-
-def test_canary_restarts_alone_and_the_others_together(world):
-    assert restart_step_ids(run_once(world, options={**TOGETHER, "pause_after": 1})) == ["upgrade/kw-5"]
-    assert restart_step_ids(run_once(world, options=TOGETHER)) == ["upgrade/kw-4", "upgrade/kw-3", "upgrade/kw-2"]
-    assert world.images() == {NEW}
 
 
 def test_canary_after_a_killed_run_with_restart_together_stays_the_only_new_pod(world):

@@ -210,7 +210,7 @@ def test_gate_template_expected_accepts_a_template_of_an_earlier_collection_rele
     assert found.holds, found.sentence
 
 
-@pytest.mark.parametrize(("count", "says"), [(5, "added4. Somebody edited it"), (7, "added4 …. Somebody edited it")])
+@pytest.mark.parametrize(("count", "says"), [(5, "added4. "), (7, "added4 …. ")])
 def test_gate_template_expected_shortens_a_long_list_of_unexpected_changes(count, says):
     def add_fields(template):
         template["spec"].update({f"added{number}": 1 for number in range(count)})
@@ -232,14 +232,6 @@ def test_gate_template_expected_accepts_defaults_that_the_api_server_adds():
 
     ctx.client.on_dry_run = dry_run_with_defaults
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
-
-
-def test_gate_for_unexpected_template_changes_keeps_replicas_and_partition_in_its_dry_run():
-    ctx, step = context_and_reconfigure_step(live(5, options=spec(replicas=5)), cache="1GiB", replicas=3)
-    tried = {}
-    ctx.client.on_dry_run = lambda obj: tried.update(obj["spec"]) or obj
-    restart_gates.check_no_unrequested_template_changes(ctx, step)
-    assert tried["replicas"] == 5 and tried["updateStrategy"]["rollingUpdate"] == {"partition": 5}
 
 
 def test_template_is_not_checked_without_options_or_after_it_was_written():

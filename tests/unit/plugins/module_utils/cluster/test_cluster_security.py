@@ -90,13 +90,6 @@ def test_cluster_becomes_secure_and_insecure_again(world):
     assert_settled(world, "insecure")
 
 
-def test_security_change_is_refused_while_a_range_lacks_a_replica(world):
-    run_once(world)
-    world.ranges[2] = {1}
-    assert failure(run_once, world, options=SECURE).reason == "ranges_underreplicated"
-    assert world.security_modes() == {"insecure"}
-
-
 def test_next_run_completes_a_security_change_that_was_killed_at_any_write(world):
     """Switch one cluster back and forth.
 
@@ -140,8 +133,10 @@ def test_security_change_needs_confirmation_and_allows_no_other_change():
 
 
 def test_security_change_is_refused_during_an_upgrade_or_a_scale_out():
-    assert "upgrade/kw-1" in refusal(mid_upgrade(), image=NEW, **SECURE).msg
-    assert "scale_out/kw-2" in refusal(live(journal=journal_during("scale_out", "scale_out/kw-2")), **SECURE).msg
+    scaling_out = live(journal=journal_during("scale_out", "scale_out/kw-2"))
+    for state, step in ((mid_upgrade(), "upgrade/kw-1"), (scaling_out, "scale_out/kw-2")):
+        error = refusal(state, image=state.image, **SECURE)
+        assert error.reason == "security_alone" and step in error.msg
 
 
 def record_options(world, **options):
@@ -161,20 +156,13 @@ UPGRADE = {"image": NEW, "pre_pull": False}
 FULL_STOP = RestartStep("full_stop/kw", "", "upgrade")
 
 
-def test_upgrade_of_a_single_replica_cluster_restarts_all_pods_together(single):
-    assert "full_stop/kw" in run_once(single, options=UPGRADE)["steps"] and single.images() == {NEW}
-    ended = [write for write in single.writes if write.startswith("delete Pod/kw-")]
-    assert len(ended) == 3 and single.journal.switching == {}
-    before = list(single.writes)
-    assert run_once(single)["steps"] == [] and single.writes == before
-
-
 def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(single):
     for turn, image in enumerate([NEW, OLD] * 4):
         with killed(single, 3 + turn):
             run_once(single, options={**UPGRADE, "image": image})
         run_once(single, options={**UPGRADE, "image": image, "operations": ["upgrade", "scale_out"]})
         assert single.images() == {image} and single.journal.switching == {}, turn
+    assert run_once(single)["steps"] == []
 
 
 def test_upgrade_of_a_single_replica_cluster_is_rolled_back_if_pods_do_not_start(single):

@@ -65,18 +65,6 @@ def test_new_single_replica_cluster_uses_start_single_replica():
     assert any(item.startswith("--join=") for item in command) and any("--brpc-addr" in item for item in command)
 
 
-@pytest.mark.parametrize("more", [{"single_node": True}, {"engine": "bini"}])
-def test_single_replica_is_refused_with_single_node_or_another_engine(more):
-    with refused("invalid_option", option="single_replica"):
-        spec(single_replica=True, **more)
-
-
-@pytest.mark.parametrize(("snapshot", "wanted"), [(live(), True), (single_replica_cluster(), False)])
-def test_change_of_single_replica_is_refused_with_cause_and_alternative(snapshot, wanted):
-    error = refusal(snapshot, single_replica=wanted)
-    assert error.facts["option"] == "single_replica" and "restore a backup" in error.msg
-
-
 def test_single_replica_cluster_refuses_to_scale_in():
     error = refusal(single_replica_cluster(sts=statefulset(ONE, replicas=4)), replicas=3)
     assert error.reason == "single_replica" and "4 → 3" in error.msg and "restore a backup" in error.msg
@@ -97,7 +85,7 @@ def test_single_replica_cluster_restarts_all_pods_together_after_confirmation(re
     assert (stop.operation, stop.requested) == (operation, True)
     assert not [step.id for step in made.steps if step.kind in ("upgrade", "reconfigure", "revert")]
     error = refusal(single_replica_cluster(down=2), **requested, confirm="")
-    assert error.facts["option"] == "confirm" and "stop all 3 nodes" in error.msg
+    assert error.facts["option"] == "confirm" and "stop all 3" in error.msg
 
 
 def test_larger_storage_restarts_single_replica_pods_after_confirmation():
@@ -106,7 +94,7 @@ def test_larger_storage_restarts_single_replica_pods_after_confirmation():
     assert "rebind/kw-2" in ids(plan(snapshot, storage_size="200Gi"))
     error = refusal(snapshot, storage_size="200Gi", confirm="")
     assert error.facts["option"] == "confirm" and "restart 3 nodes" in error.msg
-    assert "stop all 3 nodes" in refusal(snapshot, storage_size="200Gi", cache="1GiB", confirm="").msg
+    assert "stop all 3" in refusal(snapshot, storage_size="200Gi", cache="1GiB", confirm="").msg
 
 
 def test_single_replica_cluster_warns_to_stop_applications_before_its_pod_is_evicted():

@@ -47,7 +47,8 @@ def test_statefulset_step_that_keeps_the_pods_waits_until_the_statefulset_is_gon
     assert ("StatefulSet", "kw") not in client.objects and client.writes == ["delete StatefulSet/kw"]
 
 
-def test_new_template_keeps_the_claim_templates_because_they_are_immutable():
-    state = live()
-    updated = statefulset_step.build_updated_statefulset(context(Client(Clock()), state, spec(storage_size="99Gi")))
-    assert updated["spec"]["volumeClaimTemplates"] == state.statefulset_or_raise["spec"]["volumeClaimTemplates"]
+def test_new_template_keeps_the_replicas_and_the_immutable_claim_templates():
+    ctx = context(Client(Clock()), live(5), spec(replicas=3, storage_size="99Gi"))
+    updated = statefulset_step.build_updated_statefulset(ctx)["spec"]
+    assert (updated["replicas"], updated["updateStrategy"]["rollingUpdate"]) == (5, {"partition": 5})
+    assert updated["volumeClaimTemplates"] == ctx.observed.statefulset["spec"]["volumeClaimTemplates"]

@@ -21,8 +21,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.remove import DELETE_FUNCTIONS
 
-from .factories import ids, journal_during, live, plan
-
 CORE = Path(package.__file__ or "").parent
 # Source files that create steps. The page only shows them.
 PLANNING = [*CORE.rglob("plan/**/*.py"), *CORE.rglob("steps/**/*.py"), *(CORE.parent / "_modules").glob("*.py")]
@@ -100,11 +98,6 @@ def test_only_waiting_step_kinds_and_parts_count_as_no_change():
     assert [name for name, kind in STEP_KINDS.items() if not kind.writes] == ["settle", "answer"]
     waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
     assert waiting_parts == ["issuance", "initialize"]
-
-
-def test_unknown_step_kind_of_an_interrupted_operation_is_left_out_of_the_plan():
-    """Another version of the collection may have written it."""
-    assert ids(plan(live(journal=journal_during("upgrade", "polish/kw-1")))) == ["close"]
 
 
 def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind():

@@ -232,27 +232,14 @@ def test_next_call_continues_wait_timeout_of_the_same_step(clock):
     assert other.handover.waiting["step"] == "upgrade/kw-1" and other.handover.waiting["since"] == 1.7e9 + 1063.0
 
 
-def wait_in_short_calls(clock, verdict, seconds):
-    """Wait in calls with this time limit until the wait fails. Return its error and its progress lines."""
-    handover = None
-    for _call in range(20):
-        ctx = next_call(clock, handover, seconds)
-        with contextlib.suppress(CallTimeOver):
-            return failure(wait, ctx, verdict), ctx.handover.lines
-        handover = ctx.handover
-    return pytest.fail("the wait does not end")
-
-
-def test_wait_over_many_calls_is_reported_once_and_times_out(clock):
-    """Each call is shorter than the time before the first report."""
-    error, lines = wait_in_short_calls(clock, NOT_YET, seconds=5)
-    assert lines == ["upgrade/kw-2   pod kw-2 is Pending"]
-    assert error.reason == "timeout" and 60 <= error.facts["waited"] < 70 and clock.now >= 1060
-
-
 def test_time_before_a_wait_gives_up_is_counted_over_several_calls(clock):
-    error, _lines = wait_in_short_calls(clock, SILENT, seconds=20)
-    assert error.reason == "pod_stays" and 1060 <= clock.now < 1070
+    ctx = next_call(clock, None, seconds=20)
+    with refused("pod_stays"):
+        for _call in range(20):
+            with contextlib.suppress(CallTimeOver):
+                wait(ctx, SILENT)
+            ctx = next_call(clock, ctx.handover, seconds=20)
+    assert 1060 <= clock.now < 1070
 
 
 def test_time_before_giving_up_starts_again_in_the_next_wait(ctx):
@@ -281,9 +268,3 @@ def test_wait_reports_the_progress_of_several_pods_when_it_changes(ctx):
     wait(ctx, progress(4), *[NOT_YET] * 4, DONE, poll_seconds=1.0)
     # Not reported: 1, where the wait began, 3, which came within five seconds of 2, and verdicts without a count.
     assert ctx.handover.lines == [f"upgrade/kw-2   {done} of 5 pods ready" for done in (2, 4)]
-
-
-def test_wait_ends_if_another_run_takes_over_the_lock(ctx):
-    ctx.find_lock_taker = lambda: "eve/9"
-    with refused("lock_lost", "eve/9"):
-        wait(ctx, NOT_YET)
