@@ -48,6 +48,18 @@ def test_inventory_without_clusters_is_refused_with_an_explanation(play, tmp_pat
     assert done.returncode and "No host of this run is a KaiwuDB cluster" in done.stdout
 
 
+def test_playbook_pause_takes_kaiwudb_paused_from_the_command_line_but_not_from_the_inventory(
+    play, fleet, as_far, admin, plain_api, api_namespace
+):
+    cluster = {"name": "orders", "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1", "security": "insecure"}
+    as_far("create/StatefulSet/orders", kubeconfig=str(plain_api.kubeconfig), storage="dynamic", **cluster)
+    for more, shown in (([], "pause"), (["-e", "kaiwudb_paused=false"], "resume")):
+        done = play("-i", fleet("orders", paused=False), "kaiwudb.kubernetes.pause", *more)
+        assert done.returncode == 0 and re.search(f"orders +{shown} ", done.stdout), done.stdout
+        annotations = admin.get("StatefulSet", "orders", api_namespace)["metadata"]["annotations"]
+        assert ("kaiwudb.kubernetes/paused" in annotations) == (shown == "pause")
+
+
 # ---- the roles' examples
 
 
