@@ -89,7 +89,7 @@ def backup(bench: Bench) -> list[Figure]:
             side.run(f"EXPORT INTO CSV '{place}' FROM SELECT * FROM big.rows AS OF SYSTEM TIME '-1s'")
 
         apart = measure_both(run_backup, run_export)
-        with Traffic(side, bank(side, "money")) as traffic:
+        with Traffic(side, bank(side, "money")).running() as traffic:
             began, before = time.monotonic(), traffic.done
             time.sleep(10)
             quiet = (traffic.done - before) / (time.monotonic() - began)
