@@ -195,7 +195,7 @@ def _delete_other_files(folder: Path, wanted: set[str]) -> None:
     for path in list(folder.iterdir()):
         if path in _THEIRS or path.name == _BYTECODE:
             continue
-        if path.is_dir():
+        if path.is_dir() and not path.is_symlink():  # a link may lead out of the copy
             _delete_other_files(path, wanted)
         elif path.relative_to(COLLECTION).as_posix() not in wanted:
             path.unlink()
