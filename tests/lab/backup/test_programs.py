@@ -102,5 +102,6 @@ def test_database_with_functions_is_restored_under_another_name(live, place, nam
     taken = [f"audit {copy}.{name}_table", f"schedule {copy}.{name}_s1", f"schedule {copy}.{name}_s2"]
     assert list(left_out) == ([] if live.stand_in else taken)
     assert read_definitions(live, name) == before
-    found = {program.display_name: program for program in read_definitions(live, copy)[0]}
+    programs, *_others = read_definitions(live, copy)
+    found = {program.display_name: program for program in programs}
     assert f"{copy}.public.orders" in found[f"trigger {copy}.orders.my_trigger"].create or live.stand_in

@@ -57,7 +57,7 @@ def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(othe
 
 
 def test_time_series_of_kwdb_3_1_are_restored(other, tmp_path):
-    other.require_product("some types of time series")
+    other.require_product("time series with these types")
     place = unpack_backups("kwdb-3.1.0", tmp_path)
     expected = json.loads((tmp_path / "expected.json").read_text())
     newest, _first = read_all_backups(place, "orders")

@@ -292,9 +292,8 @@ class Walk:
     def await_rows(self) -> None:
         """Wait until the workload's current phase has 300 acknowledged rows."""
         assert self.workload
-        check(
-            self.workload.await_rows(300, PATIENCE), f"the workload has written too few rows: {self.workload.status()}"
-        )
+        is_enough = self.workload.await_rows(300, PATIENCE)
+        check(is_enough, f"the workload has written too few rows: {self.workload.status()}")
 
     def begin_phase(self, name: str) -> None:
         assert self.workload
@@ -318,9 +317,8 @@ class Walk:
         self.kubernetes("delete", "statefulsets", "--all", "--cascade=orphan", "--ignore-not-found")
         self.kubernetes("delete", "pods", "--all", "--grace-period=1", "--ignore-not-found")
         self.kubernetes("delete", "namespace", self.place.namespace, "--ignore-not-found")
-        self.kubernetes(
-            "delete", "persistentvolumes", f"--selector=kaiwudb.kubernetes/namespace={self.place.namespace}"
-        )
+        of_namespace = f"--selector=kaiwudb.kubernetes/namespace={self.place.namespace}"
+        self.kubernetes("delete", "persistentvolumes", of_namespace)
         self.kubernetes.on_nodes("rm", "-rf", self.place.directory)
         # The demo's cluster uses a namespace that exists before it.
         self.kubernetes("create", "namespace", self.place.namespace)
