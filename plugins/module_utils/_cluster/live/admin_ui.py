@@ -22,7 +22,7 @@ _ANSWER_TIMEOUT = 3.0  # seconds for an answer; short, because the page waits fo
 
 
 def detect_admin_ui(cluster: WatchedCluster) -> bool:
-    """Ask the API server whether the cluster's database has an Admin UI. Return False if it does not answer."""
+    """Return whether the engine in the cluster's StatefulSet has an Admin UI; False if that cannot be read."""
     try:
         with contextlib.closing(
             Client(cluster.connection, retry_seconds=0, first_retry_seconds=0, answer_seconds=_ANSWER_TIMEOUT)

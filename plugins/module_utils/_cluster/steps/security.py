@@ -129,7 +129,7 @@ def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> Non
     has_new_template = noted_options != desired["metadata"]["annotations"][OPTIONS] or ctx.observed.image != image
     if has_new_template and ctx.observed.journal.switching.get("offline"):
         sleep.scale_to_zero_and_wait(ctx, step.id)
-        ctx.report_progress("all nodes have ended; now they start with the other image")
+        ctx.report_progress(f"all nodes have stopped; now they start with {image}")
     if has_new_template or not ctx.observed.statefulset_or_raise["spec"]["replicas"]:
         # Otherwise the controller would replace the pods one by one, and those below the partition with the earlier
         # template.

@@ -82,8 +82,8 @@ def _describe_terminating_volume(volume: Object, pod: str) -> str:
 def list_terminating_volume_warnings(observed: Observed) -> list[str]:
     """Return a warning for each pod whose volume is being deleted."""
     return [
-        f"{_describe_terminating_volume(volume, pod)} Decommission {pod} and replace it while its pod and its claim "
-        "exist."
+        f"{_describe_terminating_volume(volume, pod)} While the pod and its claim still exist, run playbook "
+        f"decommission for {pod}, then playbook replace_node."
         for ordinal, pod in enumerate(observed.expected_pods())
         if (volume := observed.volume(ordinal)) and is_being_deleted(volume)
     ]

@@ -46,7 +46,7 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
         raise TaskError(cause, error.reason, error.remedy, **facts) from error
     nodes, build = sorted(set(step.kube_node_by_pod.values())), ", ".join(sorted(filter(None, set(builds))))
     ctx.write_journal(replace(ctx.observed.journal, pulled={"image": ctx.spec.image, "nodes": nodes, "build": build}))
-    ctx.report_progress(f"{ctx.spec.image} runs on {', '.join(nodes)}" + (f" as {build}" if build else ""))
+    ctx.report_progress(f"{ctx.spec.image} is pulled on {', '.join(nodes)}" + (f" (build {build})" if build else ""))
 
 
 def build_pre_pull_pod(spec: Spec, profile: Profile, ordinal: int, node: str) -> Manifest:

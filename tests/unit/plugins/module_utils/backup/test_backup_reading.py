@@ -210,7 +210,7 @@ def test_backup_reads_its_rows_over_a_second_session_to_the_node_that_stores_the
     assert shop.addresses == [None, "db-0"] and first_words == ["application_name"] * 2 + ['"id",'] * 2
 
 
-def test_reader_saves_the_rest_of_a_slice_over_a_session_to_the_address_that_the_slice_names(shop):
+def test_rest_of_a_slice_is_read_from_the_node_that_the_slice_names(shop):
     reader = reading.SliceReader(shop.directory, build_unfinished_backup(shop.directory, 1, ORDERS), TaskQueue([]), {})
     with RetryingSession(shop.open_session) as session:
         reader.save_slice(session, slices.Slice(ORDERS).build_slice_after_key(("5",), "db-2"))

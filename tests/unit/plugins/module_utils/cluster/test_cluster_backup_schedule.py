@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Option backup_schedule: its CronJob, Secret and pods, the checks of its options, the first backup, drift, missing
-rights, and removal.
+"""Option backup_schedule: its CronJob, Secret and pods, the checks of its options and of its pods against a LimitRange or
+quota, the first backup, drift, missing rights, and removal.
 """
 
 import io

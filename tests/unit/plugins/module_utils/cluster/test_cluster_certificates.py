@@ -173,7 +173,7 @@ def test_certificates_are_renewed_before_the_old_ca_is_distrusted():
 
 
 @pytest.mark.parametrize(("days", "operation"), [(1, "finalize"), (400, "reconfigure")])
-def test_switch_to_a_new_ca_waits_for_finalize_unless_certificates_have_expired(days, operation):
+def test_pods_get_certificates_of_the_new_ca_only_at_finalize_unless_theirs_have_expired(days, operation):
     steps = certificate_steps(secure_cluster(TRUSTING_BOTH, NEXT_CA, day(days)))
     assert [(step.subject, step.operation) for step in steps] == [("replace", operation), ("distrust", "finalize")]
 
