@@ -251,7 +251,7 @@ def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock):
     together = set()
     world.after_request = lambda: together.add(frozenset(world.images()))
     result = run_once(world, options=OFFLINE)
-    assert result["steps"] == ["prepull", "full_stop/kw"] and any("have ended" in line for line in result["progress"])
+    assert result["steps"] == ["prepull", "full_stop/kw"] and f"with {NEWER}" in str(result["progress"])
     assert world.images() == {NEWER} and frozenset() in together and frozenset({OLD, NEWER}) not in together
     assert_runs_with_nothing_to_do(world, {"image": NEWER})
 
