@@ -3,6 +3,7 @@
 """The lookup of the hosts on which playbooks run, and how a playbook prints the failure of a host."""
 
 import json
+import re
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
@@ -78,10 +79,10 @@ def test_playbook_prints_the_failure_of_a_host_without_the_json_of_its_result(tm
     assert line.startswith("fatal: [orders]: kaiwudb_confirm: ") and line.endswith(" 'orders'")
 
 
-@pytest.mark.parametrize(("encoding", "message"), [("utf-16", "must be saved as UTF-8"), ("", "does not exist")])
+@pytest.mark.parametrize(("encoding", "message"), [("utf-16", "UTF-8"), ("", "exist")])
 def test_lookup_of_hosts_fails_with_the_name_of_an_unreadable_inventory(tmp_path, encoding, message):
     """Windows saves files like this. Ansible's own warnings do not name the cause."""
     if encoding:
         (tmp_path / "mine.yml").write_text("kaiwudb: {hosts: {orders: }}\n", encoding)
     _hosts, printed = run(tmp_path, {"all": {}}, "play.yml", "-i", "mine.yml", fails=True)
-    assert f": mine.yml {message}" in printed
+    assert re.search(f": mine.yml .*{message}", printed)

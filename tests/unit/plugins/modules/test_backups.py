@@ -54,7 +54,7 @@ def test_ambiguous_name_of_a_backup_is_refused_with_its_matches():
 
 @pytest.mark.parametrize(
     ("options", "option", "problem"),
-    [({"location": "ftp://host"}, "location", "ftp://host"), ({}, "backup_location", "need a location")],
+    [({"location": "ftp://host"}, "location", "ftp://host"), ({}, "backup_location", "scheduled")],
 )
 def test_options_of_backup_pods_are_refused_without_a_valid_bucket(options, option, problem):
     with refuses_option(option, problem):

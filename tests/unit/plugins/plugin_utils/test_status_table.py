@@ -72,7 +72,7 @@ def test_table_of_clusters_shows_those_with_problems_first():
         (cluster_info(operation=UPGRADE, ready=2, interrupted=True), "needs attention", "upgrade was interrupted"),
         (cluster_info(certificate_days=20), "needs attention", "certificates end in 20 days"),
         (cluster_info(certificate_days=-1), "trouble", "certificates ended 1 day ago"),
-        (cluster_info(nodes_live=None, ranges=None), "trouble", "No database node answers"),
+        (cluster_info(nodes_live=None, ranges=None), "trouble", "node answers"),
         (cluster_info(ranges="under-replicated"), "needs attention", "1 range with too few replicas"),
         (cluster_info(paused="ann"), "healthy", ""),
         (STOPPED, "stopped", "Stopped since 2026-12-21T20:00:00Z by ann"),

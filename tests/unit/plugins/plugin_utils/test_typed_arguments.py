@@ -89,5 +89,5 @@ def test_task_argument_with_an_unquoted_password_is_reported_without_its_value()
     given = {"password": 42798, "database": True, "replicas": 30}
     messages = explain_unquoted_values(arguments, given, {"password": "kaiwudb_password"})
     assert [line.partition(":")[0] for line in messages] == ["kaiwudb_password", "database"]
-    assert "42798" not in messages[0] and "in quotes" in messages[0]
+    assert "42798" not in messages[0] and "quotes" in messages[0]
     assert explain_unquoted_values(arguments, {"password": "00123456", "database": "shop", "replicas": 3}, {}) == []

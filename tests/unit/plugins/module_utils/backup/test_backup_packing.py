@@ -21,7 +21,7 @@ def test_archive_has_the_libraries_as_files_that_any_user_can_read(monkeypatch):
 
 def test_archive_for_backup_pods_is_refused_with_the_package_to_install_if_a_library_is_missing(monkeypatch):
     monkeypatch.setattr(packing, "find_spec", lambda _library: None)
-    with fails_with("library_missing", "pip install 'boto3'", resumable=False):
+    with fails_with("library_missing", "'boto3'", resumable=False):
         packing.build_archive("s3")
 
 

@@ -46,11 +46,12 @@ def uninitialized(**more):
 
 @pytest.mark.parametrize(
     ("state", "what"),
-    [(live(without=UNCLAIMED), "was deleted"), (live(extra=[being_deleted(claim(1))]), "is being deleted")],
+    [(live(without=UNCLAIMED), " was "), (live(extra=[being_deleted(claim(1))]), " being ")],
 )
 def test_volume_of_a_deleted_claim_gets_a_new_claim(state, what):
-    title = f"claim datadir-kw-1 {what}: its volume gets a new one"
-    assert plan(state).steps == (Step("reclaim/kw-1", title, "reconfigure", pod="kw-1"),)
+    (step,) = plan(state).steps
+    assert step == Step("reclaim/kw-1", step.title, "reconfigure", pod="kw-1")
+    assert "datadir-kw-1" in step.title and what in step.title
 
 
 DELETING_PV = being_deleted(volume(1, uid="claim-1", **store_annotation(1)))

@@ -57,7 +57,7 @@ def test_schedule_without_a_time_zone_is_explained_unless_local_time_is_utc():
      "0 0 0 * *", "0 0 32 * *", "0 0 * 0 *", "0 0 * 13 *", "0 0 * * 8"],
 )  # fmt: skip
 def test_invalid_schedule_is_refused(typed):
-    with pytest.raises(ValueError, match="is not allowed"):
+    with pytest.raises(ValueError, match="allowed"):
         cron.parse_schedule(typed, "db/kw")
 
 

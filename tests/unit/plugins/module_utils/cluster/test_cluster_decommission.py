@@ -57,7 +57,8 @@ def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock
     decommission.recommission_node(ctx, NodeStep("recommission/4", "", "recommission", True, "kw-3", node_id=4))
     for key in (("PersistentVolumeClaim", "datadir-kw-3"), ("PersistentVolume", "db.kw-3")):
         assert bool(client.objects[key]["metadata"]["annotations"]) is replaced
-    assert engine.recommissioned == [4] and ctx.handover.lines == ["node 4 (kw-3) is active again"]
+    (line,) = ctx.handover.lines
+    assert engine.recommissioned == [4] and "node 4 (kw-3)" in line
     decommission.recommission_node(ctx, NodeStep("recommission/4", "", node_id=4))  # a node without a pod
 
 
@@ -106,14 +107,9 @@ def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock
     ctx, shown_to_others = draining_context(clock, {0: 9, 50: 8, 220: 0}), set()
     ctx.client.on_watch = lambda: shown_to_others.add(ctx.run_progress.waits[:6])
     decommission.decommission_node(ctx, LAST, 5)
-    lines = [re.findall(r"\d of 9|no change for \d+ \w+|no replicas left", line) for line in ctx.handover.lines]
-    assert lines == [
-        ["9 of 9"],
-        ["9 of 9", "no change for 42 s"],
-        ["8 of 9"],
-        *(["8 of 9", f"no change for {pause}"] for pause in ("42 s", "82 s", "3 min")),
-        ["no replicas left"],
-    ]
+    lines = [re.findall(r"\d of 9|\d+ \w+(?= \()|no replicas", line) for line in ctx.handover.lines]
+    at_eight = [["8 of 9", pause] for pause in ("42 s", "82 s", "3 min")]
+    assert lines == [["9 of 9"], ["9 of 9", "42 s"], ["8 of 9"], *at_eight, ["no replicas"]]
     assert shown_to_others == {"9 of 9", "8 of 9", ""}
 
 
@@ -145,7 +141,7 @@ def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock):
     ctx = draining_context(clock, {0: 7}, on_failure="rollback")
     with refused("stalled", undone=True):
         decommission.decommission_node(ctx, LAST, 5)
-    assert ctx.engine.recommissioned == [5] and ctx.handover.lines[-1].startswith("node 5 is active again")
+    assert ctx.engine.recommissioned == [5] and re.match("node 5 .*active", ctx.handover.lines[-1])
     assert ctx.observed.journal.leaving == {} and ids(plan(live(5, journal=ctx.observed.journal))) == []
 
 

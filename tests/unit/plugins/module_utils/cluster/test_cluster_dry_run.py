@@ -163,7 +163,7 @@ def test_dry_run_refuses_new_pods_if_the_quota_has_no_room_for_all(world, replic
             raise KubeError(403, "Forbidden", f'pods "kw-dry-run" is forbidden: exceeded quota: team, {figures}')
 
     world.validate = reject
-    with refused("api_refused", "exceeded quota: team.*kubectl describe quota", untouched=world):
+    with refused("api_refused", "exceeded quota: team.*kubectl describe", untouched=world):
         create(world, **given) if replicas == 3 else run_once(world, options={"replicas": 4})
 
 

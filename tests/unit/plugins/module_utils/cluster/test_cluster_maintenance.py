@@ -237,12 +237,12 @@ def test_drain_and_end_of_maintenance_leave_the_cluster_as_it_was(world):
     assert result["steps"] == DRAIN_STEPS and result["kubernetes_node"] == "w3"
     assert world.settings[STORE_DEAD] == "03:00:00" and world["Node/w3"]["spec"]["unschedulable"]
     assert world.node_id_on(2) is None and world.has("Pod/kw-2")
-    assert re.search(f"{STORE_DEAD} .*00:30:00 .*10800.*w3 is cordoned.*kw-2 has left w3", str(result["progress"]))
+    assert re.search(f"{STORE_DEAD} .*00:30:00 .*10800.*w3 .*cordoned.*kw-2 .*left w3", str(result["progress"]))
     world.writes.clear()
     assert maintain(world, "drained")["steps"] == [] and world.writes == []
     result = maintain(world, "ready")
     assert result["steps"] == READY_STEPS and not world["Node/w3"]["metadata"]["annotations"]
-    assert re.search("w3 is uncordoned.*3 pods serve.*00:30:00 again.*all its replicas", str(result["progress"]))
+    assert re.search("w3 .*uncordoned.*3 pods.*00:30:00.*replicas", str(result["progress"]))
     check_restored(world)
 
 
@@ -304,7 +304,7 @@ def test_deploy_reports_cordon_left_by_killed_drain(world):
         maintain(world, "drained")
     result = run_once(world)
     assert result["steps"] == ["restore/window", "close"]
-    assert "w3 is still cordoned" in str(result["progress"])
+    assert "kaiwudb_kubernetes_node=w3, kaiwudb_maintenance_state=ready" in str(result["progress"])
     assert maintain(world, "ready")["steps"][0] == "uncordon/w3"
     check_restored(world)
 

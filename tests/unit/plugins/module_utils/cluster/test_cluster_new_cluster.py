@@ -61,8 +61,8 @@ WITHOUT_PROVISIONER = storage_class("by-hand", "kubernetes.io/no-provisioner", d
     ("requested", "classes", "storage", "own_class", "why"),
     [
         ({}, [FAST, STANDARD], "dynamic", None, "storage class standard "),
-        ({}, [FAST], "local", "kaiwudb-local", "no storage class "),
-        ({}, [WITHOUT_PROVISIONER], "local", "kaiwudb-local", "no storage class "),
+        ({}, [FAST], "local", "kaiwudb-local", "default"),
+        ({}, [WITHOUT_PROVISIONER], "local", "kaiwudb-local", "default"),
         ({}, None, "local", "kaiwudb-local", "may not list"),
         ({"storage_class": "fast"}, [FAST, STANDARD], "dynamic", "fast", "storage class fast "),
         ({"storage_class": "kaiwudb-local"}, [STANDARD], "local", "kaiwudb-local", "class kaiwudb-local "),

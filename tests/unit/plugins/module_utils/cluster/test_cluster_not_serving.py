@@ -97,7 +97,8 @@ def test_message_about_a_pod_that_does_not_serve_names_its_claim_without_a_volum
 
 def test_message_about_a_missing_pod_names_no_taint_that_its_template_tolerates():
     tolerant = spec(tolerations=[{"key": "disk", "operator": "Exists"}])
-    assert note_in_status(cluster_with(None, TAINTED, options=tolerant)) == "does not exist"
+    without_taint = note_in_status(cluster_with(None, kube_node("w2")))
+    assert note_in_status(cluster_with(None, TAINTED, options=tolerant)) == without_taint
 
 
 def test_message_about_an_unscheduled_pod_names_the_cordon_and_not_the_draining():

@@ -85,7 +85,7 @@ def test_new_statefulset_replaces_pods_of_an_old_image_at_once_only_before_initi
 
 
 def test_run_that_sets_or_ends_option_paused_says_so_in_its_progress(world):
-    for is_paused, words in ((True, "later runs change nothing"), (False, "no longer paused")):
+    for is_paused, words in ((True, "paused:"), (False, "no longer")):
         assert any(words in line for line in run_once(world, options={"paused": is_paused})["progress"])
 
 

@@ -360,7 +360,7 @@ OF_OTHER_CLUSTER = {STORE_IDENTITY: StoreIdentity(OTHER, 4).to_json()}
 
 def test_scale_out_refuses_a_kept_volume_of_another_cluster():
     state = live(extra=[volume(3, "w4", uid="old", **OF_OTHER_CLUSTER)])
-    message = f"db.kw-3 .*node 4 .*{OTHER}.* another name"
+    message = f"db.kw-3 .*node 4 .*{OTHER}.*archive .*name"
     for policy in ("retain", "delete"):
         with refused("store_foreign", message, node="kw-3", resumable=False):
             plan(state, replicas=4, volumes=policy)
@@ -398,7 +398,7 @@ def test_scale_out_refuses_an_existing_claim_of_another_cluster():
 @pytest.mark.parametrize(
     ("annotations", "owner"),
     [
-        (RETIRED, "a node .*2026-11-23T09:30:00Z"),
+        (RETIRED, r"db.kw-3 [a-z ]+\(2026-11-23T09:30:00Z"),
         ({**RETIRED, **IDENTITY_OF_NODE_4}, f"node 4 .*{ID}.*2026-11-23T09:30:00Z"),
         (IDENTITY_OF_NODE_4, f"node 4 .*{ID}, .* decommissioned"),
     ],

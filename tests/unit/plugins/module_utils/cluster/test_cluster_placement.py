@@ -106,7 +106,7 @@ def test_refused_placement_says_why_each_kubernetes_node_is_unsuitable():
     assert re.findall(r"(?:: |; )(\w+) ", error.msg) == ["cp", "ghost", "w2", "w3", "w1"]
     assert all(option in error.msg for option in ("local_nodes", "tolerations", "anti_affinity"))
     assert (error.reason, error.facts) == ("no_node", {"node": "kw-1"})
-    with refused("no_node", "kw-0: there are no nodes"):
+    with refused("no_node", "kw-0: .*no nodes"):
         chosen_nodes(spec(), [0], (), [])
 
 

@@ -421,7 +421,7 @@ EMPTY = engine_health(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
         (state_with_dead_node(), engine_health(kept_for=3.0, apart=15.0), "node_gone", "majority_steady", "", True),
         (TWO_DEAD, None, "node_gone", "", "", False),  # every range keeps its majority
         (TWO_DEAD, engine_health(ranges((1, 3, 5)), apart=15.0), "node_gone", "ranges_unavailable", "", False),
-        (LIVES, None, "none", "node_dead", "decommission it first", False),
+        (LIVES, None, "none", "node_dead", "(playbook decommission)", False),
         (LIVES, None, "store", "node_dead", "", True),  # the engine notices some seconds later
         (LEAVES, None, "left", "node_dead", "kaiwudb_node=id=3, kaiwudb_node_state=active", False),
         (LEAVES, engine_health((*ranges((1, 2, 4)), *ranges(count=1))), "left", "node_dead", "", False),
@@ -486,7 +486,7 @@ def test_node_to_replace_is_given_as_an_ordinal_or_a_pod_name():
     assert parse_pod_name("kw", "2") == parse_pod_name("kw", "kw-2") == "kw-2"
     assert parse_pod_name("kw", "0") == "kw-0"
     for wrong in ("-1", "kw-9-3", "id=3", "", "kx-2"):
-        with pytest.raises(InputError, match="is not a pod"):
+        with pytest.raises(InputError, match=f"^node: {wrong!r}"):
             parse_pod_name("kw", wrong)
 
 

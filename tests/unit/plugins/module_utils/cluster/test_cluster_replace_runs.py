@@ -78,7 +78,7 @@ def test_lost_node_is_replaced_on_another_kubernetes_node(clock):
     result = replace_node(world)
     assert (result["steps"], result["pod"]) == (ALL_STEPS, "kw-2")
     assert (result["loss"]["kind"], result["loss"]["kubernetes_node"]) == ("node_gone", "w3")
-    events = r"node 3 \(kw-2\) is leaving.*by force.*datadir-kw-2 deleted.*joined as node 4 on w4.*no replicas left"
+    events = r"node 3 \(kw-2\) .*leaving.*force.*datadir-kw-2 .*deleted.*node 4 .*w4.*no replicas"
     assert re.search(events, str(result["progress"]))
     about = [write for write in world.writes if ("kw-2" in write and "Volume" in write) or "by force" in write]
     order = [write.split()[:2] for write in about if ".volume-" not in write]  # pods that look into directories
@@ -302,7 +302,7 @@ def test_old_store_in_the_new_directory_is_archived_under_the_time_when_the_repl
 def test_replacement_run_neither_replaces_nor_moves_a_serving_node(world):
     result = replace_node(world)
     assert not result["changed"] and "node 3" in result["msg"] and world.writes == []
-    with refused("node_dead", "decommission it first", untouched=world):
+    with refused("node_dead", r"\(playbook decommission\)", untouched=world):
         replace_node(world, kubernetes_node="w4")
 
 

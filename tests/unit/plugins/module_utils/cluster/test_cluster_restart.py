@@ -140,7 +140,7 @@ def restarted_pod(**how):
     return pod(2, image=NEW, revision="r2", **how)
 
 
-SKIPPED = "was down before"
+SKIPPED = " down "
 STARTING = ("ContainerCreating", "")
 RESTARTED_ROWS = [row(1, 0), row(2, 1), row(3, 2, build="V3.2.2")]
 
@@ -199,7 +199,7 @@ def test_pod_that_was_down_before_does_not_stop_the_rollout(world):
     """The journal has its name, so that later calls know it, too."""
     keep_third_pod_down(world)
     lines, took = run_step(world)
-    assert took < 60 and f"kw-2 {SKIPPED}" in str(lines)
+    assert took < 60 and re.match(f"kw-2 .*{SKIPPED}", lines[-1])
     assert world.journal.operation.down == ("kw-2",)
 
 

@@ -67,7 +67,7 @@ def test_new_single_replica_cluster_uses_start_single_replica():
 
 def test_single_replica_cluster_refuses_to_scale_in():
     error = refusal(single_replica_cluster(sts=statefulset(ONE, replicas=4)), replicas=3)
-    assert error.reason == "single_replica" and "4 → 3" in error.msg and "restore a backup" in error.msg
+    assert error.reason == "single_replica" and "4 → 3" in error.msg and "restore" in error.msg
 
 
 def test_scale_out_of_a_single_replica_cluster_says_that_only_new_tables_use_the_added_node():

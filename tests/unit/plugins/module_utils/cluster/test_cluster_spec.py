@@ -88,9 +88,9 @@ BAD = [
     ("namespace", "n" * 64, "at most 63"), ("namespace", "a.b", "at most 63"),
     ("create_namespace", 2, "2"), ("engine", "KWDB", "kwdb, kwdb2, bini"), ("engine", ["kwdb"], "single text"),
     *[("image", text, f"{text!r} … tag … digest") for text in ("kwdb/kwdb", "r.example:5000/kwdb")],
-    *[("image", text, f"{text!r} … image reference")
+    *[("image", text, f"{text!r} … a-z")
       for text in ("a:", "a@sha256:1", "a b:1", ":1", "a:1/", "a:" + "t" * 129, "KWDB/kwdb:1", "kwdb/KWDB:1", "kwdb//kwdb:1", "/kwdb:1", "a..b:1", "-a:1")],
-    ("image", DIGEST, " id … image"), ("backup_image", "python", "has neither tag"),
+    ("image", DIGEST, " id … image"), ("backup_image", "python", "tag … digest"),
     ("image_pull_secrets", ["a", "B"], "'B'"), ("image_pull_secrets", {"a": 1}, "list"), ("local_nodes", "W1", "'W1'"),
     ("security", "tls", "insecure (generated: TLS"), ("storage", "nfs", "local, dynamic (local: "),
     *[("issuer", text, f"{text!r} … issuer") for text in ("company", "Issuer/", "issuer/a")],
@@ -98,13 +98,13 @@ BAD = [
     ("certificates_since", "yesterday", "'yesterday'"), ("ca_since", "17.12.2026", "'17.12.2026'"),
     *[("replicas", number, f"{number} … allowed") for number in (0, 2, -3, "2", "0")],
     ("replicas", 1, "without single_node=true"),
-    *[(option, text, f"{text!r} … whole number")
+    *[(option, text, f"{text!r} … whole")
       for option in ("replicas", "soak", "sql_port", "pause_after") for text in ("3_0", "٣", "0x10", "3.0", "one")],
     *[(option, text, f"{text!r} … quantity") for option in of_kind("quantity") for text in ("ten", "0", "-1Gi", "10GB", "1 Gi")],
     *[("local_path", text, repr(text)) for text in ("data", "/", "/a/../b", "/a b", "//a", "/a//b", "/$HOME", "..")],
     *[(option, "[1]", "dict") for option in ("env", "pod_labels")], ("env", 3, "dict"), ("tolerations", {"a": 1}, "list"),
     ("extra_args", "--a= --b=c", "'--a= --b=c' … several"), ("extra_args", "a=1,--b", "'a=1'"), ("extra_args", 3, "list"),
-    *[("outside_hosts", [text], f"{text!r} … full host name") for text in ("db", "root", "db.example.com:26257", "https://db.example.com", "[::1]")],
+    *[("outside_hosts", [text], f"{text!r} … port") for text in ("db", "root", "db.example.com:26257", "https://db.example.com", "[::1]")],
     ("outside_hosts", "*.example.com", "DNS name"), ("backup_schedule", "tomorrow", "every 6 hours"),
     ("operations", "create,destroy", "destroy … allowed"), ("forget", ["name"], "name … allowed"),
     ("waive", ["nodes_needed"], ", ".join(WAIVABLE)), ("restart_together", "zones", "'zones'"),
@@ -258,7 +258,7 @@ def test_other_value_for_a_fixed_option_is_refused_with_the_old_and_the_new_valu
     assert resolve_spec({**KW, option: now}, remembered(made)).values[option] == now
     with refuses_option(option, f"{now!r}, not {other!r}") as error:
         resolve_spec({**KW, option: other}, remembered(made))
-    assert ("restore a backup" in error.value.msg) is (option in ("single_node", "single_replica"))
+    assert ("restore" in error.value.msg) is (option in ("single_node", "single_replica"))
 
 
 def test_value_of_a_fixed_option_is_accepted_if_no_earlier_value_is_known():

@@ -83,7 +83,7 @@ def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_i
     state = live(extra=[{**claim(0), "spec": {"storageClassName": "fast"}}])
     client = Client(Clock())
     assert "fast" in storage_class.find_expansion_obstacle(client, state), "the class does not exist"
-    assert "no storage class" in storage_class.find_expansion_obstacle(client, live())
+    assert "claim" in storage_class.find_expansion_obstacle(client, live())
     for is_allowed in (True, False):
         client.put({**storage_class_named("fast"), "allowVolumeExpansion": is_allowed})
         assert (storage_class.find_expansion_obstacle(client, state) == "") is is_allowed

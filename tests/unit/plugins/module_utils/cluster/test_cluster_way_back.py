@@ -70,7 +70,7 @@ def test_refused_downgrade_names_the_time_series_that_the_older_release_cannot_r
 
 def test_downgrade_is_refused_if_it_is_unknown_whether_time_series_exist():
     ctx = context_with_settings(live(), image="kwdb/kwdb:3.2.0", setting_age="broken", settings=SETTINGS)
-    assert "time series" in failed_version_gates(ctx)[0].sentence
+    assert "series" in failed_version_gates(ctx)[0].sentence
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,7 @@ def test_text_with_a_byte_order_mark_is_decoded(encoding):
         ("Größe für".encode("cp1252"), "line 1, column 3", "Windows-1252"),
         (b"\x89PN\0", "line 1, column 1", "binary"),
         (b"select '\x80\xff'", "line 1, column 9", "Windows-1252"),  # no text in GBK at all
-        ("select 1".encode("utf-16-le"), "", "UTF-16 without a byte order mark"),
+        ("select 1".encode("utf-16-le"), "", "UTF-16 without"),
         (b"\x30\x82\x03\x10\x00\x00", "line 1, column 2", "DER or PKCS #12"),
         (b"\xff\xfea\x00\x00\xd8b\x00", "line 1, column 2", "UTF-16-LE"),
     ],

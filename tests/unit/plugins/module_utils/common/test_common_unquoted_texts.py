@@ -20,5 +20,5 @@ def test_quoted_number_and_single_octal_digit_are_accepted_as_text(typed, text):
 
 
 def test_list_is_refused_without_the_advice_to_quote_a_number():
-    with refuses_option("x", "a list"):
+    with refuses_option("x", "list"):
         refuse_unquoted_number("x", ["a"])

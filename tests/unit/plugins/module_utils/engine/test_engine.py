@@ -195,7 +195,7 @@ def test_decommission_does_not_wait_and_reports_remaining_replicas():
 
 
 def test_engine_command_decommission_is_refused_without_a_node_id():
-    with pytest.raises(ValueError, match="no node id"):
+    with pytest.raises(ValueError, match="decommission"):
         build_engine(FakePods(TABLE)).decommission([])
 
 

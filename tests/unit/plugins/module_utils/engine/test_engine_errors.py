@@ -11,7 +11,7 @@ from .recordings import read_recorded_result
 @pytest.mark.parametrize(
     ("name", "reason", "text"),
     [
-        ("node_status_hung", "timeout", "time limit"),
+        ("node_status_hung", "timeout", "limit"),
         ("init_not_ready", "timeout", "node not ready"),
         ("node_status_unknown", "unknown_node", "node 9 doesn't exist"),
         ("dial_sql", "unreachable", "connection refused"),

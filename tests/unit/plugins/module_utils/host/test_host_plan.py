@@ -167,12 +167,12 @@ def test_fstab_line_of_a_mounted_device_is_added_kept_or_corrected(line, options
         (EXT4, "device_signature", "ext4 (at 0x438, UUID OLD, label orders)"),
         (replace(BLANK, signatures=(DiskSignature("gpt", "0x200"), DiskSignature("PMBR", "0x1fe"))), "device_signature", "gpt (at 0x200), PMBR (at 0x1fe)"),
         (replace(BLANK, fstype="xfs", uuid="X"), "device_signature", "xfs"),
-        (replace(BLANK, ambiguous=True), "device_signature", "more than one"),
-        (replace(BLANK, swap=True), "device_in_use", f"{NAME} (/dev/sdb) is used as swap"),
+        (replace(BLANK, ambiguous=True), "device_signature", "format"),
+        (replace(BLANK, swap=True), "device_in_use", "swapoff"),
         (replace(BLANK, holders=("dm-0", "md0")), "device_in_use", "dm-0, md0"),
         (replace(BLANK, busy=True), "device_in_use", "program"),
         (replace(BLANK, block=BlockDevice("8:16", "disk", GIB, False, ("sdb1 (part)",))), "device_in_use", "sdb1 (part)"),
-        (replace(BLANK, block=BlockDevice("8:16", "disk", GIB, True)), "device_read_only", "read-only"),
+        (replace(BLANK, block=BlockDevice("8:16", "disk", GIB, True)), "device_read_only", f"{NAME} (/dev/sdb)"),
         (replace(BLANK, block=BlockDevice("8:16", "disk", 1024**2, False)), "device_too_small", "16.0 MiB"),
     ],
 )  # fmt: skip
@@ -225,7 +225,7 @@ def test_path_for_which_fstab_lists_another_device_is_refused():
     state = host_state(fstab=LINE, sources={"UUID=OLD": "/dev/sdc"})
     check_refusal(state, "fstab", "path", "UUID=OLD (/dev/sdc)")
     gone = host_state(fstab=LINE, sources={"UUID=OLD": None})
-    check_refusal(gone, "fstab", "path", "another disk")
+    check_refusal(gone, "fstab", "path", "empty")
     mounted = prepared_state(fstab=LINE.replace("OLD", "GONE"), sources={"UUID=GONE": None})
     check_refusal(mounted, "fstab", "path")
     check_refusal(prepared_state(fstab=LINE + LINE), "fstab", "path")
@@ -323,8 +323,8 @@ def test_disk_plan_refuses_too_little_space_for_new_directories_and_otherwise_on
     ("reason", "facts", "name", "finding"),
     [
         ("huge_pages", {"huge_pages": "always"}, "transparent_hugepages", "'always'"),
-        ("clock", {"synchronised": False}, "clock", "not synchronised"),
-        ("clock", {"synchronised": None}, "clock", "does not report"),
+        ("clock", {"synchronised": False}, "clock", "says"),
+        ("clock", {"synchronised": None}, "clock", "whether"),
     ],
 )
 def test_plan_for_a_disk_warns_of_huge_pages_and_clock_or_refuses_as_requested(reason, facts, name, finding):

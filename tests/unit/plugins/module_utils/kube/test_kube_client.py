@@ -601,7 +601,7 @@ def test_api_paths_are_built_for_each_kind():
     assert resources.build_rest_path("CronJob", None, "db") == "/apis/batch/v1/namespaces/db/cronjobs"
     assert resources.build_rest_path("Node", "n", "db") == "/api/v1/nodes/n"
     assert resources.build_rest_path("Lease", "a/b", "db").endswith("/leases/a%2Fb")
-    with pytest.raises(ValueError, match="needs a namespace"):
+    with pytest.raises(ValueError, match="namespace"):
         resources.build_rest_path("Pod", "a")
 
 

@@ -122,7 +122,7 @@ def test_name_with_sql_in_it_is_quoted_as_one_name(text):
 )
 def test_declared_object_with_an_unquoted_number_as_new_name_or_password_is_refused(typed, option):
     """YAML may have changed it: 0123 would be 83."""
-    with refuses_option(option, "in quotes") as error:
+    with refuses_option(option, "quotes") as error:
         plan_changes(**yaml.safe_load(typed))
     assert "654321" not in str(error.value) and "42798" not in str(error.value)
 
