@@ -208,7 +208,7 @@ def test_cluster_with_a_volume_of_a_provisioner_is_adopted_as_dynamic_storage(wo
 @pytest.mark.parametrize(
     ("path", "value", "obstacle"),
     [
-        ("StatefulSet kw spec volumeClaimTemplates 0 metadata name", "data", "called data"),
+        ("StatefulSet kw spec volumeClaimTemplates 0 metadata name", "data", "called data, not datadir"),
         ("StatefulSet kw spec serviceName", "db", "Service is db"),
         ("StatefulSet kw spec ordinals", {"start": 1}, " 1"),
         ("StatefulSet kw spec replicas", 2, "2 pods"),

@@ -88,7 +88,7 @@ def status_lines(cluster, **requested):
 
 
 def test_certificate_step_creates_a_certificate_of_root_for_client_authentication_only():
-    extensions = x509.load_pem_x509_certificate(FILES["client.root.crt"].encode()).extensions
+    extensions = x509.load_pem_x509_certificate(files_signed_by(FIRST_CA)["client.root.crt"].encode()).extensions
     assert list(extensions.get_extension_for_class(x509.ExtendedKeyUsage).value) == [ExtendedKeyUsageOID.CLIENT_AUTH]
 
 

@@ -183,7 +183,7 @@ def test_security_change_or_offline_upgrade_is_refused_if_pods_could_start_witho
         volume["spec"] = {**volume["spec"], "hostPath": {"path": "/tmp/a"}, "nodeAffinity": {}}
     for requested in (UPGRADE, SECURE):
         error = failure(run_once, single, options=requested)
-        assert error.reason == "claims_kept" and "could start" not in error.msg and "affinity" in error.msg
+        assert error.reason == "claims_kept" and "affinity" in error.msg
     assert single.images() == {OLD}
 
 

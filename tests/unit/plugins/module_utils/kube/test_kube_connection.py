@@ -171,7 +171,7 @@ def test_servers_on_this_machine_need_no_proxy(monkeypatch):
 def test_system_certificates_are_loaded_only_for_verification(monkeypatch, verify):
     """Loading takes 50 ms, and the page of a hundred clusters creates as many clients."""
     monkeypatch.setattr("ssl.SSLContext.load_default_certs", load := Mock())
-    Client(HOST | {"validate_certs": verify})
+    Client({"host": "https://a.example:1", "validate_certs": verify})
     assert load.call_count == verify
 
 
