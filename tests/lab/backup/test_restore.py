@@ -41,7 +41,8 @@ class KilledSessions:
             run = session.run
 
             def mortal(statement, arguments):
-                if statement.keyword in ("SELECT", "SHOW", "SET"):
+                # Every backup has the functions that other tests have left in the cluster. They must not shift the count.
+                if statement.keyword in ("SELECT", "SHOW", "SET") or statement.text.startswith("CREATE FUNCTION"):
                     return run(statement, arguments)
                 with self._lock:
                     self.writes += 1
