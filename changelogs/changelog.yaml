@@ -798,6 +798,7 @@ releases:
         page keeps showing why.
       - kaiwudb_live_page - the message about a ``port`` above 65535 names the upper
         limit.
+      - kaiwudb_port_forward - ``address`` can be an IPv6 address.
       - kaiwudb_restore - if one of several ``tables`` already existed and another
         was to go into a missing database, the module crashed with a KeyError instead
         of refusing the restore.
@@ -891,6 +892,8 @@ releases:
         of them has changed since the last backup.
       - backup - with ``kaiwudb_backup_account_annotations`` the pods of scheduled
         backups use a role of the cloud instead of keys.
+      - backups - on KWDB 3.0 and 3.1 a backup of time series waits up to 10 minutes
+        while ranges move between nodes, and warns if ranges moved while it read.
       - certificates - ``deploy`` creates a new CA when a fifth of the old one's life
         is left, and drops an expired one.
       - certificates - certificates of a new CA come into force by themselves, when
@@ -926,6 +929,8 @@ releases:
         rows a second and real sizes of time series, and why statements fail.
       - options that are lists or dictionaries also take YAML in a text, as surveys
         of AWX give it.
+      - playbook pause - ``-e kaiwudb_paused=false`` ends the pause, like ``-e kaiwudb_pause=false``.
+        The inventory's ``kaiwudb_paused`` is still ignored.
       - playbooks - a failure of the collection is printed as one sentence, without
         the result as JSON. ``-v`` shows all of it. After a run over several clusters
         the causes stand below the table.
@@ -982,6 +987,7 @@ releases:
     - lost_answers.yml
     - masked-statements.yml
     - missing-cluster-role.yml
+    - moving-ranges.yml
     - names-and-passwords.yml
     - namesakes.yml
     - outside.yml
