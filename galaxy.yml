@@ -2,7 +2,7 @@
 ---
 namespace: kaiwudb
 name: kubernetes
-version: 1.2.0
+version: 1.3.0
 readme: README.md
 authors:
   - kaiwudb.kubernetes contributors (https://github.com/kaiwudb)

@@ -8,4 +8,4 @@ collections:
     version: main
 
   # Without a way to it:
-  # - {name: collections/kaiwudb-kubernetes-1.2.0.tar.gz, type: file} # next to this file, from ansible-galaxy collection build
+  # - {name: collections/kaiwudb-kubernetes-1.3.0.tar.gz, type: file} # next to this file, from ansible-galaxy collection build
