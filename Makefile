@@ -11,6 +11,7 @@
 #   make lab-up / lab-images        the kind cluster / the database's images in it
 #   make crowd                      the walk of make demo beside a webhook that changes pods, a quota, limits and a policy, through a proxy (10 minutes)
 #   make devices                    3,000 simulated devices write through Telegraf during an upgrade and the loss of a node; needs the product (15 minutes)
+#   make pair FROM=IMAGE TO=IMAGE   upgrades and ways back between two releases while devices write; prints the rows for docs/en/upgrade.md (40 minutes)
 #   make lint | typing | units | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
 #   make docs                       the documentation as a site: open .lab/site/index.html
 #   make snapshot                   what users of the coming release may rely on, for the tests of all later ones (CONTRIBUTING.md, A release)
@@ -25,7 +26,7 @@ SCENARIO ?= deploy article_bini prepare_ssh
 run = tests/lab/env/run
 stages = lint typing units units-official sanity sanity-slow sanity-newer engine conformance modules modules-newer behaviour behaviour-nodes harness backup
 
-.PHONY: test bench demo crowd devices docs snapshot thorough faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
+.PHONY: test bench demo crowd devices pair docs snapshot thorough faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
 .DEFAULT_GOAL := test
 .NOTPARALLEL:
 
@@ -53,6 +54,11 @@ crowd: lab-up lab-images
 
 devices: lab-up lab-images
 	@$(run) devices
+
+pair:
+	@test -n "$(FROM)" -a -n "$(TO)" || { echo "usage: make pair FROM=kwdb/kwdb:3.2.1 TO=kwdb/kwdb:3.2.2" >&2; exit 2; }
+	@tests/lab/kind/up
+	@KAIWUDB_IMAGE="$(FROM)" KAIWUDB_UPGRADE_IMAGE="$(TO)" $(run) pair
 
 faults: lab-up lab-images install
 	@$(run) faults-all

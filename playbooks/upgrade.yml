@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Upgrades clusters to kaiwudb_image, pod by pod, each after its gates.
+# Upgrades clusters to kaiwudb_image, pod by pod or offline, after the gates.
 ---
 - name: Upgrade KaiwuDB clusters
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"
@@ -13,7 +13,7 @@
   tasks:
     - name: Upgrade
       block:
-        - name: Upgrade the cluster pod by pod
+        - name: Upgrade the cluster
           ansible.builtin.import_role:
             name: kaiwudb.kubernetes.upgrade
             rolespec_validate: false # the role cluster, which does the work, checks all variables

@@ -10,7 +10,7 @@ all:
       kaiwudb_kubeconfig: "{{ inventory_dir }}/../../.lab/kubeconfig"
       kaiwudb_namespace: kaiwudb-demo
       kaiwudb_create_namespace: true
-      kaiwudb_image: "{{ lookup('ansible.builtin.env', 'KAIWUDB_IMAGE') | default('kwdb-standin:3.2.1', true) }}"
+      kaiwudb_image: "{{ lookup('ansible.builtin.env', 'KAIWUDB_IMAGE') | default('kwdb-standin:3.2.2', true) }}"
       kaiwudb_security: insecure # no TLS and no passwords
       # kaiwudb_replicas is not given: a new cluster has three nodes, and later runs keep their number.
       kaiwudb_storage_size: 1Gi

@@ -601,7 +601,8 @@ options:
     description:
       - Stop all nodes before the new image starts, instead of restarting them one by one. Applications cannot use
         the database meanwhile.
-      - So nodes of the old and the new release never run at the same time.
+      - So nodes of the old and the new release never run at the same time. A cluster with time series needs this,
+        unless the two releases are proven to run together.
       - 'Default: V(false).'
     type: str
   on_failure:

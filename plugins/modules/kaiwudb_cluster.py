@@ -58,7 +58,7 @@ EXAMPLES = r"""
     name: orders
     namespace: orders
     create_namespace: true
-    image: kwdb/kwdb:3.2.1
+    image: kwdb/kwdb:3.2.2
     security: generated
     replicas: 3
     storage_size: 10Gi
@@ -67,16 +67,24 @@ EXAMPLES = r"""
   kaiwudb.kubernetes.kaiwudb_cluster:
     name: orders
     namespace: orders
-    image: kwdb/kwdb:3.2.2
+    image: kwdb/kwdb:3.3.0
     operations: [upgrade]
   check_mode: true
   diff: true
 
-- name: Upgrade one pod as a canary, then stop
+- name: Upgrade a cluster with time series
   kaiwudb.kubernetes.kaiwudb_cluster:
     name: orders
     namespace: orders
-    image: kwdb/kwdb:3.2.2
+    image: kwdb/kwdb:3.3.0
+    upgrade_offline: true
+    operations: [upgrade]
+
+- name: Upgrade one pod of a relational cluster as a canary, then stop
+  kaiwudb.kubernetes.kaiwudb_cluster:
+    name: orders
+    namespace: orders
+    image: kwdb/kwdb:3.3.0
     pause_after: 1
     on_failure: rollback
     operations: [upgrade]

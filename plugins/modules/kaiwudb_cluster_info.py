@@ -87,6 +87,10 @@ cluster:
       description: Since when the cluster is stopped, and by whom. V(null) if it is not stopped.
       type: str
       version_added: 1.2.0
+    upgrade_stuck:
+      description: Whether the database is down because the old pods crash in the middle of an upgrade. The same upgrade completes it.
+      type: bool
+      version_added: 1.3.0
     ranges:
       description:
         - State of the ranges. V(whole) means that each range has all its replicas.
@@ -272,6 +276,22 @@ time_series:
     silent:
       description: Whether the table has received nothing for too long. See O(max_silence).
       type: bool
+streams:
+  description: The database's streams. Read together with RV(time_series); empty if no node answers.
+  returned: success
+  type: list
+  elements: dict
+  version_added: 1.3.0
+  contains:
+    name:
+      description: Name of the stream.
+      type: str
+    enabled:
+      description: Whether it should run.
+      type: bool
+    trouble:
+      description: Why it misses rows although it should run. V(null) if it does not.
+      type: str
 errors:
   description: >-
     Statements that ended with an error, in C(by_sqlstate) by their cause, and in C(a_second) at present. Failed writes of time series are among them; the

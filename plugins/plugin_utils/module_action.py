@@ -61,11 +61,12 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         self._host = "" if host in constants.LOCALHOST else host
         given = self._collect_module_arguments()
         if self._variable_names:
-            # With this variable, messages name the variables that the user typed.
-            self._task.environment = [
-                *(self._task.environment or ()),
-                {wording.OPTION_VARIABLES: json.dumps(self._variable_names)},
-            ]
+            # With these, messages name the variables that the user typed, and give commands to paste.
+            for_messages = {
+                wording.OPTION_VARIABLES: json.dumps(self._variable_names),
+                wording.INVENTORY_ARGUMENTS: self._format_inventory_and_limit(),
+            }
+            self._task.environment = [*(self._task.environment or ()), for_messages]
         for line in typed_arguments.explain_unquoted_values(self.MODULE.arguments, given, self._variable_names):
             self._display.warning(line)
         arguments = typed_arguments.normalize_arguments(self.MODULE.arguments, given)
@@ -117,6 +118,11 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         inventory = format_inventory_arguments(context.CLIARGS.get("inventory") or ())
         play = {"inventory": inventory, "inventory_host": self._host}
         return {name: value for name, value in play.items() if value and name in self.MODULE.arguments}
+
+    def _format_inventory_and_limit(self) -> str:
+        """Return the arguments of ansible-playbook that choose only this cluster."""
+        inventory = format_inventory_arguments(context.CLIARGS.get("inventory") or ())
+        return " ".join(filter(None, (inventory and f"-i {inventory}", self._host and f"--limit {quote(self._host)}")))
 
     def _refuse_or_warn_of_bad_variables(self) -> None:
         """Raise Refusal for invalid values. Warn of unknown variables, or refuse them with C(kaiwudb_strict)."""

@@ -34,7 +34,9 @@ spec:
         - name: db
           image: IMAGE
           imagePullPolicy: IfNotPresent
-          env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING, value: "true"}
           command:
             - /kaiwudb/bin/kwbase
             - start

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import release_pairs
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
@@ -132,6 +133,20 @@ def test_exactly_the_existing_failure_reasons_are_documented(language):
 
 
 # ---- changelog
+
+
+def test_collection_knows_exactly_what_the_table_of_releases_says():
+    rows = re.findall(
+        r"^\| ([\d.]+) \| ([\d.]+) \| time series \| (.+) \|$", read(DOCS["en"] / "upgrade.md"), re.MULTILINE
+    )
+    proven = set()
+    for older, newer, cells in rows:
+        pair = (release_pairs.parse_build(older), release_pairs.parse_build(newer))
+        rolling, _offline, _rolling_back, offline_back = cells.split(" | ")
+        for ability, cell in zip(release_pairs.Ability, (rolling, offline_back), strict=True):
+            assert bool(release_pairs.describe_known_failures(ability, *pair)) is (cell == "no"), (pair, ability)
+            proven |= {(*pair, ability)} if cell == "yes" else set()
+    assert rows and proven == release_pairs.PROVEN
 
 
 def test_changelog_lists_every_module():

@@ -15,7 +15,7 @@ from dataclasses import fields
 from .errors import Refusal
 
 FORMAT_KEY = "format"
-_TYPES: dict[str, t.Any] = {"str": str, "int": int, "float": (int, float), "t.Mapping": dict}
+_TYPES: dict[str, t.Any] = {"str": str, "bool": bool, "int": int, "float": (int, float), "t.Mapping": dict}
 
 
 def parse_json_dict(text: str | None) -> dict[str, t.Any]:

@@ -8,9 +8,11 @@ import functools
 import json
 import os
 import re
+from shlex import quote
 
 # Environment variable with JSON: option -> Ansible variable that sets it. Tasks set it for their module.
 OPTION_VARIABLES = "KAIWUDB_OPTION_VARIABLES"
+INVENTORY_ARGUMENTS = "KAIWUDB_INVENTORY_ARGUMENTS"  # environment variable with the -i and --limit of this cluster
 NOTHING_CHANGED = "Nothing was changed."
 
 
@@ -26,6 +28,13 @@ def user_option_name(name: str) -> str:
     """
     word = re.match(r"\w*", name)[0]  # type: ignore[index]  # matches always
     return _parse_option_variables(os.environ.get(OPTION_VARIABLES, "{}")).get(word, word) + name[len(word) :]
+
+
+def format_playbook_command(playbook: str, **options: object) -> str:
+    """Return the command that runs a playbook of the collection on this cluster, with these options as variables."""
+    variables = (f"-e {quote(f'kaiwudb_{name}={value}')}" for name, value in options.items())
+    words = ("ansible-playbook", os.environ.get(INVENTORY_ARGUMENTS), f"kaiwudb.kubernetes.{playbook}", *variables)
+    return " ".join(filter(None, words))
 
 
 @functools.lru_cache(maxsize=1)

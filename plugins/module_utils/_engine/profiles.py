@@ -41,14 +41,6 @@ class ColumnType(NamedTuple):
     traces: tuple[bytes, ...]  # a stored table description contains one of these if the table uses the type
 
 
-class SeriesFormat(NamedTuple):
-    """A change in the file format of time series that older releases cannot read."""
-
-    since: Version
-    # What an older release does with the new files. It continues a sentence that begins with the release's name.
-    old_release_failure: str
-
-
 class ChangedSettingValue(NamedTuple):
     """A value of a cluster setting whose meaning has changed in a release."""
 
@@ -58,7 +50,7 @@ class ChangedSettingValue(NamedTuple):
     new_value: str  # the value that now has the old meaning
 
 
-Change = TypeVar("Change", ColumnType, SeriesFormat, ChangedSettingValue)
+Change = TypeVar("Change", ColumnType, ChangedSettingValue)
 
 
 @dataclass(frozen=True)
@@ -93,6 +85,9 @@ class Profile:
     http_port: int = 8080
     brpc_port: int | None = None  # None if the product has no bRPC
     virtual_schema: str = "kwdb_internal"
+    has_time_series: bool = False
+    has_streams: bool = False
+    reports_to_vendor: bool = False  # unless an environment variable forbids it
     has_admin_ui: bool = False  # whether the HTTP port serves an Admin UI at ``/``
     library_path: str | None = None  # LD_LIBRARY_PATH that the program needs
     store: str = "/kaiwudb/deploy/kaiwudb-container"  # data directory in the container
@@ -102,7 +97,6 @@ class Profile:
     # Release -> cluster version that it introduces; "" if unknown. A release cannot open stores of a higher version.
     cluster_versions: tuple[tuple[Version, str], ...] = ()
     column_types: tuple[ColumnType, ...] = ()
-    series_formats: tuple[SeriesFormat, ...] = ()
     new_meanings: tuple[ChangedSettingValue, ...] = ()
 
     @property
@@ -135,25 +129,18 @@ _CLUSTER_VERSIONS = (((2, 0), "20.1"), ((2, 1), "20.1-1"), ((3, 0), "20.1-3"), (
 # stored as text.
 _COLUMN_TYPES = (ColumnType((3, 2), "CITEXT", (b"level2\x30\x13", b"::CITEXT")),)
 
-# Source: KWDB/KWDB kwdbts2/ts_engine. CURRENT_BLOCK_VERSION in ts_compatibility.h is 1 since 3.1.0 and 2 since 3.2.1. The
-# record kNewAggFile in ts_version.h exists since 3.2.0. The cluster version does not show these changes. The errors were
-# observed after an upgrade from 3.1.0 to 3.2.1 and back; after another upgrade the data can be read again.
-_SERIES_FORMATS = (
-    SeriesFormat((3, 1), "would read wrong values"),
-    SeriesFormat((3, 2), "would not start (Unknown version update type: 11)"),
-    SeriesFormat((3, 2, 1), "could not read new values (unexpected block version 2)"),
-)
-
 _KWDB = Profile(
     name="kwdb",
     binary="/kaiwudb/bin/kwbase",
     start_single="start-single-node",
     brpc_port=27257,
+    has_time_series=True,
+    has_streams=True,
+    reports_to_vendor=True,
     library_path="/kaiwudb/lib",
     rules=_RULES,
     cluster_versions=_CLUSTER_VERSIONS,
     column_types=_COLUMN_TYPES,
-    series_formats=_SERIES_FORMATS,
     # KWDB/docs 3.2.0, db-operation/cluster-settings-config.md
     new_meanings=(ChangedSettingValue((3, 2), "ts.compress.stage", "2", "3"),),
 )
@@ -161,6 +148,7 @@ _KWDB_2 = replace(
     _KWDB,
     name="kwdb2",
     brpc_port=None,  # the flag --brpc-addr does not exist up to 2.2.2
+    has_streams=False,
     liveness_seconds=9,
     privileged=True,  # 2.x mounts squashfs images
 )
@@ -210,7 +198,7 @@ def check_version_change(profile: Profile, source: Version | None, target: Versi
     if target < source:
         why = "older than the running version, which is only possible to undo an upgrade"
         return VersionChangeVerdict(True, why, downgrade=True)
-    return VersionChangeVerdict(True, "supported")
+    return VersionChangeVerdict(True, "newer")
 
 
 def is_same_release(one: Version, other: Version) -> bool:
@@ -239,13 +227,6 @@ def list_unreadable_column_types(profile: Profile, source: Version | None, targe
     return _list_changes_between_releases(profile.column_types, target, source)
 
 
-def list_unreadable_series_formats(
-    profile: Profile, source: Version | None, target: Version | None
-) -> list[SeriesFormat]:
-    """Return the file formats of time series that version ``source`` may have written and ``target`` cannot read."""
-    return _list_changes_between_releases(profile.series_formats, target, source)
-
-
 def list_setting_values_with_new_meaning(
     profile: Profile, source: Version | None, target: Version | None
 ) -> list[ChangedSettingValue]:
@@ -254,6 +235,12 @@ def list_setting_values_with_new_meaning(
 
 
 def is_older_cluster_version(one: str, other: str) -> bool:
-    """Return whether the first cluster version is lower than the other, as C(20.1) is lower than C(20.1-3)."""
-    first, second = (list(map(int, re.findall(r"\d+", version))) for version in (one, other))
-    return first < second
+    """Return whether the first cluster version came before the other: C(20.1), then C(20.1-3), then C(3.2-2)."""
+    return _rank_cluster_version(one) < _rank_cluster_version(other)
+
+
+def _rank_cluster_version(version: str) -> tuple[bool, list[int]]:
+    # KWDB inherited the numbers 19 and 20 from CockroachDB, and later went on with those of its own releases
+    # (KWDB/KWDB, clusterversion/kwbase_versions.go).
+    numbers = [int(number) for number in re.findall(r"\d+", version)]
+    return bool(numbers) and numbers[0] not in (19, 20), numbers

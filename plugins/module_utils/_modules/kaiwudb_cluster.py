@@ -92,6 +92,7 @@ class SleepTask(Task):
             plan = plan_cluster_stop(ctx.spec, ctx.observed)
         else:
             plan = plan_cluster_start(ctx.spec, ctx.observed, ctx.profile)
+            plan = planning.plan_follow_up(ctx, plan, repairs_streams=True)
         return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
 
 

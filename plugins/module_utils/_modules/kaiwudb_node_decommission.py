@@ -54,9 +54,10 @@ class DecommissionTask(Task):
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         planning.refuse_missing_cluster(ctx)
         self._row = self._find_node(ctx)
-        return planning.validate_plan_and_add_gates(
-            ctx, self._plan_decommission_or_recommission(ctx, self._row), is_first=is_first
-        )
+        plan = self._plan_decommission_or_recommission(ctx, self._row)
+        if self.state == "active":  # streams may have waited for this node to stay
+            plan = planning.plan_follow_up(ctx, plan)
+        return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
 
     def _find_node(self, ctx: Context) -> NodeRow:
         """Return the node's row of the database's node table. Raise Refusal if there is none, or no node answers."""

@@ -64,7 +64,7 @@ class MaintenanceTask(Task):
             if self.state == "drained"
             else plans.plan_end_of_maintenance(ctx.spec, ctx.observed, self.node, node)
         )
-        return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
+        return planning.validate_plan_and_add_gates(ctx, planning.plan_follow_up(ctx, plan), is_first=is_first)
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         """Restore the timeout for dead nodes if that is safe. Tell in the error which changes of the drain remain."""

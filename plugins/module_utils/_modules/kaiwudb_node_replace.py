@@ -76,7 +76,7 @@ class ReplaceTask(Task):
         )
         self._save_loss_for_result(ctx, plan, loss)
         planning.refuse_paused_cluster(ctx, plan)
-        plan = planning.evaluate_gates_of_first_gated_step(ctx, plan)
+        plan = planning.evaluate_gates_of_first_gated_step(ctx, planning.plan_follow_up(ctx, plan))
         if plan.steps and is_first:
             planning.refuse_foreign_objects(ctx, plan)
             storage_class.refuse_missing_storage_class(ctx, plan)

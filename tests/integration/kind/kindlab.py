@@ -40,12 +40,15 @@ from local.cluster import until  # noqa: E402  # pylint: disable=wrong-import-po
 
 KUBECONFIG = Path(os.environ.get("KUBECONFIG") or LAB / "kubeconfig")
 AUDIT_LOG = Path(os.environ.get("KAIWUDB_AUDIT_LOG") or LAB / "audit" / "audit.log")
-IMAGE = os.environ.get("KAIWUDB_IMAGE") or "kwdb-standin:3.2.1"
-UPGRADE_IMAGE = os.environ.get("KAIWUDB_UPGRADE_IMAGE") or "kwdb-standin:3.2.2"
+IMAGE = os.environ.get("KAIWUDB_IMAGE") or "kwdb-standin:3.2.90"
+UPGRADE_IMAGE = os.environ.get("KAIWUDB_UPGRADE_IMAGE") or "kwdb-standin:3.2.91"
 FINGERPRINT = "kaiwudb.kubernetes/fingerprint"  # the annotation that names the cluster and the node of a store
-CRASH_IMAGE = "kwdb-standin:3.2.3-crash"
-NEXT_IMAGE = "kwdb-standin:3.3.0"  # a stand-in with a higher cluster version, because no such release exists yet
+CRASH_IMAGE = "kwdb-standin:3.2.92-crash"
+NEXT_IMAGE = "kwdb-standin:3.90.0"  # a stand-in with a higher cluster version, because no such release exists yet
 STANDIN = "standin" in IMAGE
+# The first gate takes 15 s before each restart, and the stand-in's releases are proven nowhere. test_upgrades.py and
+# test_failing_pair.py test these gates.
+WAIVED = ["ranges_steady", "rolling_proven", "series_readable"]
 KWBASE = ("timeout", "20", "/kaiwudb/bin/kwbase")
 ACCOUNT = "kaiwudb-ansible"  # the name in the comment of the shipped Role
 MODULE = "kaiwudb.kubernetes.kaiwudb_cluster"
@@ -151,7 +154,7 @@ class Place:
             "pre_stop_seconds": "0", "env": {"KWDB_LAB_MOVE_INTERVAL": "100ms"},
             # No requests: all Kubernetes nodes share one machine, and each reports all of its resources.
             "resources": {},
-            "waive": ["ranges_steady"],  # this gate takes 15 s before each restart; test_upgrades.py tests it
+            "waive": WAIVED,
             **(options or {}),
         }  # fmt: skip
         kubectl("create", "namespace", self.namespace)

@@ -22,6 +22,7 @@ from kindlab import (
     KWBASE,
     SQL,
     UPGRADE_IMAGE,
+    WAIVED,
     bind_to_node,
     is_ready,
     kubectl,
@@ -80,7 +81,7 @@ spec:
           livenessProbe: {httpGet: {path: /health, port: http}, initialDelaySeconds: 30, periodSeconds: 5}
           readinessProbe: {httpGet: {path: "/health?ready=1", port: http}, periodSeconds: 2, failureThreshold: 2}
           volumeMounts: [{name: datadir, mountPath: /kaiwudb/data}]
-          env: [{name: KWDB_LAB_MOVE_INTERVAL, value: 100ms}]
+          env: [{name: KWDB_LAB_MOVE_INTERVAL, value: 100ms}, {name: KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING, value: "true"}]
           command:
             - /bin/sh
             - -ecx
@@ -185,7 +186,7 @@ def assert_no_row_lost(load):
 @pytest.fixture
 def place(place):
     """Yield a namespace where runs have almost no default options, and delete the objects of the test afterwards."""
-    place.defaults = {"namespace": place.namespace, "waive": ["ranges_steady"]}
+    place.defaults = {"namespace": place.namespace, "waive": WAIVED}
     yield place
     place.kubectl("delete", "statefulsets,services,poddisruptionbudgets", "--all", "--cascade=orphan", check=False)
     place.kubectl("delete", "pods", "--all", "--grace-period=1", check=False)

@@ -33,8 +33,8 @@ ELSEWHERE = {
 def adapt_to_lab(text, place):
     """Replace the names in a text of the documentation with those of this cluster."""
     for pattern, ours in {
-        r"kwdb/kwdb:3\.2\.1": IMAGE,
-        r"kwdb/kwdb:3\.2\.2": UPGRADE_IMAGE,
+        r"kwdb/kwdb:3\.2\.2": IMAGE,
+        r"kwdb/kwdb:3\.3\.0": UPGRADE_IMAGE,
         r"kaiwudb_context: [\w-]+": "kaiwudb_context: the-context",
         r"kaiwudb_namespace: orders\b": f"kaiwudb_namespace: {place.namespace}",
         # Local volumes, which can grow in any cluster.

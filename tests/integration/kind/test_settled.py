@@ -54,7 +54,7 @@ def test_omitted_options_keep_their_values(first_result, place):
         ({"replicas": "4", "operations": ["upgrade"]}, "operation_not_allowed", ["scale_out", "upgrade"]),
         ({**GOING, "deletion_protection": "false", "operations": ["scale_in"]}, "operation_not_allowed", ["remove"]),
         (GOING, "protected", ["bank.accounts", "deletion_protection"]),
-        ({"image": "kwdb/kwdb:2.2.0"}, "version_path", ["3.2.1", "2.2.0"]),
+        ({"image": "kwdb/kwdb:2.2.0"}, "version_path", ["3.2.90", "2.2.0"]),
     ],
 )
 def test_dangerous_change_is_refused_without_a_write(first_result, place, options, reason, says):

@@ -3,10 +3,10 @@
 """A cluster of the last release continues to work with today's collection, with the old account, inventory and plays."""
 
 import json
-import subprocess
 
 import pytest
 from kindlab import REPO, UPGRADE_IMAGE, temporary_place
+from releases import EARLIER_OPTIONS, unpack_release
 
 pytestmark = pytest.mark.thorough
 NAME = "orders"
@@ -46,12 +46,7 @@ def last_release():
 def released(tmp_path_factory):
     """Return a collections path with the last release."""
     parent = tmp_path_factory.mktemp("released")
-    tree = parent / "ansible_collections" / "kaiwudb" / "kubernetes"
-    tree.mkdir(parents=True)
-    archive = subprocess.run(["git", "archive", last_release()], cwd=REPO, capture_output=True, check=False)
-    if archive.returncode:
-        pytest.skip(f"this clone has no {last_release()}: {archive.stderr.decode().strip()}")
-    subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
+    unpack_release(last_release(), parent)
     return parent
 
 
@@ -59,7 +54,8 @@ def released(tmp_path_factory):
 def then(released, tmp_path_factory):
     """Yield a cluster with rows that the last release has deployed. Its account has the rights of that release."""
     release = released / "ansible_collections" / "kaiwudb" / "kubernetes"
-    with temporary_place(tmp_path_factory.mktemp("place"), prefix="released", release=release) as mine:
+    home = tmp_path_factory.mktemp("place")
+    with temporary_place(home, options=EARLIER_OPTIONS, prefix="released", release=release) as mine:
         mine.good(NAME, collections=released)
         mine.sql(NAME, "CREATE TABLE kept (id INT PRIMARY KEY)")
         mine.sql(NAME, f"INSERT INTO kept VALUES {', '.join(f'({number})' for number in range(ROWS))}")

@@ -67,7 +67,7 @@ def test_crashing_release_is_rolled_back_automatically(cluster, place):
     assert place.good(NAME).writes == []
 
 
-PARTIAL = "kwdb-standin:3.2.2-partial"  # this image exists on all Kubernetes nodes except that of the second pod
+PARTIAL = "kwdb-standin:3.2.91-partial"  # this image exists on all Kubernetes nodes except that of the second pod
 
 
 @pytest.fixture

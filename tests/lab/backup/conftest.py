@@ -141,7 +141,7 @@ class ClusterUnderTest:
 
 def start_cluster(kwbase: Path, root: Path, *nodes: int) -> Iterator[ClusterUnderTest]:
     """Start a cluster with these node numbers, and stop it at the end."""
-    with Cluster(kwbase, root, env={"KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING": "true"}) as cluster:
+    with Cluster(kwbase, root) as cluster:
         cluster.form(*nodes)
         yield ClusterUnderTest(cluster)
 

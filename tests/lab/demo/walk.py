@@ -27,7 +27,7 @@ from lab import (
     wait_for,
 )
 
-from devices import Devices
+from devices import DEVICES, Devices
 from workload import Options, Workload
 
 SQL = "kaiwudb.kubernetes.sql"
@@ -134,12 +134,7 @@ class Walk:
         self.play(SQL, f"kaiwudb_query='CREATE TABLE {table}'")
         self.devices = Devices(self.address(), "plant.meters")
         self.devices.start()
-        wait_for(lambda: len(self.measured()) == 10, "measurements of ten devices")
-
-    def measured(self) -> list[tuple[int, float]]:
-        """Return how many readings of each device are in the database, and their sum."""
-        query = "SELECT device, count(*) AS number, sum(reading) AS total FROM plant.meters GROUP BY device"
-        return [(int(row["number"]), float(row["total"])) for row in self.engine.table("sql", f"--execute={query}")]
+        wait_for(lambda: self.devices.moments, "measurements of the devices")
 
     def address(self) -> str:
         """Return where clients outside of Kubernetes reach the database."""
@@ -233,10 +228,29 @@ class Walk:
         print(f"{self.name}-3 was node {self.first_id} and is node {new}", flush=True)
         check(int(new) > int(self.first_id), f"{self.name}-3 is node {new}, and was {self.first_id}")
 
+    def restart(self) -> None:
+        """Restart the nodes one by one under the workload"""
+        self.begin_phase("restart")
+        before = self.read_pod_uids()
+        self.play("kaiwudb.kubernetes.restart")
+        self.ready(4)
+        check(before.isdisjoint(self.read_pod_uids()), "a pod was not restarted")
+
+    def refused_upgrade(self) -> None:
+        """Ask for a rolling upgrade: it is refused, because it would harm the time series"""
+        before, lines = self.read_pod_uids(), list[str]()
+        with contextlib.suppress(Failed):
+            self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}", each_line=lines.append)
+        check("kaiwudb_upgrade_offline=true" in "".join(lines), "the offline upgrade was not advised")
+        check(self.read_pod_uids() == before, "a pod was restarted")
+
+    def read_pod_uids(self) -> set[str]:
+        return {pod["metadata"]["uid"] for pod in self.kubernetes.items("pods", self.pods_of)}
+
     def upgrade(self) -> None:
-        """Upgrade the nodes one by one under the workload"""
-        self.begin_phase("upgrade")
-        self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}")
+        """Upgrade with all nodes stopped; the writers go on afterwards"""
+        self.begin_phase("offline upgrade")
+        self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}", "kaiwudb_upgrade_offline=true")
         self.ready(4)
         images = {find_database_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
         check(len(images) == 1 and images.pop().endswith(self.new), images)  # a policy may have added a registry
@@ -253,14 +267,17 @@ class Walk:
         for p in summary.phases:
             failed = f"{p.first_attempts_failed:>22} {p.retries_failed:>15}"
             print(f"{p.name:<17} {p.acknowledged:>12} {p.longest_gap:>10.2f} s {failed}")
-        sent, found = self.devices.finish(), self.measured()
+        written = len(self.devices.moments)
+        wait_for(lambda: len(self.devices.moments) > written, "a measurement after the upgrade")
+        self.devices.finish()
+        sent, lost = self.devices.compare()
         self.account = (
             f"rows: {summary.rows.acknowledged} acknowledged, {summary.rows.lost} lost\n"
-            f"measurements of {len(found)} devices: {10 * sent} acknowledged, {10 * sent - sum(number for number, _total in found)} lost"
+            f"measurements of {DEVICES} devices: {sent} acknowledged, {lost} lost"
         )
         print(self.account, flush=True)
         check(summary.exit_code == 0, summary.lines())
-        check(found == [(sent, sent * (sent + 1) / 2)] * 10, f"each device has sent 1 to {sent}; found: {found}")
+        check(not lost, self.account)
         self.accounts()
 
     def second_run(self) -> None:
@@ -327,7 +344,8 @@ class Walk:
         """Run all steps. Return whether every check succeeded."""
         steps = (
             self.volumes, self.pods, self.init, self.bank, self.measurements, self.node_port, self.port_forward, self.four, self.status,
-            self.decommission, self.three, self.four_again, self.upgrade, self.no_row_lost, self.second_run, self.remove,
+            self.decommission, self.three, self.four_again, self.restart, self.refused_upgrade, self.upgrade, self.no_row_lost,
+            self.second_run, self.remove,
         )  # fmt: skip
         for number, step in enumerate(steps, 1):
             title = (step.__doc__ or "").strip()

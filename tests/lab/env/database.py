@@ -12,7 +12,8 @@ import time
 
 VARIABLES = ("KAIWUDB_IMAGE", "KAIWUDB_UPGRADE_IMAGE")  # the database, and the version to which tests upgrade it
 PRODUCT = ("kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2")
-STAND_IN = ("kwdb-standin:3.2.1", "kwdb-standin:3.2.2")
+STAND_IN = ("kwdb-standin:3.2.1", "kwdb-standin:3.2.2")  # like the product's, these two fail to run together
+ROLLING_STAND_IN = ("kwdb-standin:3.2.90", "kwdb-standin:3.2.91")  # invented releases that can, and can be undone
 ANSWER, STANDSTILL, WHOLE = 10, 60, 1800  # timeouts in seconds: first answer, no progress, whole pull
 
 

@@ -18,7 +18,9 @@ import workspace as ws
 from job import FAILED, PASSED, SKIPPED, Check, Job
 
 LAB, INTEGRATION, TOOLS = (ws.REPO / "tests" / name for name in ("lab", "integration", "tools"))
-IMAGES = (*database.STAND_IN, "kwdb-standin:3.2.3-crash", "kwdb-standin:3.3.0", "bini-standin:release2.0")
+IMAGES = (
+    *database.STAND_IN, *database.ROLLING_STAND_IN, "kwdb-standin:3.2.92-crash", "kwdb-standin:3.90.0", "bini-standin:release2.0",
+)  # fmt: skip
 S3_SERVER = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
 OLDEST, NEWEST = "1.28.15", "1.37.3"  # the oldest Kubernetes that the README names, and the newest available one
 QUICK = ("-m", "not thorough")
@@ -27,7 +29,7 @@ FILE_BY_FILE = ("--dist", "loadfile", "--no-loadscope-reorder")
 LONG_MODULES = ("both_ways", "cluster_modules", "inventory", "fleet", "rollout")
 LONG_BEHAVIOUR = (
     "docs", "rollout", "secure", "replace_node", "check_mode", "upgrades", "no_secret", "backup", "awx", "volumes",
-    "highest_pod", "two_runs",
+    "highest_pod", "two_runs", "failing_pair",
 )  # fmt: skip
 ALONE = ("zones", "maintain_node", "lost_worker")  # they label Kubernetes nodes or remove them, which disturbs others
 
@@ -212,7 +214,7 @@ def faults(job: Job, every_row: bool = False) -> None:
 
 
 def demo(job: Job, env: Mapping[str, str] | None = None) -> None:
-    job.check("demo", LAB / "demo" / "run", env={**ws.cluster_env(), **(env or {})})
+    job.check("demo", LAB / "demo" / "run", env={**ws.cluster_env(database.STAND_IN), **(env or {})})
 
 
 def lab_on(job: Job, version: str) -> None:
@@ -294,11 +296,27 @@ def devices(job: Job) -> None:
     job.check("3,000 devices", ws.first().bin / "python", LAB / "devices" / "run", env=env, seconds=3600)
 
 
+def pair(job: Job) -> None:
+    """Try every way between the two images while devices write."""
+    both = [os.environ[name] for name in database.VARIABLES]
+    install(job)
+    images(job, *both)
+    env = {**ws.ansible_env(ws.first()), **ws.cluster_env()}
+    job.check(
+        "the collection allows no way that fails",
+        ws.first().bin / "python",
+        LAB / "demo" / "pair",
+        *both,
+        env=env,
+        seconds=7200,
+    )
+
+
 STAGES: dict[str, Callable[[Job], None]] = {
     **{stage.__name__: stage for stage in (lint, docs, typing, snapshot, units, engine, harness, backup)},
     **{
         stage.__name__: stage
-        for stage in (modules, slices, lab, behaviour, faults, demo, rulebook, flux, crowd, devices)
+        for stage in (modules, slices, lab, behaviour, faults, demo, rulebook, flux, crowd, devices, pair)
     },
     **{f"molecule-{name}": partial(molecule, scenario=name) for name in ("deploy", "article_bini", "prepare_ssh")},
     "install": lambda job: job.checks.append(Check(str(ws.install(ws.first(), job.log)), PASSED)),

@@ -152,16 +152,13 @@ def ansible_env(environment: Python, collections: Path = COLLECTIONS) -> dict[st
     }
 
 
-def cluster_env() -> dict[str, str]:
+def cluster_env(stand_in: Sequence[str] = database.ROLLING_STAND_IN) -> dict[str, str]:
     """Return environment variables for programs that use the test cluster, including the images to test."""
     return {
         "KUBECONFIG": str(LAB / "kubeconfig"),
         "K8S_AUTH_KUBECONFIG": str(LAB / "kubeconfig"),
         "KAIWUDB_AUDIT_LOG": str(LAB / "audit" / "audit.log"),
-        **{
-            name: os.environ.get(name) or image
-            for name, image in zip(database.VARIABLES, database.STAND_IN, strict=True)
-        },
+        **{name: os.environ.get(name) or image for name, image in zip(database.VARIABLES, stand_in, strict=True)},
     }
 
 

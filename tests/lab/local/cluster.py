@@ -127,6 +127,11 @@ class Cluster:
         for held in self.held:
             held.close()
 
+    @property
+    def environment(self) -> dict[str, str]:
+        """The variables of every process. Without the last one, the real database reports to its vendor."""
+        return {**os.environ, **self.env, "KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING": "true"}
+
     def _reserve_address(self) -> str:
         """Reserve a port until the end of this cluster."""
         self.held.append(reserve_port())
@@ -154,7 +159,7 @@ class Cluster:
             ]  # fmt: skip
             with node.log("stdout").open("wb") as out, node.log("stderr").open("wb") as err:
                 node.process = subprocess.Popen(
-                    arguments, stdin=subprocess.DEVNULL, stdout=out, stderr=err, env={**os.environ, **self.env},
+                    arguments, stdin=subprocess.DEVNULL, stdout=out, stderr=err, env=self.environment,
                     preexec_fn=die_with_parent,
                 )  # fmt: skip
 
@@ -211,7 +216,7 @@ class Cluster:
         command = [str(self.binary), *arguments, "--insecure", f"--host={self.declare(at).sql}"]
         try:
             return subprocess.run(
-                command, capture_output=True, text=True, timeout=seconds, check=False, env={**os.environ, **self.env}
+                command, capture_output=True, text=True, timeout=seconds, check=False, env=self.environment
             )
         except subprocess.TimeoutExpired as cut:
             return subprocess.CompletedProcess(command, 124, (cut.stdout or b"").decode(), (cut.stderr or b"").decode())

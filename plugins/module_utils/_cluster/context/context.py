@@ -208,6 +208,10 @@ class Context:
             self.handover.lines.append(message)
             self.call.show(message)
 
+    def warn(self, message: str) -> None:
+        """Add a warning to those of the run's first plan, which the result has."""
+        self.handover.first.setdefault("warnings", []).append(message)
+
     def record_wait_cause(self, cause: str) -> None:
         """Record what the current step waits for, so that other users can see it. Pass "" if it does not wait."""
         self.run_progress = replace(self.run_progress, waits=cause)

@@ -22,6 +22,7 @@ _PERMANENT_REFUSALS = (
     "nodes_needed",
     "zone_constraints",
     "version_path",
+    "rolling_proven",
     "series_readable",
     "template_expected",
     "never_initialised",

@@ -17,6 +17,7 @@ from ..._kube.errors import KubeError, suppress_http_status
 from ..plan.volumes import growth, missing_directories
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
+from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
 from ..state.way_back import describe_kube_node_remedy
 from . import stuck_pods
 from .context import POLL_SECONDS, CallTimeOver
@@ -211,6 +212,8 @@ def _build_permanent_failure_error(
             f"With this storage class only root can write into the volumes: set {user_option_name('run_as')} to "
             "image and run again."
         )
+    elif verdict.never == "container_crash" and is_upgrade_stuck(ctx.refresh_database_nodes()):
+        remedy = f"{explain_stuck_upgrade(ctx.observed)}."
     elif verdict.never == "volume_mount":
         remedy = missing_directories.describe_missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
     elif is_unschedulable and "Insufficient" in verdict.why:

@@ -51,11 +51,13 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
     if cluster.get("stopped"):
         return [build_concern(HINT, "asleep", "start")]
     concerns = [
+        *_find_stuck_upgrade_concerns(cluster),
         *_find_stuck_range_concerns(ranges),
-        *_find_node_concerns(nodes, is_majority_lost=bool(ranges.get("unavailable"))),
+        *_find_node_concerns(nodes, is_majority_lost=bool(ranges.get("unavailable") or cluster.get("upgrade_stuck"))),
         *_find_restart_concerns(nodes),
         *_find_unfinished_changes(cluster_info),
         *_find_silent_table_concerns(cluster_info.get("time_series") or ()),
+        *_find_stream_concerns(cluster_info),
         *_find_disk_forecast_concerns(cluster_info.get("disks") or {}, nodes),
         *_find_backup_concerns(cluster_info.get("backup") or {}),
         *_find_certificate_concerns(cluster),
@@ -72,6 +74,22 @@ def build_concern(state: str, code: str, remedy: str = "", about: str = "", **fi
     C(code) selects its text in words.py, and C(figures) are the values to fill in.
     """
     return t.cast("Concern", {"state": state, "about": about, "remedy": remedy, **build_sentence(code, **figures)})
+
+
+def _find_stuck_upgrade_concerns(cluster: Data) -> t.Iterator[Concern]:
+    if cluster.get("upgrade_stuck"):
+        remedy = f"upgrade -e kaiwudb_image={quote(cluster['image'])}"
+        yield build_concern(BAD, "upgrade_stuck", remedy, image=cluster["image"])
+
+
+def _find_stream_concerns(cluster_info: ClusterInfo) -> t.Iterator[Concern]:
+    """Yield a warning for each stream that misses rows, unless a run is at work, which starts it at its end."""
+    journal = cluster_info.get("journal") or {}
+    if journal.get("operation") and not journal.get("interrupted"):
+        return
+    for stream in cluster_info.get("streams") or ():
+        if stream["trouble"]:
+            yield build_concern(WARNING, "stream_stopped", "start", name=stream["name"], why=stream["trouble"])
 
 
 def _find_stuck_range_concerns(ranges: Data) -> t.Iterator[Concern]:

@@ -79,6 +79,11 @@ WORDS: dict[str, tuple[str, str]] = {
     "volume": ("volume: {text}", "卷：{text}"),
     "table_empty": ("has no rows yet", "还没有数据"),
     "table_silent": ("receives nothing; its newest value is from {since:ago}", "没有收到数据，最新值是 {since:ago}的"),
+    "stream_stopped": ("Stream {name} does not work: {why}", "流计算 {name} 没有正常工作：{why}"),
+    "upgrade_stuck": (
+        "The old pods crash in the middle of the upgrade to {image}. Complete it; that keeps all data.",
+        "升级到 {image} 的中途，旧 Pod 不断崩溃。请完成升级，数据不会丢失。",
+    ),
     "tables_silent": ("{tables} more tables receive nothing", "另有 {tables} 张表没有收到数据"),
     "disks_fill": ("the disks are full in {days:day}, on {day}", "磁盘将在 {days} 天后（{day}）写满"),
     "backup_overdue": ("a new backup is {late:span} overdue", "新的备份已逾期 {late:span}"),

@@ -12,7 +12,7 @@ from ..._engine.profiles import check_version_change, find_newest_cluster_versio
 from ..._kube import masking
 from ..spec.names import ordinal_in_name
 from ..spec.options import OPTIONS
-from ..state import revisions
+from ..state import releases, revisions
 from ..state.journal import Operation
 from ..state.pods import is_being_deleted, is_pod_ready
 from . import restart_batches, single_replica
@@ -185,7 +185,8 @@ def plan_rollout(
         title = f"node {node.id if node else 'unknown'}: {summary}"
         step = RestartStep(f"{operation}/{pod}", title, operation, requested, pod)
         steps.append(replace(step, options=tuple(options), pre_pull=nodes_to_pull))
-    if spec.single_replica or (upgrade and spec.upgrade_offline) or is_full_restart_interrupted:
+    is_stuck = upgrade and releases.is_upgrade_stuck(observed)
+    if spec.single_replica or (upgrade and spec.upgrade_offline) or is_full_restart_interrupted or is_stuck:
         restarts = single_replica.plan_restart_of_all_pods_at_once(spec, observed, steps, operation)
         held_steps: list[RestartStep] = []
     else:
@@ -199,7 +200,7 @@ def plan_rollout(
         title = f"run {spec.image} once on {', '.join(nodes_to_pull)}"
         kube_node_by_pod = {pod: node for node, pod in nodes.items()}
         preparing_steps.append(PullImageStep("prepull", title, operation, kube_node_by_pod=kube_node_by_pod))
-    if upgrade and _must_hold_back_cluster_version(spec, observed, profile):
+    if upgrade and not is_stuck and _must_hold_back_cluster_version(spec, observed, profile):
         title = "hold the cluster version, so that the upgrade can be undone"
         preparing_steps.append(Step("preserve", title, operation))
     return [*preparing_steps, *restarts], [*held_steps]
@@ -227,7 +228,7 @@ def _plan_settings_required_by_upgrade(spec: Spec, observed: Observed, profile: 
 
     They come before all other steps, because some settings must be in force for minutes before the first restart.
     """
-    target = parse_image_version(spec.image)
+    target = releases.find_release_of_image(observed, spec.image)
     builds = sorted({version for node in observed.live_nodes() if (version := parse_version(node.build))})
     needs = {need for build in builds for need in check_version_change(profile, build, target).needs}
     return [

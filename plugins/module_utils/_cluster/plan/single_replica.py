@@ -13,6 +13,7 @@ import typing as t
 
 from ..._common.errors import Refusal
 from ..._common.wording import pluralize, user_option_name
+from ..state.releases import is_upgrade_stuck
 from .step import RestartStep
 
 if t.TYPE_CHECKING:
@@ -33,8 +34,11 @@ def is_full_restart_interrupted(observed: Observed) -> bool:
 def plan_restart_of_all_pods_at_once(
     spec: Spec, observed: Observed, steps: t.Sequence[RestartStep], operation: str
 ) -> list[RestartStep]:
-    """Return the step that restarts all pods at once. Raise Refusal if C(pause_after) is set."""
-    if spec.pause_after:
+    """Return the step that restarts all pods at once. Raise Refusal if C(pause_after) is set.
+
+    An upgrade that is stuck has passed its pause, and must be completed whatever that option says.
+    """
+    if spec.pause_after and not is_upgrade_stuck(observed):
         problem = f"all nodes of {spec.name} restart together, so the run cannot pause after some of them"
         explanation = f"{user_option_name('pause_after')}: {problem}"
         raise Refusal(explanation, "invalid_option", "Leave it out.", option="pause_after", resumable=False)
@@ -45,6 +49,10 @@ def plan_restart_of_all_pods_at_once(
     title = f"{summary}: {OUTAGE_NOTICE}"
     if is_full_restart_interrupted(observed):
         title = "was interrupted: all pods start with the new template"
+    elif is_upgrade_stuck(observed):
+        title = f"the old pods crash and the database is down: all of them start with {spec.image} at once"
+    elif operation == "upgrade" and observed.image == spec.image:
+        title = f"the rest of the upgrade to {spec.image}: {OUTAGE_NOTICE}"
     requested = any(step.requested for step in steps)
     return [RestartStep(f"{KIND}/{spec.name}", title, operation, requested, options=options, pre_pull=nodes_to_pull)]
 

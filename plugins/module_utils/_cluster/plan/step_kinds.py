@@ -90,6 +90,9 @@ class StepKind:
     waits: bool = False  # ends when every pod is ready and its database node is live
     writes: bool = True  # changes something; False for steps that only wait
     restarts_pods: bool = False  # restarts pods with a new image or new options, which a rollback can undo
+    starts_pods: bool = False  # starts a pod from the template, whose release must suit the other pods and the data
+    stops_all_pods: bool = False  # starts them again only when all have stopped
+    stops_streams: bool = False  # its last part changes the nodes that run, so streams stop before that part
     volumes: bool = False  # also needed if only volumes are to be created
     adds_node: bool = False  # adds a pod with a new database node
     removes_node: bool = False  # moves the data of a node away, and removes its pod
@@ -141,7 +144,7 @@ _KINDS = (
     StepKind(
         "stop", "end all pods, and keep their data", "停止所有 Pod，保留数据",
         lambda do: [Part(do.sleep.stop_cluster, gates=do.sleep.gates_before_stop)],
-        (_EXEC, _PATCH_SET, _DELETE_POD), disruptive=True),
+        (_EXEC, _PATCH_SET, _DELETE_POD), disruptive=True, stops_streams=True),
     StepKind(
         "start", "bring back all pods with their data", "启动所有 Pod，数据不变",
         lambda do: [Part(do.sleep.start_cluster, gates=do.sleep.gates_before_start)],
@@ -162,11 +165,19 @@ _KINDS = (
     StepKind(
         "security", "switch TLS and passwords, with a full stop", "停机切换 TLS 和密码",
         lambda do: [Part(do.security.restart_all_pods_or_roll_back, gates=do.security.gates_before_security_change)],
-        (*_RESTART, *_SWITCH_SECURITY), disruptive=True, refreshes_state=True, waits=True, corrected_drift="security"),
+        (*_RESTART, *_SWITCH_SECURITY), disruptive=True, refreshes_state=True, waits=True, stops_streams=True,
+        corrected_drift="security"),
     # Users, databases and other SQL objects that the inventory declares.
     StepKind(
         "sql", "set up in the database: {on}", "在数据库中配置：{on}",
         lambda do: [Part(do.sql_objects.apply_sql_changes)], (_FORWARD,), harmless=True, all_at_once=True),
+    StepKind(
+        "streams", "start the streams again, on all nodes", "在所有节点上重新启动流计算",
+        lambda do: [Part(do.streams.start_streams)], (_EXEC,), harmless=True, corrected_drift="streams"),
+    StepKind(
+        "relax", "restore the settings from before the stop of all nodes", "恢复全部节点停止之前的设置",
+        lambda do: [Part(lambda ctx, _step: do.durability.restore_settings(ctx))], (_EXEC,), harmless=True,
+        corrected_drift="settings"),
     # Scheduled backups.
     StepKind(
         "schedule", "set up the backup schedule", "配置定时备份",
@@ -193,7 +204,7 @@ _KINDS = (
         "reclaim", "restart {on} with another volume", "{on} 换卷后重启",
         lambda do: [Part(do.claims.give_volume_to_new_claim, gates=do.claims.gates_before_claim_replacement)],
         (_EXEC, _DELETE_POD, _PATCH_CLAIM, _PATCH_VOLUME), disruptive=True, refreshes_state=True, waits=True,
-        replaces_claim=True, resumes="stays", corrected_drift="volumes"),
+        stops_streams=True, replaces_claim=True, resumes="stays", corrected_drift="volumes"),
     StepKind(
         "recover", "make the deleted PersistentVolume of {on} again", "重新创建 {on} 被删除的 PersistentVolume",
         lambda do: [Part(do.lost_volumes.recreate_lost_volume)], VOLUME_PERMISSIONS, refreshes_state=True),
@@ -217,7 +228,7 @@ _KINDS = (
             Part(do.claims.give_volume_to_new_claim, gates=do.claims.gates_before_claim_replacement),
         ],
         (_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM, _PATCH_VOLUME), disruptive=True, refreshes_state=True, waits=True,
-        replaces_claim=True, without_copies="outage", resumes="stays", corrected_drift="volumes"),
+        stops_streams=True, replaces_claim=True, without_copies="outage", resumes="stays", corrected_drift="volumes"),
     StepKind(
         "renew", "restart {on} with a larger, empty volume", "{on} 换用更大的空卷后重启",
         lambda do: [
@@ -225,7 +236,7 @@ _KINDS = (
             Part(do.resize.replace_small_volume, gates=do.resize.gates_before_small_volume_replacement),
         ],
         (_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM), disruptive=True, refreshes_state=True, waits=True,
-        discards_volume=True, without_copies="loss", resumes="stays", corrected_drift="volumes"),
+        stops_streams=True, discards_volume=True, without_copies="loss", resumes="stays", corrected_drift="volumes"),
     # Initialisation, and database nodes that join or leave.
     StepKind(
         "initialize", "initialise the database", "初始化数据库",
@@ -244,9 +255,9 @@ _KINDS = (
         lambda do: [Part(do.spread.set_and_record_range_split_setting)], (_EXEC,), harmless=True, unblocks_ranges=True),
     StepKind(
         "scale_out", "add {on}", "增加 {on}",
-        lambda do: [Part(do.scale.add_pod)],
-        (_EXEC, _PATCH_SET, _PATCH_CLAIM), refreshes_state=True, waits=True, adds_node=True, resumes="stays",
-        corrected_drift="nodes"),
+        lambda do: [Part(do.scale.add_pod, gates=do.release_gates.check_releases_before_step)],
+        (_EXEC, _PATCH_SET, _PATCH_CLAIM), refreshes_state=True, waits=True, starts_pods=True, stops_streams=True,
+        adds_node=True, resumes="stays", corrected_drift="nodes"),
     StepKind(
         "scale_in", "move the data of {on} away, then remove it", "迁走 {on} 的数据，然后移除它",
         lambda do: [
@@ -254,7 +265,7 @@ _KINDS = (
             Part(do.scale.remove_last_pod, gates=do.decommission.gates_before_pod_deletion),
         ],
         (_EXEC, _PATCH_SET, _DELETE_CLAIM), disruptive=True, refreshes_state=True, waits=True, removes_node=True,
-        without_copies="loss", resumes="gone", corrected_drift="nodes"),
+        stops_streams=True, without_copies="loss", resumes="gone", corrected_drift="nodes"),
     StepKind(
         "decommission", "move the data of {on} away", "迁走 {on} 的数据",
         lambda do: [Part(do.decommission.decommission_node_of_step, gates=do.decommission.gates_before_decommission)],
@@ -277,21 +288,23 @@ _KINDS = (
     StepKind(
         "upgrade", "upgrade {on}", "升级 {on}",
         lambda do: [Part(do.restart.restart_pods, gates=do.restart_gates.gates_before_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, waits=True, restarts_pods=True, resumes="template",
-        corrected_drift="image"),
+        _RESTART, disruptive=True, refreshes_state=True, waits=True, restarts_pods=True, starts_pods=True,
+        stops_streams=True, included_in="full_stop", resumes="template", corrected_drift="image"),
     StepKind(
         "reconfigure", "restart {on} with the new options", "用新选项重启 {on}",
         lambda do: [Part(do.restart.restart_pods, gates=do.restart_gates.gates_before_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, waits=True, restarts_pods=True, resumes="template",
-        corrected_drift="template"),
+        _RESTART, disruptive=True, refreshes_state=True, waits=True, restarts_pods=True, starts_pods=True,
+        stops_streams=True, included_in="full_stop", resumes="template", corrected_drift="template"),
     StepKind(
         "revert", "take {on} back to what it ran before", "把 {on} 恢复到之前的配置",
         lambda do: [Part(do.restart.return_pod_to_old_template, gates=do.restart_gates.gates_before_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, resumes="template", corrected_drift="template"),
+        _RESTART, disruptive=True, refreshes_state=True, stops_streams=True, included_in="full_stop", resumes="template",
+        corrected_drift="template"),
     StepKind(
         "full_stop", "stop all nodes, and start them with the new image or options", "停止所有节点，再用新镜像或新选项启动",
         lambda do: [Part(do.security.restart_all_pods_or_roll_back, gates=do.security.gates_before_full_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, waits=True, without_copies="outage", corrected_drift="template"),
+        _RESTART, disruptive=True, refreshes_state=True, waits=True, starts_pods=True, stops_all_pods=True,
+        stops_streams=True, without_copies="outage", corrected_drift="template"),
     StepKind(
         "finalize", "raise the cluster version", "提升集群版本",
         lambda do: [Part(do.cluster_version.let_cluster_version_rise, gates=do.cluster_version.gates_before_finalize)],
@@ -308,7 +321,7 @@ _KINDS = (
         "release_volume", "give up the lost volume of {on}", "放弃 {on} 丢失的卷",
         lambda do: [Part(do.replace.delete_lost_volume, gates=do.replace.gates_before_lost_volume_deletion)],
         (_EXEC, _DELETE_POD, _DELETE_CLAIM), disruptive=True, refreshes_state=True, discards_volume=True,
-        without_copies="loss"),
+        stops_streams=True, without_copies="loss"),
     StepKind(
         "clean_directory", "archive or erase old data in the new place of {on}", "归档或擦除 {on} 新位置上的旧数据",
         lambda do: [Part(do.replace.archive_or_erase_old_store)], VOLUME_PERMISSIONS),
@@ -333,7 +346,7 @@ _KINDS = (
     StepKind(
         "evict", "move {on} away", "驱逐 {on}",
         lambda do: [Part(do.maintenance.evict_pod, gates=do.maintenance.gates_before_eviction)],
-        (_EXEC, ("create", "pods/eviction", "", True)), disruptive=True, refreshes_state=True),
+        (_EXEC, ("create", "pods/eviction", "", True)), disruptive=True, refreshes_state=True, stops_streams=True),
     StepKind(
         "kept", "wait until the other nodes serve", "等待其余节点正常服务",
         lambda do: [Part(do.maintenance.wait_until_ranges_available)], (_EXEC,)),

@@ -16,6 +16,7 @@ from ..._common.wording import pluralize
 from ..state import failed_statements, growth, series
 from ..state.each_node import NodeSessions
 from ..state.failed_statements import ERROR_LABELS
+from ..state.streams import StreamState, read_streams_if_possible
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -38,6 +39,7 @@ class Figures:
     error_counts: tuple[tuple[str, int], ...] = ()  # statements that have failed lately, by SQLSTATE
     failures_per_second: float | None = None
     silence_limits: SilenceLimits = field(default_factory=dict)
+    streams: t.Sequence[StreamState] = ()
 
     @property
     def tables_without_new_rows(self) -> list[series.SeriesTable]:
@@ -68,7 +70,8 @@ def read_series_and_error_statistics(
             time.sleep(max(0.0, began + 1.0 - time.monotonic()))
         after, seconds = read_error_counts(), time.monotonic() - began
     total = failed_statements.sum_error_counts({**before, **after})
-    return Figures(report, total, failed_statements.compute_failures_per_second(before, after, seconds), silence_limits)
+    rate = failed_statements.compute_failures_per_second(before, after, seconds)
+    return Figures(report, total, rate, silence_limits, read_streams_if_possible(ctx.engine, ctx.observed) or ())
 
 
 def forecast_disks_of_live_nodes(
@@ -86,6 +89,24 @@ def build_statistics_result(figures: Figures, disks: growth.DiskForecast | None,
         "time_series": [{**item.to_dict(), "silent": item.name in silent} for item in figures.series_report.series],
         "errors": {"by_sqlstate": dict(figures.error_counts), "a_second": figures.failures_per_second},
     }
+
+
+def build_stream_entries(figures: Figures, observed: Observed) -> list[dict[str, t.Any]]:
+    """Return the key C(streams) of the result of C(kaiwudb_cluster_info)."""
+    return [
+        {"name": item.name, "enabled": item.should_run(observed), "trouble": item.describe_trouble(observed) or None}
+        for item in figures.streams
+    ]
+
+
+def format_stream_lines(entries: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
+    """Return a status line for each stream that misses rows, and one for all that run."""
+    remedy = "Playbook start starts it on all nodes"
+    lines = [
+        f"  stream   {item['name']} DOES NOT WORK, {item['trouble']}. {remedy}" for item in entries if item["trouble"]
+    ]
+    running = [item["name"] for item in entries if item["enabled"] and not item["trouble"]]
+    return [*lines, f"  streams  running: {', '.join(running)}"] if running else lines
 
 
 def format_statistics_lines(figures: Figures, disks: growth.DiskForecast | None, now: float) -> list[str]:

@@ -10,7 +10,7 @@ from dataclasses import replace
 from ..._common.times import format_utc
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Operation
 from ..steps.close import build_journal_without_stale_pods
-from ..steps.rollout import rollback
+from ..steps.rollout import release_gates, rollback
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -46,6 +46,12 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
         details["undoing"] = rollback.find_rollback_of_this_run(ctx)
     if name in ("upgrade", "reconfigure"):
         details["origin"] = rollback.find_image_and_options_for_rollback(ctx.observed, journal, name, ctx.spec)
+    if (
+        name == "upgrade"
+        and ctx.profile.has_time_series
+        and (tables := release_gates.find_time_series(ctx)) is not None
+    ):
+        details["has_series"] = bool(tables)  # for a rollback, when the database may no longer answer
     if begins:
         origin = details.get("origin") or {"image": ctx.observed.image}
         details["was"] = {"image": origin.get("image"), "replicas": ctx.observed.replicas}

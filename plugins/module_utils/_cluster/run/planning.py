@@ -20,6 +20,7 @@ from ..gates.gate import mark_waived_gates
 from ..plan import kept_options, new_cluster, restart_batches, rollout
 from ..plan import objects as objects_of
 from ..plan.cluster import plan_cluster
+from ..plan.follow_up import add_follow_up_steps
 from ..plan.plan import END_PAUSE_REMEDY
 from ..plan.remove import plan_removal
 from ..plan.step import ObjectStep, VolumeStep
@@ -27,10 +28,11 @@ from ..plan.volumes import growth, make, resize
 from ..state.dns import COREDNS_CONFIGMAP
 from ..state.look import list_objects_if_allowed
 from ..state.no_cluster import build_missing_cluster_error, warn_of_same_name_in_other_namespace
+from ..state.streams import read_streams_if_possible
 from ..steps import objects, sql_objects
 from ..steps.actions import evaluate_step_gates
 from ..steps.remove import check_deletion_protection, check_no_backup_runs
-from ..steps.rollout import upgrade_warnings
+from ..steps.rollout import release_gates, upgrade_warnings
 from . import backup_claim, dry_run, missing_rights, storage_class
 
 if t.TYPE_CHECKING:
@@ -143,8 +145,11 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     if is_first and not volumes_only:
         warnings += sql_objects.list_missing_stream_table_warnings(ctx)
     if is_first and any(step.operation == "upgrade" for step in plan.steps):
-        warnings += upgrade_warnings.list_upgrade_warnings(ctx)
+        warnings += upgrade_warnings.list_upgrade_warnings(ctx, plan)
     plan = replace(plan, warnings=tuple(warnings))
+    if not volumes_only:
+        plan = plan_follow_up(ctx, plan)
+    _refuse_unproven_releases(ctx, plan)
     if plan.steps and is_first:
         if observed.namespace is not None:
             missing_rights.refuse_missing_rights(client, plan, spec.namespace)
@@ -153,6 +158,27 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         backup_claim.refuse_missing_backup_claim(ctx, plan)
         dry_run.refuse_plan_if_dry_run_fails(ctx, plan)
     return evaluate_gates_of_first_gated_step(ctx, plan)
+
+
+def plan_follow_up(ctx: Context, plan: Plan, *, repairs_streams: bool = False) -> Plan:
+    """Return the plan with the steps that start streams and restore settings afterwards.
+
+    With C(repairs_streams), streams that have failed start again even if no node changes.
+    """
+    stops_streams = any(step.kind_properties.stops_streams for step in plan.steps)
+    streams = read_streams_if_possible(ctx.engine, ctx.observed) if stops_streams or repairs_streams else []
+    if streams and stops_streams:
+        streams = [stream for stream in streams if stream.should_run(ctx.observed)]
+    elif streams:
+        streams = [stream for stream in streams if stream.describe_trouble(ctx.observed)]
+    return add_follow_up_steps(plan, ctx.observed, streams)
+
+
+def _refuse_unproven_releases(ctx: Context, plan: Plan) -> None:
+    """Raise Refusal if the plan would start a pod with a release that does not suit, even after many other steps."""
+    if step := next((step for step in plan.steps if step.kind_properties.starts_pods), None):
+        gates = release_gates.check_releases_before_step(ctx, step)
+        refuse_failed_gates(ctx, [gate for gate in gates if not gate.may_pass_later], step)
 
 
 def _list_new_cluster_warnings(ctx: Context, kube_nodes: t.Sequence[Object] | None) -> t.Iterator[str]:

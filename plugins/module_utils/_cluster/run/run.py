@@ -22,16 +22,18 @@ from ..._common.errors import Refusal, TaskError
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
 from ..._engine.profiles import PROFILES
+from ..._engine.release_pairs import parse_release_in_tag
 from ..context.context import POLL_SECONDS, CallTimeOver, Context
 from ..context.empty_stores import list_pods_without_data
 from ..plan import kept_options
 from ..plan.rollout import list_outdated_pods, restart_id_to_continue
-from ..plan.step import RestartStep
+from ..plan.step import PullImageStep, RestartStep
 from ..plan.step_kinds import kind_of_step
 from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
 from ..state import look, sleep
 from ..state.no_cluster import build_missing_cluster_error
+from ..state.releases import find_release_of_image
 from ..state.run_progress import RunProgress
 from ..steps import objects
 from ..steps.actions import run_step_parts
@@ -275,6 +277,8 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
                 if task.writes_journal and isinstance(error, Refusal):
                     journal_entries.remove_unstarted_operation_from_journal(ctx)
                 task.on_failure(ctx, step, error)
+                if stopped := ", ".join(ctx.observed.journal.streams):
+                    error.add_remedy(f"Streams stay stopped until a run succeeds, or playbook start: {stopped}.")
                 kept_options.add_kept_options_to_crash_error(error, plan.kept)
                 raise
             ctx.spec, needs_new_plan, has_restarted_pod = earlier_spec, True, False
@@ -294,8 +298,11 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
     """Return whether the remaining steps must be planned again.
 
     This is so after certificates were issued (now it is known which pods need them), after a pod was removed that a
-    later step adds again (it needs another volume), and after several pods restarted together (ranges may have moved).
+    later step adds again (it needs another volume), after several pods restarted together (ranges may have moved), and
+    after an image has told a release that its name does not.
     """
+    if isinstance(step, PullImageStep):
+        return find_release_of_image(ctx.observed, ctx.spec.image) != parse_release_in_tag(ctx.spec.image)
     if isinstance(step, RestartStep) and len(step.batch) > 1:
         # If a pod stays down, another plan would begin with it again.
         return all(map(ctx.observed.is_serving, step.batch)) and bool(list_outdated_pods(ctx.spec, ctx.observed))

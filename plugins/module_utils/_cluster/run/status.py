@@ -20,7 +20,7 @@ from ..plan import backup_schedule, kept_options
 from ..plan.volumes import growth, placement
 from ..spec.names import RETIRED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import resolve_spec
-from ..state import backups, look, pods, sleep, store_identity
+from ..state import backups, look, pods, releases, sleep, store_identity
 from ..state.engine_health import may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.no_cluster import explain_missing_cluster
@@ -65,6 +65,7 @@ def read_cluster_info(
             "ranges": None,
             "journal": None,
             "backup": None,
+            "streams": [],
             **figures.build_statistics_result(figures.Figures(), None, 0.0),
             "cluster": {"name": names.name, "namespace": names.namespace},
             "plan": None,
@@ -159,7 +160,8 @@ def build_cluster_info(
     drift = [step["id"] for step in plan_result["remaining" if observed.paused_by else "steps"]]
     comparison_error = plan_result.get("unknown")
     shown_drift = [f"could not be compared: {comparison_error}"] if comparison_error else drift
-    data_lines = figures.format_statistics_lines(database_figures, disks, now)
+    streams = figures.build_stream_entries(database_figures, observed)
+    data_lines = [*figures.format_stream_lines(streams), *figures.format_statistics_lines(database_figures, disks, now)]
     lines = format_status_lines(
         ctx, nodes, health, shown_drift, has_active_run=has_active_run, backup=backup, data_lines=data_lines
     )
@@ -170,6 +172,7 @@ def build_cluster_info(
             **summarize_cluster(ctx, classify_replication_state(health, observed)),
             "paused": observed.paused_by or None,
             "stopped": observed.stopped_since or None,
+            "upgrade_stuck": releases.is_upgrade_stuck(observed),
             "options": ctx.spec.options_to_record(),
         },
         "nodes": nodes,
@@ -179,6 +182,7 @@ def build_cluster_info(
         "jobs": [{"id": job.id, "type": job.kind} for job in health.jobs] if health else [],
         "stores": list(map(asdict, health.stores)) if health else [],
         **figures.build_statistics_result(database_figures, disks, now),
+        "streams": streams,
         "journal": {
             "cluster_id": journal.cluster_id,
             "initialized": dict(journal.initialized),

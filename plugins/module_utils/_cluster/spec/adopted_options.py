@@ -15,6 +15,7 @@ from ..._engine.profiles import PROFILES, START_SINGLE_REPLICA, choose_profile
 from . import certificates
 from .names import ADOPTED, CLAIM_TEMPLATE_NAME, CONTAINER, annotations_of, drop_empty_fields
 from .options import OPTIONS, Options, default_options
+from .pod_template import NO_REPORTS
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -174,7 +175,7 @@ def _derive_pod_options(found_cluster: ForeignCluster, container: Object) -> Opt
     variables = {
         item["name"]: item["value"]
         for item in container.get("env") or ()
-        if "value" in item and item["name"] not in _OWN_VARIABLES
+        if "value" in item and item["name"] not in _OWN_VARIABLES and item != NO_REPORTS
     }
     kept_labels = {
         key: value

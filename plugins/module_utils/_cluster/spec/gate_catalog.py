@@ -150,13 +150,18 @@ GATE_RULES = (
     GateRule(
         "version_path",
         "upgrade",
-        "the database can change from its present release to the new one",
-        "the new release could not read the data",
+        "the database can change from its present release to the new one, and this way is not known to fail",
+        "nodes would crash, or the new release could not read the data",
+    ),
+    GateRule(
+        "rolling_proven",
+        "rolling upgrade, restart, scale out, replace",
+        "there are no time series, or the release of the new pod is proven to run beside those of the other pods",
     ),
     GateRule(
         "series_readable",
-        "downgrade, if the newer release has only crashed and never served",
-        "the newer release cannot have changed the files of time series",
+        "downgrade, rollback",
+        "there are no time series, or the older release is proven to read what the newer one has written",
     ),
     GateRule(
         "setting_lasts",

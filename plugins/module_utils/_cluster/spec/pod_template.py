@@ -18,6 +18,8 @@ if t.TYPE_CHECKING:
 
 TMP_VOLUME = "kaiwudb-tmp"  # a name that no volume in pod_overrides is likely to have
 _TMP = "/tmp"  # noqa: S108 - inside the pod
+# Without it KWDB sends reports to its vendor, and asks the metadata addresses of clouds (KWDB/KWDB, server/updates.go).
+NO_REPORTS = {"name": "KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING", "value": "true"}
 
 # Fields that earlier releases rendered differently, with their former values.
 _EARLIER_VALUES = {
@@ -42,6 +44,8 @@ def _was_written_by_earlier_release(field: str, live: t.Any, desired: t.Any) -> 
     """Return whether the existing value of a field is what an earlier release of the collection wrote."""
     if field in ("spec.volumes", "volumeMounts"):
         return list(live or ()) == [item for item in desired or () if item["name"] != TMP_VOLUME]
+    if field == "env":
+        return list(live or ()) == [item for item in desired or () if item != NO_REPORTS]
     if field == "command[2]":
         return bool(live == start_command.remove_log_deletion_from_script(desired or ""))
     if field == "spec.securityContext":
@@ -209,6 +213,7 @@ def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_ac
         "env": [
             {"name": "POD_NAME", "valueFrom": {"fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.name"}}},
             *([{"name": "LD_LIBRARY_PATH", "value": profile.library_path}] if profile.library_path else []),
+            *([NO_REPORTS] if profile.reports_to_vendor and NO_REPORTS["name"] not in (spec.env or {}) else []),
             *({"name": key, "value": str(value)} for key, value in (spec.env or {}).items()),
         ],
         "ports": [{"name": name, "containerPort": port, "protocol": "TCP"} for name, port in ports.items()],

@@ -161,6 +161,16 @@ def has_current_full_backup(lease: Object | None, now: float) -> bool:
     return EXCERPT not in annotations_of(lease) and due is not None and due > now
 
 
+def describe_newest_backup(backups: BackupState, now: float) -> str:
+    """Return a clause such as C(the newest is 3 h old, only 1 table)."""
+    last = backups.last
+    if last is None:
+        return "there is none yet"
+    parts = ((last.databases, "database"), (last.tables, "table"))
+    extent = "".join(f", only {pluralize(number, what)}" for number, what in parts if number)
+    return f"the newest is {format_rounded_duration(now - (to_unix_time(last.at) or now))} old{extent}"
+
+
 def format_backup_state(backups: BackupState, now: float) -> list[str]:
     """Format the state of the backups as lines of the status report; [] if there is neither a backup nor a schedule."""
 
@@ -170,11 +180,9 @@ def format_backup_state(backups: BackupState, now: float) -> list[str]:
     if backups == BackupState():
         return []
     last, schedule = backups.last, f"; schedule {backups.schedule}" if backups.schedule else ""
-    parts = ((last.databases, "database"), (last.tables, "table")) if last else ()
-    extent = "".join(f", only {pluralize(number, what)}" for number, what in parts if number)
     size = f", {last.rows:,} rows, {format_bytes(last.size or 0)}" if last and last.rows is not None else ""
     where = f", in {last.where}" if last and last.where else ""
-    line = f"the newest is {format_age(last.at)} old{extent}{size}{where}" if last else "there is none yet"
+    line = f"{describe_newest_backup(backups, now)}{size}{where}"
     line += f"; one was verified {format_age(backups.proved)} ago" if backups.proved else ""
     line += f"; A NEW ONE IS {format_rounded_duration(backups.overdue)} OVERDUE" if backups.overdue else ""
     lines = [f"  backup   {line}{schedule}"]

@@ -62,6 +62,7 @@ class Operation:
     was: t.Mapping[str, t.Any] = field(default_factory=dict)  # image and number of replicas before the operation
     origin: t.Mapping[str, t.Any] = field(default_factory=dict)  # image and options to which an upgrade can go back
     undoing: t.Mapping[str, t.Any] = field(default_factory=dict)  # why it is rolled back, and by which run
+    has_series: bool | None = None  # of an upgrade: whether there were time series when the database last answered
     down: tuple[str, ...] = ()  # pods that were already down before their restart
     moving: t.Mapping[str, t.Any] = field(default_factory=dict)  # progress of a leaving node
     steps: tuple[t.Mapping[str, t.Any], ...] = ()  # completed steps, with their times and gates
@@ -161,6 +162,10 @@ class Journal:
     rewritten: t.Mapping[str, str] = field(default_factory=dict)
     # Cluster settings that the collection has set once, and their values. Somebody may have changed them since.
     settings: t.Mapping[str, str] = field(default_factory=dict)
+    # Around a stop of all nodes: the cluster settings that were changed to keep all rows, with the values to restore.
+    hardened: t.Mapping[str, str] = field(default_factory=dict)
+    # The streams that a run has stopped while nodes change, and since when.
+    streams: t.Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
     def from_configmap(cls, configmap: t.Mapping[str, t.Any] | None) -> Journal:
@@ -173,7 +178,7 @@ class Journal:
         valid = stored_format.select_fields_of_right_type(cls, stored)
         if not all(isinstance(valid.get("recreate", {}).get(part), dict) for part in ("metadata", "spec")):
             valid.pop("recreate", None)
-        for name, value_type in (("replacing", dict), ("rewritten", str)):
+        for name, value_type in (("replacing", dict), ("rewritten", str), ("hardened", str)):
             valid[name] = {key: value for key, value in valid.get(name, {}).items() if isinstance(value, value_type)}
         history = filter(None, map(Operation.from_dict, _list_or_empty(stored.get("history"))))
         return cls(**valid, operation=Operation.from_dict(stored.get("operation")), history=tuple(history))

@@ -10,6 +10,7 @@ from ..._common.wording import user_option_name
 from ..spec.names import ordinal_in_name
 from . import pods, store_identity
 from .not_serving import explain_pod_outage, find_kube_node_and_problem
+from .releases import explain_stuck_upgrade
 from .scheduling import GONE
 from .verdict import DONE, Verdict
 
@@ -59,6 +60,8 @@ def describe_majority_loss_remedy() -> str:
 
 def explain_lost_majority(observed: Observed, *, causes_known: bool = False) -> str:
     """Return a message with cause and remedy if too few database pods run for a majority; "" if enough do."""
+    if stuck_upgrade := explain_stuck_upgrade(observed):
+        return stuck_upgrade
     verdict = check_majority(observed, causes_known=causes_known)
     return f"{verdict.why}. {describe_majority_loss_remedy()}" if verdict.never else verdict.why
 

@@ -89,6 +89,18 @@ def restart_count_of(pod: Object) -> int:
     return int(_container_status(pod).get("restartCount", 0))
 
 
+def is_crashing(pod: Object) -> bool:
+    """Return whether the database has ended in this pod, and has not become ready since."""
+    has_ended = restart_count_of(pod) or _container_state(pod, "terminated")
+    return bool(has_ended) and not is_pod_ready(pod) and not is_being_deleted(pod)
+
+
+def image_digest_of(pod: Object) -> str:
+    """Return the name with digest of the image that the database container runs; "" if it came from no registry."""
+    image_id = str(_container_status(pod).get("imageID") or "").removeprefix("docker-pullable://")
+    return image_id if "@" in image_id else ""
+
+
 def _last_termination_state(pod: Object) -> Object:
     """Return the details of the database container's last termination; {} if it never ended."""
     last_state = _container_status(pod).get("lastState") or {}

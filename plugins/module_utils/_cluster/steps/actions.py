@@ -24,10 +24,10 @@ class StepFiles:
     """The files with the functions that do the parts of steps and evaluate their gates."""
 
     from . import (  # noqa: I001
-        adopt, backup_schedule, cert_manager, certificates, close, decommission, health, initialize, maintenance,
-        node_port, objects, remove, replace, scale, security, sleep, spread, sql_objects,
+        adopt, backup_schedule, cert_manager, certificates, close, decommission, durability, health, initialize,
+        maintenance, node_port, objects, remove, replace, scale, security, sleep, spread, sql_objects, streams,
     )  # fmt: skip
-    from .rollout import cluster_version, pre_pull, restart, restart_gates
+    from .rollout import cluster_version, pre_pull, release_gates, restart, restart_gates
     from .volumes import claims, identity, lost_volumes, make, old_stores, resize
 
 
@@ -48,6 +48,8 @@ def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
     for part in PARTS[step.kind]:
         if part.gates:
             wait_for_gates(ctx, partial(part.gates, ctx, step), step)
+        if step.kind_properties.stops_streams and part is PARTS[step.kind][-1]:
+            StepFiles.streams.stop_streams(ctx)
         changes = part.changes_cluster and step.kind_properties.writes
         try:
             part.run(ctx, batch if step.kind_properties.all_at_once else step)

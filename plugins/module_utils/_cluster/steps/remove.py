@@ -29,6 +29,7 @@ from ..state.pods import describe_pod_stuck_terminating
 from ..state.scheduling import GONE, NOT_READY, is_kube_node_ready
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import ordinals_of
+from . import durability
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
 from .volumes import old_stores
@@ -91,6 +92,8 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
     The pods are deleted separately, to give them a short grace period: some kubelets do not shorten it once a pod is
     stopping. The cluster's options are saved in the journal first, because later steps need them.
     """
+    if ctx.spec.volumes != "wipe":
+        durability.make_rows_durable(ctx)
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})
     journal = ctx.observed.journal.begin_operation("remove", ctx.call.who, format_utc(), options=options)
     ctx.write_journal(replace(journal, recreate={}))

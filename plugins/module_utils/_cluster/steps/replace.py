@@ -24,6 +24,7 @@ from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
 from . import decommission, health
 from .objects import delete_object_by_uid
+from .rollout import release_gates
 from .volumes import claims
 from .volumes.binding import read_volume
 from .volumes.directories import UNTOUCHED, DataDirectory, run_script_in_directories
@@ -61,7 +62,9 @@ def gates_before_replacement(ctx: Context, step: ReplaceStep, dead_ids: tuple[in
     gates = check_before_replacement(ctx.observed, ctx.read_health(), lost, step.loss)
     if is_released:
         return [gate for gate in gates if gate.name == "node_dead"]
-    return [gate for gate in gates if not (has_begun and gate.name == "majority_steady")]
+    if has_begun:
+        return [gate for gate in gates if gate.name != "majority_steady"]
+    return [*gates, *release_gates.check_new_pod_gets_running_release(ctx, step)]
 
 
 def decommission_lost_node(ctx: Context, step: ReplaceStep) -> None:

@@ -20,10 +20,10 @@ from ..._common.wording import pluralize, user_option_name
 from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..spec.names import OPTIONS, annotations_of
-from ..state import pods, verdict
+from ..state import pods, releases, verdict
 from ..state.pods import find_database_container
-from . import health, objects, sleep
-from .rollout import restart_gates, statefulset, way_back
+from . import durability, health, objects, sleep, streams
+from .rollout import release_gates, restart_gates, statefulset
 from .wait_for_replicas import wait_for_replicas
 
 if t.TYPE_CHECKING:
@@ -51,15 +51,22 @@ def gates_before_security_change(ctx: Context, step: RestartStep) -> list[Gate]:
 
 
 def gates_before_full_restart(ctx: Context, step: RestartStep) -> list[Gate]:
-    """Return the gates that must hold before all nodes restart with a new image or options; [] once that has begun."""
+    """Return the gates that must hold before all nodes restart with a new image or options.
+
+    Once that has begun, only the release is checked, if it is another one than the pods have got. If old pods crash
+    beside new ones, or pods crash and no node answers, the health is not checked: this restart is the repair.
+    """
     if ctx.observed.journal.switching:
-        return []
-    is_replicated = ctx.spec.upgrade_offline and not ctx.observed.keeps_single_copy
+        has_image = ctx.observed.image == ctx.spec.image
+        return [] if has_image else release_gates.check_releases_before_step(ctx, step)
+    is_down = ctx.observed.nodes is None and any(map(pods.is_crashing, ctx.observed.pods.values()))
+    is_repair = is_down or bool(releases.list_pods_crashing_beside_new_release(ctx.observed))
+    is_replicated = ctx.spec.upgrade_offline and not ctx.observed.keeps_single_copy and not is_repair
     check = disruption.check_before_pod_restart if is_replicated else disruption.check_before_single_replica_restart
     return [
         *check(ctx.observed, ctx.read_health()),
         *restart_gates.check_all_pods_can_restart(ctx, step),
-        *restart_gates.check_version_change_allowed(ctx),
+        *restart_gates.check_version_change_allowed(ctx, step),
         *restart_gates.check_image_pulled(ctx, step),
         *restart_gates.check_no_unrequested_template_changes(ctx, step),
     ]
@@ -90,7 +97,9 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
             if error.reason in _NO_ROLLBACK_REASONS:
                 raise
             earlier_image = find_database_container(ctx.observed.journal.switching["template"])["image"]
-            if obstacle := way_back.explain_impossible_rollback(ctx, earlier_image):
+            if step.operation == "upgrade" and earlier_image == ctx.spec.image:  # an earlier run wrote this template
+                raise
+            if obstacle := release_gates.explain_impossible_rollback(ctx, earlier_image):
                 error.add_remedy(f"Correct the cause and run this again. It was not rolled back: {obstacle}")
                 raise
             failed = {"run": ctx.call.run_id, "reason": error.reason, "msg": error.msg, "node": error.facts.get("node")}
@@ -98,6 +107,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
             journal = ctx.observed.journal
             ctx.write_journal(replace(journal, switching={**journal.switching, "failed": failed}))
         else:
+            streams.stop_streams(ctx)  # if the database did not answer before; a later step starts them
             if step.kind_properties.corrected_drift == "security":
                 ctx.report_progress(f"every pod is {ctx.spec.security} now")
             else:
@@ -115,6 +125,7 @@ def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str,
     _restart_all_pods(ctx, step, desired)
     security = ctx.observed.stored_options.get("security")
     _clean_up_after_full_restart(ctx, is_secure=security != "insecure", outcome="rolled back")
+    streams.start_streams(ctx, step)
     is_switch = step.kind_properties.corrected_drift == "security"
     earlier_state = f"{user_option_name('security')}={security}" if is_switch else ctx.observed.image
     original_error = failed["msg"]
@@ -127,10 +138,14 @@ def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> Non
     image = ctx.observed.image_before_policy_rewrite(desired["spec"]["template"])
     noted_options = annotations_of(ctx.observed.statefulset_or_raise).get(OPTIONS)
     has_new_template = noted_options != desired["metadata"]["annotations"][OPTIONS] or ctx.observed.image != image
-    if has_new_template and ctx.observed.journal.switching.get("offline"):
+    has_old_pods = not all(statefulset.is_pod_up_to_date(ctx, pod) for pod in ctx.observed.pods)
+    must_restart = has_new_template or has_old_pods
+    if must_restart:
+        durability.make_rows_durable(ctx)
+    if must_restart and ctx.observed.journal.switching.get("offline"):
         sleep.scale_to_zero_and_wait(ctx, step.id)
         ctx.report_progress(f"all nodes have stopped; now they start with {image}")
-    if has_new_template or not ctx.observed.statefulset_or_raise["spec"]["replicas"]:
+    if must_restart or not ctx.observed.statefulset_or_raise["spec"]["replicas"]:
         # Otherwise the controller would replace the pods one by one, and those below the partition with the earlier
         # template.
         statefulset.set_on_delete_strategy(ctx)
@@ -145,6 +160,7 @@ def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> Non
     sleep.raise_if_pod_has_other_cluster_id(ctx)
     statefulset.patch_statefulset(ctx, {"spec": {"updateStrategy": statefulset.build_rolling_strategy(0)}})
     statefulset.wait_until_template_processed(ctx, step.id)
+    durability.restore_settings(ctx)
 
 
 def _delete_outdated_pods_and_check_serving(ctx: Context) -> verdict.Verdict:

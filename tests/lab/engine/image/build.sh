@@ -18,7 +18,8 @@ out=${OUT:-$here/build}
 mkdir -p "$out"
 out=$(cd "$out" && pwd)
 
-all='kwdb-standin:3.2.1 kwdb-standin:3.2.2 kwdb-standin:3.2.3-crash kwdb-standin:3.3.0 bini-standin:release2.0'
+all='kwdb-standin:3.2.1 kwdb-standin:3.2.2 kwdb-standin:3.2.90 kwdb-standin:3.2.91 kwdb-standin:3.2.92-crash kwdb-standin:3.90.0
+    bini-standin:release2.0'
 
 stamp=$(cd "$module" && find . -path ./image/build -prune -o -type f ! -name '*_test.go' \( -name '*.go' -o -name 'go.*' -o -name build.sh \) -print |
     LC_ALL=C sort | xargs sha256sum | sha256sum | cut -c1-40)
@@ -101,8 +102,8 @@ busybox
 [ $# -gt 0 ] || set -- $all
 for name in "$@"; do
     case $name in
-        kwdb-standin:3.2.3-crash) image "$name" kwbase V3.2.3 /kaiwudb/bin 'could not open tsengine instance: broken release of the lab' ;;
-        kwdb-standin:3.3.*) image "$name" kwbase "V${name#*:}" /kaiwudb/bin '' 20.1-4 ;;
+        kwdb-standin:3.2.92-crash) image "$name" kwbase V3.2.92 /kaiwudb/bin 'could not open tsengine instance: broken release of the lab' ;;
+        kwdb-standin:3.90.*) image "$name" kwbase "V${name#*:}" /kaiwudb/bin '' 20.1-4 ;;
         kwdb-standin:*) image "$name" kwbase "V${name#*:}" /kaiwudb/bin '' ;;
         bini-standin:*) image "$name" bini ff04cdd /bini '' ;;
         *) echo "unknown image $name; known: $all" >&2; exit 2 ;;

@@ -14,7 +14,7 @@ from faults.runner import MODES, Kill
 
 pytestmark = pytest.mark.quick
 
-IMAGE = "kwdb-standin:3.2.2"
+IMAGE = "kwdb-standin:3.2.91"
 NOTES = {"annotations": {ID: "the-id"}}
 
 
@@ -36,7 +36,7 @@ def build_healthy_state():
         "Lease": {"kw-lock": {"spec": {"holderIdentity": ""}}},
         "ConfigMap": {"kw-journal": {"data": {"journal": json.dumps(journal)}}},
     }  # fmt: skip
-    row = {"build": "V3.2.2", "is_live": "true", "is_available": "true", "is_decommissioning": "false"}
+    row = {"build": "V3.2.91", "is_live": "true", "is_available": "true", "is_decommissioning": "false"}
     gone = {**row, "id": "4", "address": "NULL", "is_live": "false", "is_decommissioning": "true"}
     rows = [{**row, "id": str(at), "address": f"{name}.kw.ns:26257"} for at, name in enumerate(names, 1)]
     volumes = {f"ns.{name}": {"metadata": NOTES, "status": {"phase": "Bound"}} for name in names}
@@ -85,7 +85,7 @@ DEFECTS = {
     "one node more": (lambda f: f.rows[3].update(is_decommissioning="false", address="kw-3.kw"), "nodes that stay"),
     "node leaving": (lambda f: f.rows[2].update(is_decommissioning="true"), "nodes that stay"),
     "node silent": (lambda f: f.rows[0].update(is_available="false"), "not live"),
-    "old build": (lambda f: f.rows[0].update(build="V3.2.1"), "V3.2.1"),
+    "old build": (lambda f: f.rows[0].update(build="V3.2.90"), "V3.2.90"),
     "left with replicas": (lambda f: f.holders.add("4"), "still hold"),
 }
 

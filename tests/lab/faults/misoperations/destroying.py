@@ -50,7 +50,7 @@ def is_live_under_new_id(stage: Stage, ordinal: int, old: str) -> bool:
     return row.get("id", old) != old and row["id"] in view.live and old not in view.live
 
 
-@misoperation("one cluster; the old node is decommissioned; 3 nodes of 3.2.1", shape=THREE, disturbs=True)
+@misoperation("one cluster; the old node is decommissioned; 3 nodes of 3.2.90", shape=THREE, disturbs=True)
 def pod_0_lost_its_store_others_live(stage: Stage) -> None:
     """Empty the disk of pod 0 while the others live; initialise again, then decommission the old node."""
     old = restart_with_empty_store(stage, 0)
@@ -70,9 +70,9 @@ def read_cluster_ids(stage: Stage) -> set[str]:
 
 
 @misoperation(
-    "stopped: timeout; nobody initialised; one cluster; 3 nodes of 3.2.1",
-    "refused: never_initialised; nobody initialised; one cluster; 3 nodes of 3.2.1",
-    "refused: timeout; nobody initialised; one cluster; 3 nodes of 3.2.1",
+    "stopped: timeout; nobody initialised; one cluster; 3 nodes of 3.2.90",
+    "refused: never_initialised; nobody initialised; one cluster; 3 nodes of 3.2.90",
+    "refused: timeout; nobody initialised; one cluster; 3 nodes of 3.2.90",
     shape=THREE,
     disturbs=True,
 )
@@ -99,7 +99,7 @@ def read_pod_phase(stage: Stage, ordinal: int) -> str:
     return str(pod["status"].get("phase", "")) if pod else ""
 
 
-@misoperation("done; its volume has a claim again; 3 nodes of 3.2.1", shape=THREE, disturbs=True)
+@misoperation("done; its volume has a claim again; 3 nodes of 3.2.90", shape=THREE, disturbs=True)
 def a_claim_deleted_under_a_live_pod(stage: Stage) -> None:
     """Delete a claim in use, which stays Terminating as long as its pod does."""
     claim = f"datadir-{NAME}-2"
@@ -117,8 +117,8 @@ def is_claim_replaced(stage: Stage, claim: str, old: str) -> bool:
 
 
 @misoperation(
-    "done; the same cluster id; 3 nodes of 3.2.1",
-    "nothing to do; the same cluster id; 3 nodes of 3.2.1",
+    "done; the same cluster id; 3 nodes of 3.2.90",
+    "nothing to do; the same cluster id; 3 nodes of 3.2.90",
     shape=THREE,
     disturbs=True,
 )
@@ -130,7 +130,7 @@ def all_pods_killed_at_once(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("done; the same cluster; 3 nodes of 3.2.1", shape=THREE, disturbs=True)
+@misoperation("done; the same cluster; 3 nodes of 3.2.90", shape=THREE, disturbs=True)
 def every_memory_removed(stage: Stage) -> None:
     """Delete the journal, the annotations of claims and volumes, and all pods at once; the stores are complete."""
     stage.run_kubectl("delete", "configmap", f"{NAME}-journal")
@@ -161,7 +161,7 @@ def _unmount_small_disks(place: Place) -> None:
             on_node(node, "umount", "-l", place.directory(NAME, ordinal), check=False)
 
 
-@misoperation("refused: space; 4 nodes of 3.2.1; done; 3 nodes of 3.2.1",
+@misoperation("refused: space; 4 nodes of 3.2.90; done; 3 nodes of 3.2.90",
               shape=Shape(4, {"local_pv_prepare": "none", "volumes": "wipe"}, rate=15, prepare=_mount_small_disks, undo=_unmount_small_disks))  # fmt: skip
 def too_little_room(stage: Stage) -> None:
     """Ask for three nodes while their disks are nearly full; then free space and ask again."""
@@ -195,7 +195,7 @@ def _read_used_bytes(stage: Stage) -> int:
     return sum(int(row[1]) for row in rows if row[0] == stage.node(3)["id"])
 
 
-@misoperation("done; the other cluster is another one and as it was; 3 nodes of 3.2.1", shape=THREE)
+@misoperation("done; the other cluster is another one and as it was; 3 nodes of 3.2.90", shape=THREE)
 def the_same_name_in_two_namespaces(stage: Stage) -> None:
     """Create a second cluster with the same name in another namespace, and remove it with its volumes."""
     first = stage.place

@@ -14,7 +14,7 @@ from .stage import NAME, SHAPES, Shape, Stage, misoperation
 SHAPES["hands"] = Shape(3)
 OPTIONS = "kaiwudb.kubernetes/options"
 INSTANCE = "app.kubernetes.io/instance"
-NOTHING_DOES = "done; no pod was restarted; 3 nodes of 3.2.1"
+NOTHING_DOES = "done; no pod was restarted; 3 nodes of 3.2.90"
 
 
 def repair_and_note_restarts(stage: Stage, **options: object) -> None:
@@ -57,8 +57,8 @@ def nonsense_in_the_journal(stage: Stage) -> None:
 
 
 @misoperation(
-    "refused: operation_not_allowed; no pod was restarted; 3 nodes of 3.2.1",
-    "refused: invalid_option; no pod was restarted; 3 nodes of 3.2.1",
+    "refused: operation_not_allowed; no pod was restarted; 3 nodes of 3.2.90",
+    "refused: invalid_option; no pod was restarted; 3 nodes of 3.2.90",
     NOTHING_DOES,
     stage="hands",
 )
@@ -69,9 +69,9 @@ def nonsense_in_the_options(stage: Stage) -> None:
 
 
 @misoperation(
-    "refused: invalid_option; no pod was restarted; 3 nodes of 3.2.1; SQL answers outside",
-    "nothing to do; no pod was restarted; 3 nodes of 3.2.1; SQL answers outside",
-    "done; no pod was restarted; 3 nodes of 3.2.1; SQL answers outside",  # the options are also in the journal
+    "refused: invalid_option; no pod was restarted; 3 nodes of 3.2.90; SQL answers outside",
+    "nothing to do; no pod was restarted; 3 nodes of 3.2.90; SQL answers outside",
+    "done; no pod was restarted; 3 nodes of 3.2.90; SQL answers outside",  # the options are also in the journal
     stage="hands",
 )
 def nonsense_in_the_options_and_nothing_said(stage: Stage) -> None:
@@ -82,7 +82,7 @@ def nonsense_in_the_options_and_nothing_said(stage: Stage) -> None:
     note_whether_sql_answers(stage)
 
 
-@misoperation("nothing to do; no pod was restarted; 3 nodes of 3.2.1", stage="hands")
+@misoperation("nothing to do; no pod was restarted; 3 nodes of 3.2.90", stage="hands")
 def the_lock_deleted(stage: Stage) -> None:
     """Delete the Lease while there is no run."""
     stage.run_kubectl("delete", "lease", f"{NAME}-lock")
@@ -96,7 +96,7 @@ def the_statefulset_deleted_pods_left(stage: Stage) -> None:
     repair_and_note_restarts(stage)
 
 
-@misoperation("done; the same cluster id; 3 nodes of 3.2.1", stage="hands", disturbs=True)
+@misoperation("done; the same cluster id; 3 nodes of 3.2.90", stage="hands", disturbs=True)
 def the_statefulset_deleted(stage: Stage) -> None:
     """Delete the StatefulSet with its pods."""
     stage.run_kubectl("delete", "statefulset", NAME)
@@ -106,7 +106,7 @@ def the_statefulset_deleted(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("done; 4 nodes of 3.2.1; done; 3 nodes of 3.2.1", stage="hands")
+@misoperation("done; 4 nodes of 3.2.90; done; 3 nodes of 3.2.90", stage="hands")
 def labels_of_claims_and_volumes_removed(stage: Stage) -> None:
     """Remove the labels of claims and volumes; then add a node and remove it."""
     labels = (f"{INSTANCE}-", "app.kubernetes.io/name-")
@@ -117,7 +117,7 @@ def labels_of_claims_and_volumes_removed(stage: Stage) -> None:
     stage.asks_and_looks(replicas="3")
 
 
-@misoperation("done; 3 nodes of 3.2.1", stage="hands", disturbs=True)
+@misoperation("done; 3 nodes of 3.2.90", stage="hands", disturbs=True)
 def a_pod_s_labels_edited(stage: Stage) -> None:
     """Change a pod's label, so that Services and the StatefulSet ignore the pod while its name is in use."""
     stage.run_kubectl("label", "pod", f"{NAME}-1", f"{INSTANCE}=somebody", "--overwrite")
@@ -125,7 +125,7 @@ def a_pod_s_labels_edited(stage: Stage) -> None:
 
 
 @misoperation(
-    "refused: foreign_object; 3 nodes of 3.2.1",
+    "refused: foreign_object; 3 nodes of 3.2.90",
     stage="hands",
     human="only a person can say whose a relabelled Service is",
 )
@@ -136,14 +136,14 @@ def a_service_s_labels_edited(stage: Stage) -> None:
     stage.run_kubectl("label", "service", f"{NAME}-public", f"{INSTANCE}={NAME}", "--overwrite")  # as a person would
 
 
-@misoperation("done; 3 nodes of 3.2.1", "nothing to do; 3 nodes of 3.2.1", stage="hands", disturbs=True)
+@misoperation("done; 3 nodes of 3.2.90", "nothing to do; 3 nodes of 3.2.90", stage="hands", disturbs=True)
 def two_pods_killed(stage: Stage) -> None:
     """Force-delete two of three pods at once."""
     stage.run_kubectl("delete", "pod", f"{NAME}-1", f"{NAME}-2", "--force", "--grace-period=0")
     stage.asks_and_looks()
 
 
-@misoperation("done; 3 nodes of 3.2.1", "nothing to do; 3 nodes of 3.2.1", stage="hands")
+@misoperation("done; 3 nodes of 3.2.90", "nothing to do; 3 nodes of 3.2.90", stage="hands")
 def a_volume_deleted(stage: Stage) -> None:
     """Delete a volume in use: it stays, Terminating, as long as its claim does."""
     stage.run_kubectl("delete", "persistentvolume", f"{stage.place.namespace}.{NAME}-2", "--wait=false")

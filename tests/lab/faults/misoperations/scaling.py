@@ -24,7 +24,7 @@ def begin_decommission(stage: Stage) -> None:
     )
 
 
-@misoperation("unfinished; done; 3 nodes of 3.2.1", stage="scaling")
+@misoperation("unfinished; done; 3 nodes of 3.2.90", stage="scaling")
 def further_down_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for three."""
     begin_decommission(stage)
@@ -32,7 +32,7 @@ def further_down_while_one_leaves(stage: Stage) -> None:
     stage.asks_and_looks(replicas="3")
 
 
-@misoperation("unfinished; done; node 5 as before; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("unfinished; done; node 5 as before; 5 nodes of 3.2.90", stage="scaling")
 def back_up_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for five again."""
     before = stage.node(4)["id"]
@@ -42,7 +42,7 @@ def back_up_while_one_leaves(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("unfinished; done; 6 nodes of 3.2.1", stage="scaling")
+@misoperation("unfinished; done; 6 nodes of 3.2.90", stage="scaling")
 def further_up_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for six."""
     begin_decommission(stage)
@@ -61,7 +61,7 @@ def upgrade_job_while_one_leaves(stage: Stage) -> None:
     stage.asks(image=UPGRADE_IMAGE, operations=["upgrade"])
 
 
-@misoperation("unfinished; done; 4 nodes of 3.2.2", stage="scaling")
+@misoperation("unfinished; done; 4 nodes of 3.2.91", stage="scaling")
 def upgrade_while_one_leaves(stage: Stage) -> None:
     """While the fifth node leaves, ask for another image without giving the number of nodes."""
     begin_decommission(stage)
@@ -69,7 +69,7 @@ def upgrade_while_one_leaves(stage: Stage) -> None:
     stage.asks_and_looks(image=UPGRADE_IMAGE)
 
 
-@misoperation("unfinished; unfinished; done; 4 nodes of 3.2.1", stage="scaling")
+@misoperation("unfinished; unfinished; done; 4 nodes of 3.2.90", stage="scaling")
 def stop_and_go_on(stage: Stage) -> None:
     """Stop a scale-in by its time limit twice, and let the third run complete it."""
     begin_decommission(stage)
@@ -78,7 +78,7 @@ def stop_and_go_on(stage: Stage) -> None:
     stage.asks_and_looks(replicas="4")
 
 
-@misoperation("stopped: locked; unfinished; done; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("stopped: locked; unfinished; done; 5 nodes of 3.2.90", stage="scaling")
 def decommission_beside_a_scale_in(stage: Stage) -> None:
     """While a run scales in, decommission another node with kaiwudb_node_decommission."""
     stage.stuck(True)
@@ -89,7 +89,7 @@ def decommission_beside_a_scale_in(stage: Stage) -> None:
     stage.asks_and_looks(replicas="5")
 
 
-@misoperation("stalled after it began; done; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("stalled after it began; done; 5 nodes of 3.2.90", stage="scaling")
 def a_decommission_that_stalls(stage: Stage) -> None:
     """Scale in, but no data moves off the node and the run gives up; then ask for the old number."""
     stage.stuck(True)
@@ -120,7 +120,7 @@ def decommission_with_a_dead_node(stage: Stage) -> None:
     stage.decommission("2")
 
 
-@misoperation("done; refused: paused; done; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("done; refused: paused; done; 5 nodes of 3.2.90", stage="scaling")
 def decommission_on_a_paused_cluster(stage: Stage) -> None:
     """Mark the cluster as paused and decommission a node with kaiwudb_node_decommission."""
     stage.asks(paused="true")
@@ -128,7 +128,7 @@ def decommission_on_a_paused_cluster(stage: Stage) -> None:
     stage.asks_and_looks(paused="false")
 
 
-@misoperation("refused: ranges_underreplicated; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("refused: ranges_underreplicated; 5 nodes of 3.2.90", stage="scaling")
 def scale_in_with_a_range_that_lacks_a_replica(stage: Stage) -> None:
     """Ask for four nodes while a range has only two replicas and gets no third."""
     found = stage.query("SELECT range_id, replicas FROM kwdb_internal.ranges_no_leases WHERE table_name = 't00'")
@@ -138,14 +138,14 @@ def scale_in_with_a_range_that_lacks_a_replica(stage: Stage) -> None:
     stage.asks_and_looks(replicas="4")
 
 
-@misoperation("refused: jobs_running; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("refused: jobs_running; 5 nodes of 3.2.90", stage="scaling")
 def scale_in_during_a_schema_change(stage: Stage) -> None:
     """Ask for four nodes during a schema change."""
     stage.query("SET CLUSTER SETTING lab.running_job = 'SCHEMA CHANGE'")
     stage.asks_and_looks(replicas="4")
 
 
-@misoperation("refused: zone_constraints; 5 nodes of 3.2.1; done; 4 nodes of 3.2.1", stage="scaling")
+@misoperation("refused: zone_constraints; 5 nodes of 3.2.90; done; 4 nodes of 3.2.90", stage="scaling")
 def scale_in_a_node_that_a_zone_needs(stage: Stage) -> None:
     """Ask for four nodes although a zone requires replicas on the fifth; delete the zone and ask again."""
     region = f"[+region=NODE{stage.node(4)['id']}]"
@@ -157,7 +157,7 @@ def scale_in_a_node_that_a_zone_needs(stage: Stage) -> None:
     stage.asks_and_looks(replicas="4")
 
 
-@misoperation("done; done; 5 nodes of 3.2.1; 5 replicas again", stage="scaling")
+@misoperation("done; done; 5 nodes of 3.2.90; 5 replicas again", stage="scaling")
 def scale_in_with_a_zone_as_wide_as_the_cluster(stage: Stage) -> None:
     """Ask for four nodes, and then for five again, while a table has five replicas."""
     stage.query("ALTER TABLE workload.t00 CONFIGURE ZONE USING num_replicas = 5")
@@ -169,7 +169,7 @@ def scale_in_with_a_zone_as_wide_as_the_cluster(stage: Stage) -> None:
         stage.query("ALTER TABLE workload.t00 CONFIGURE ZONE DISCARD")
 
 
-@misoperation("done; nothing to do; done; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("done; nothing to do; done; 5 nodes of 3.2.90", stage="scaling")
 def decommission_one_node_twice(stage: Stage) -> None:
     """Decommission the fifth node twice, then recommission it."""
     stage.decommission("4")
@@ -179,8 +179,8 @@ def decommission_one_node_twice(stage: Stage) -> None:
 
 
 @misoperation(
-    "done; refused: nodes_settled; done; 5 nodes of 3.2.1",
-    "done; refused: nodes_needed; done; 5 nodes of 3.2.1",
+    "done; refused: nodes_settled; done; 5 nodes of 3.2.90",
+    "done; refused: nodes_needed; done; 5 nodes of 3.2.90",
     stage="scaling",
 )
 def decommission_not_the_highest(stage: Stage) -> None:
@@ -191,7 +191,7 @@ def decommission_not_the_highest(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("done; nothing to do; refused: node_gone; 4 nodes of 3.2.1", stage="scaling")
+@misoperation("done; nothing to do; refused: node_gone; 4 nodes of 3.2.90", stage="scaling")
 def decommission_a_node_of_the_past(stage: Stage) -> None:
     """Decommission a node that has left, by its id, and try to recommission it."""
     old = stage.node(4)["id"]
@@ -201,7 +201,7 @@ def decommission_a_node_of_the_past(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("leaving; done; nothing to do; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("leaving; done; nothing to do; 5 nodes of 3.2.90", stage="scaling")
 def decommission_by_hand(stage: Stage) -> None:
     """Run `node decommission` for the fifth node by hand. A run that asks for five makes it active again."""
     row = stage.node(4)
@@ -213,7 +213,7 @@ def decommission_by_hand(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("done; 5 nodes of 3.2.1", stage="scaling")
+@misoperation("done; 5 nodes of 3.2.90", stage="scaling")
 def grown_by_kubectl(stage: Stage) -> None:
     """Scale to six with kubectl; the next run still asks for five."""
     stage.run_kubectl("scale", "statefulset", NAME, "--replicas=6")
@@ -221,7 +221,7 @@ def grown_by_kubectl(stage: Stage) -> None:
     stage.asks_and_looks(replicas="5")
 
 
-@misoperation("done; whose store it is, is noted; nothing to do; 6 nodes of 3.2.1", stage="scaling")
+@misoperation("done; whose store it is, is noted; nothing to do; 6 nodes of 3.2.90", stage="scaling")
 def grown_by_kubectl_and_wanted(stage: Stage) -> None:
     """Scale to six with kubectl; the next run also asks for six."""
     stage.run_kubectl("scale", "statefulset", NAME, "--replicas=6")
@@ -237,7 +237,7 @@ def _shrink_with_kubectl(stage: Stage, replicas: int) -> None:
     until("the pods are gone", lambda: len(stage.place.pods(NAME)) == replicas, 90)
 
 
-@misoperation("done; node 5 as before; 5 nodes of 3.2.1", stage="scaling", disturbs=True)
+@misoperation("done; node 5 as before; 5 nodes of 3.2.90", stage="scaling", disturbs=True)
 def shrunk_by_kubectl(stage: Stage) -> None:
     """Scale to four with kubectl, without a decommissioning; the next run still asks for five."""
     old = stage.node(4)["id"]
@@ -247,7 +247,7 @@ def shrunk_by_kubectl(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("done; the node that went holds nothing; 4 nodes of 3.2.1", stage="scaling", disturbs=True)
+@misoperation("done; the node that went holds nothing; 4 nodes of 3.2.90", stage="scaling", disturbs=True)
 def shrunk_by_kubectl_and_wanted(stage: Stage) -> None:
     """Scale to four with kubectl, without a decommissioning; the next run also asks for four."""
     old = stage.node(4)["id"]
@@ -257,21 +257,21 @@ def shrunk_by_kubectl_and_wanted(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("done; 5 nodes of 3.2.1", stage="scaling", disturbs=True)
+@misoperation("done; 5 nodes of 3.2.90", stage="scaling", disturbs=True)
 def shrunk_to_two_by_kubectl(stage: Stage) -> None:
     """Scale from five to two with kubectl; the next run asks for five."""
     _shrink_with_kubectl(stage, 2)
     stage.asks_and_looks(replicas="5")
 
 
-@misoperation("done; 5 nodes of 3.2.1", stage="scaling", disturbs=True)
+@misoperation("done; 5 nodes of 3.2.90", stage="scaling", disturbs=True)
 def shrunk_to_none_by_kubectl(stage: Stage) -> None:
     """Scale to 0 with kubectl; the next run asks for five."""
     _shrink_with_kubectl(stage, 0)
     stage.asks_and_looks(replicas="5")
 
 
-@misoperation("stopped: lock_lost; done; 4 nodes of 3.2.1", "done; nothing to do; 4 nodes of 3.2.1", stage="scaling")
+@misoperation("stopped: lock_lost; done; 4 nodes of 3.2.90", "done; nothing to do; 4 nodes of 3.2.90", stage="scaling")
 def the_lock_deleted_under_a_run(stage: Stage) -> None:
     """Delete the Lease of a run that is scaling in."""
     stage.stuck(True)

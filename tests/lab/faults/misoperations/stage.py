@@ -257,7 +257,7 @@ class Stage:
         return self.look().whole
 
     def state(self) -> str:
-        """Describe the cluster, such as `3 nodes of 3.2.1`, or how its views differ."""
+        """Describe the cluster, such as `3 nodes of 3.2.90`, or how its views differ."""
         return self.look().text
 
     def sound(self) -> bool:

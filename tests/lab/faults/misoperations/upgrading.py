@@ -26,7 +26,7 @@ def upgrade_first_pod(stage: Stage) -> None:
     assert [image_of(stage, ordinal) for ordinal in range(3)] == [IMAGE] * 3
 
 
-@misoperation("unfinished; done; 4 nodes of 3.2.1", stage="upgrading")
+@misoperation("unfinished; done; 4 nodes of 3.2.90", stage="upgrading")
 def the_old_image_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for the old image."""
     upgrade_first_pod(stage)
@@ -34,8 +34,8 @@ def the_old_image_in_the_middle(stage: Stage) -> None:
 
 
 @misoperation(
-    "unfinished; stopped: container_crash; done; 4 nodes of 3.2.1",
-    "unfinished; refused: ranges_underreplicated; done; 4 nodes of 3.2.1",
+    "unfinished; stopped: container_crash; done; 4 nodes of 3.2.90",
+    "unfinished; refused: ranges_underreplicated; done; 4 nodes of 3.2.90",
     stage="upgrading",
     disturbs=True,
 )
@@ -46,7 +46,7 @@ def another_image_in_the_middle(stage: Stage) -> None:
     stage.asks_and_looks(image=IMAGE)
 
 
-@misoperation("unfinished; stopped: image_pull; done; 4 nodes of 3.2.2", stage="upgrading")
+@misoperation("unfinished; stopped: image_pull; done; 4 nodes of 3.2.91", stage="upgrading")
 def an_image_that_is_nowhere_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for an image that does not exist; then for the first one again."""
     upgrade_first_pod(stage)
@@ -54,27 +54,27 @@ def an_image_that_is_nowhere_in_the_middle(stage: Stage) -> None:
     stage.asks_and_looks(image=UPGRADE_IMAGE)
 
 
-@misoperation("stopped: image_pull; done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
+@misoperation("stopped: image_pull; done; 4 nodes of 3.2.90", stage="upgrading", disturbs=True)
 def an_image_that_is_nowhere_unproven(stage: Stage) -> None:
     """Ask for an image that does not exist, without the test pull before the upgrade; then for the old one."""
     stage.asks(image=NONE, pre_pull="false")
     stage.asks_and_looks(image=IMAGE)
 
 
-@misoperation("done; 5 nodes of 3.2.2", stage="upgrading")
+@misoperation("done; 5 nodes of 3.2.91", stage="upgrading")
 def image_and_more_nodes_together(stage: Stage) -> None:
     """Ask for another image and one more node in the same run."""
     stage.asks_and_looks(image=UPGRADE_IMAGE, replicas="5")
 
 
-@misoperation("done; 3 nodes of 3.2.2", stage="upgrading")
+@misoperation("done; 3 nodes of 3.2.91", stage="upgrading")
 def image_and_fewer_nodes_together(stage: Stage) -> None:
     """Ask for another image and one node fewer in the same run."""
     stage.asks_and_looks(image=UPGRADE_IMAGE, replicas="3")
 
 
 @misoperation(
-    "stopped: locked; done; 4 nodes of 3.2.2", "stopped: rollout_idle; done; 4 nodes of 3.2.2", stage="upgrading"
+    "stopped: locked; done; 4 nodes of 3.2.91", "stopped: rollout_idle; done; 4 nodes of 3.2.91", stage="upgrading"
 )
 def two_runs_at_once(stage: Stage) -> None:
     """Start an upgrade, and in another window a scale-in."""
@@ -93,21 +93,21 @@ def scale_in_in_the_middle(stage: Stage) -> None:
     stage.asks(image=None, replicas="3", operations=["scale_in"])
 
 
-@misoperation("unfinished; done; 5 nodes of 3.2.2", stage="upgrading")
+@misoperation("unfinished; done; 5 nodes of 3.2.91", stage="upgrading")
 def more_nodes_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, ask for a fifth node and name no image."""
     upgrade_first_pod(stage)
     stage.asks_and_looks(image=None, replicas="5")
 
 
-@misoperation("unfinished; done; 4 nodes of 3.2.2", stage="upgrading")
+@misoperation("unfinished; done; 4 nodes of 3.2.91", stage="upgrading")
 def the_image_forgotten_in_the_middle(stage: Stage) -> None:
     """Half-way through an upgrade, run again and name no image."""
     upgrade_first_pod(stage)
     stage.asks_and_looks(image=None)
 
 
-@misoperation("held; done; every pod is new; 4 nodes of 3.2.2", stage="upgrading")
+@misoperation("held; done; every pod is new; 4 nodes of 3.2.91", stage="upgrading")
 def restart_in_the_middle(stage: Stage) -> None:
     """Hold an upgrade after one pod, then ask for a rolling restart."""
     before = stage.place.uids(NAME)
@@ -137,7 +137,7 @@ def upgrade_with_a_dead_node(stage: Stage) -> None:
     stage.sees("no pod was touched", lambda: stage.place.uids(NAME) == before)
 
 
-@misoperation("done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
+@misoperation("done; 4 nodes of 3.2.90", stage="upgrading", disturbs=True)
 def the_image_of_one_pod_edited(stage: Stage) -> None:
     """Set the image of one pod with kubectl to one that does not exist; the next run asks for the old one."""
     stage.run_kubectl("set", "image", f"pod/{NAME}-1", f"kaiwudb={NONE}")
@@ -145,7 +145,7 @@ def the_image_of_one_pod_edited(stage: Stage) -> None:
     stage.asks_and_looks(image=IMAGE)
 
 
-@misoperation("done; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
+@misoperation("done; 4 nodes of 3.2.90", stage="upgrading", disturbs=True)
 def upgraded_by_kubectl(stage: Stage) -> None:
     """Set the StatefulSet's image with kubectl; the next run asks for the old one."""
     stage.run_kubectl("set", "image", f"statefulset/{NAME}", f"kaiwudb={UPGRADE_IMAGE}")
@@ -153,7 +153,7 @@ def upgraded_by_kubectl(stage: Stage) -> None:
     stage.asks_and_looks(image=IMAGE)
 
 
-@misoperation("done; 4 nodes of 3.2.1", "nothing to do; 4 nodes of 3.2.1", stage="upgrading", disturbs=True)
+@misoperation("done; 4 nodes of 3.2.90", "nothing to do; 4 nodes of 3.2.90", stage="upgrading", disturbs=True)
 def restarted_by_kubectl(stage: Stage) -> None:
     """Restart the StatefulSet with kubectl; a run during the restart asks for the old state."""
     before = stage.place.uids(NAME)
@@ -162,7 +162,7 @@ def restarted_by_kubectl(stage: Stage) -> None:
     stage.asks_and_looks(image=IMAGE)
 
 
-@misoperation("done; 4 nodes of 3.2.2", stage="upgrading", disturbs=True)
+@misoperation("done; 4 nodes of 3.2.91", stage="upgrading", disturbs=True)
 def a_pod_killed_in_the_middle(stage: Stage) -> None:
     """Force-delete the pod that an upgrade has just replaced."""
     working = stage.begins(image=UPGRADE_IMAGE)
@@ -172,7 +172,7 @@ def a_pod_killed_in_the_middle(stage: Stage) -> None:
     stage.note_state()
 
 
-@misoperation("done; 4 nodes of 3.2.2", stage="upgrading")
+@misoperation("done; 4 nodes of 3.2.91", stage="upgrading")
 def update_strategy_edited(stage: Stage) -> None:
     """Set the StatefulSet's update strategy to OnDelete with kubectl; then ask for another image."""
     patch = '--patch={"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}}}'

@@ -23,7 +23,7 @@ from ...context.countdown import Countdown
 from ...context.waiting import wait_until_done
 from ...plan.restart_batches import choose_pods_to_restart_together
 from ...plan.step import RestartStep
-from ...state import pods, revisions, verdict
+from ...state import pods, releases, revisions, verdict
 from ...state.not_serving import explain_pod_outage
 from ...state.pods import find_database_container, is_pod_ready, is_within_grace_period
 from .. import health
@@ -246,6 +246,9 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
             statefulset.delete_pod(ctx, live_pod)
             return verdict.Verdict(False, f"pod {pod} differs from the template and is replaced", pod=pod)
     serving = health.check_nodes_live(ctx, [pod]) if readiness.done else readiness
+    if not serving.done and releases.is_upgrade_stuck(ctx.observed):  # it cannot serve while the old pods crash
+        crashing = releases.list_pods_crashing_beside_new_release(ctx.observed)[0]
+        return pods.check_pod_ready(ctx.observed.pods[crashing], crashing)
     if not serving.done:
         return serving
     node, image_version = ctx.observed.database_node_of(pod), profiles.parse_image_version(ctx.spec.image)

@@ -21,10 +21,11 @@ from ...plan.step import RestartStep
 from ...spec import diff, pod_template
 from ...spec.allowed_values import parse_option
 from ...spec.options import BY_NAME
+from ...state import releases
 from ...state.look import list_objects_if_allowed
 from ...state.pods import find_database_container, is_being_deleted
 from ...state.volumes import is_unpinned_host_path
-from . import pod_places, statefulset, way_back
+from . import pod_places, release_gates, statefulset
 
 if t.TYPE_CHECKING:
     from ...._common.types import Object
@@ -44,7 +45,7 @@ def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
         return []
     ending = [pod for pod in outdated if is_written and is_being_deleted(ctx.observed.pods.get(pod))]
     if all(pod in ending or ctx.observed.is_certainly_down(pod) for pod in outdated):
-        return [*check_version_change_allowed(ctx), *check_image_pulled(ctx, step)]
+        return [*check_version_change_allowed(ctx, step), *check_image_pulled(ctx, step)]
     gates = disruption.check_before_pod_restart(ctx.observed, ctx.read_health())
     if not gates[0].holds:  # no database node answers
         return gates
@@ -53,7 +54,7 @@ def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
         check_pods_could_start_again(ctx, step, batch if is_written else (*batch, *step.later_pods)),
         # With a single copy of the data, nothing could replace what a pod does not find again.
         *(() if ctx.spec.is_replicated else (check_data_reachable_from_any_node(ctx),)),
-        *check_version_change_allowed(ctx),
+        *check_version_change_allowed(ctx, step),
         *check_image_pulled(ctx, step),
         *check_no_unrequested_template_changes(ctx, step),
     ]
@@ -110,22 +111,22 @@ def check_image_pulled(ctx: Context, step: RestartStep) -> list[Gate]:
     return [Gate("image_pullable", f"{len(nodes) - len(missing)} of {len(nodes)}", "all", not missing, cause)]
 
 
-def check_version_change_allowed(ctx: Context) -> list[Gate]:
+def check_version_change_allowed(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that check whether the running releases may be upgraded or downgraded to the requested one."""
-    target = way_back.find_image_version(ctx, ctx.spec.image)
-    sources: set[profiles.Version | None] = {*way_back.running_versions(ctx)} or {
+    target = releases.find_release_of_image(ctx.observed, ctx.spec.image)
+    sources: set[profiles.Version | None] = {*releases.running_releases(ctx.observed)} or {
         profiles.parse_image_version(find_database_container(pod)["image"]) for pod in ctx.observed.pods.values()
     }
     changes = [(source, profiles.check_version_change(ctx.profile, source, target)) for source in sources or {None}]
     # If one change is forbidden, it decides. Otherwise one that has conditions does.
     source, path = max(changes, key=lambda item: (not item[1].allowed, bool(item[1].needs or item[1].downgrade)))
-    versions = "→".join(way_back.format_version(version) or "unknown" for version in (source, target))
+    versions = "→".join(releases.format_version(version) or "unknown" for version in (source, target))
     gates = [Gate("version_path", versions, path.why, path.allowed, f"{versions}: {path.why}.")]
-    gates += [_check_required_setting(ctx, need) for need in path.needs]
+    if not releases.is_upgrade_stuck(ctx.observed):  # else the upgrade has passed this gate when it began
+        gates += [_check_required_setting(ctx, need) for need in path.needs]
     if path.downgrade:
         gates += _check_column_types_readable(ctx, profiles.list_unreadable_column_types(ctx.profile, source, target))
-    if path.allowed:
-        gates += way_back.check_time_series_readable(ctx, ctx.spec.image)
+    gates += release_gates.check_releases_before_step(ctx, step)
     if path.allowed and path.downgrade and (max_version := profiles.find_newest_cluster_version(ctx.profile, target)):
         gates.append(_check_cluster_version_supported(ctx, max_version))
     return gates

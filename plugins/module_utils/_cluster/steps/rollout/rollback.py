@@ -12,7 +12,7 @@ from ...spec.allowed_values import parse_option
 from ...spec.options import OPTIONS
 from ...spec.spec import Spec
 from ...state.journal import INTERRUPTING_OPERATIONS, UNFINISHED_OUTCOMES
-from . import way_back
+from . import release_gates
 
 if t.TYPE_CHECKING:
     from ...._common.errors import TaskError
@@ -72,7 +72,7 @@ def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Sp
     is_failed_restart = step.kind_properties.restarts_pods and step.pod and error.reason in ROLLBACK_REASONS
     if ctx.spec.on_failure != "rollback" or not is_failed_restart or not origin or journal.operation.undoing:
         return None
-    if obstacle := way_back.explain_impossible_rollback(ctx, origin["image"]):
+    if obstacle := release_gates.explain_impossible_rollback(ctx, origin["image"]):
         error.add_remedy(f"Correct the cause and run the upgrade again. It was not rolled back: {obstacle}")
         return None
     ctx.report_progress(f"{step.id} failed ({error.reason}): rolling back to {origin['image']}")

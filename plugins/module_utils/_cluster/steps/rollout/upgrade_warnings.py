@@ -9,38 +9,45 @@ import typing as t
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
-from . import way_back
+from ...._engine.release_pairs import Ability, is_proven
+from ...state import releases
+from . import release_gates
 
 if t.TYPE_CHECKING:
     from ...._engine.profiles import Version
     from ...context.context import Context
+    from ...plan.plan import Plan
 
 
-def list_upgrade_warnings(ctx: Context) -> tuple[str, ...]:
+def list_upgrade_warnings(ctx: Context, plan: Plan) -> tuple[str, ...]:
     """Return warnings about what to do before or after the upgrade."""
-    oldest, target = min(way_back.running_versions(ctx), default=None), way_back.find_image_version(ctx, ctx.spec.image)
-    return (*_warn_of_impossible_rollback(ctx, oldest, target), *_warn_of_reinterpreted_settings(ctx, oldest, target))
+    oldest = min(releases.running_releases(ctx.observed), default=None)
+    target = releases.find_release_of_image(ctx.observed, ctx.spec.image)
+    return (*_warn_of_time_series(ctx, plan, oldest, target), *_warn_of_reinterpreted_settings(ctx, oldest, target))
 
 
-def _warn_of_impossible_rollback(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
-    """Return a warning if the upgrade cannot be undone, because it changes the files of time series."""
-    if not profiles.list_unreadable_series_formats(ctx.profile, target, oldest):
+def _warn_of_time_series(ctx: Context, plan: Plan, oldest: Version | None, target: Version | None) -> list[str]:
+    """Return a warning if time series keep the upgrade from being undone, or may get it refused later in the run."""
+    if oldest is None or not ctx.profile.has_time_series:
         return []
-    try:
-        tables = way_back.read_time_series_table_names(ctx)
-    except EngineError:
-        return []  # the gates report this error
-    old_release, new_release = way_back.format_version(oldest), way_back.format_version(target)
+    if target and (target <= oldest or is_proven(Ability.GO_BACK, oldest, target)):
+        return []
+    if not (tables := release_gates.find_time_series(ctx)):
+        return []
+    new_release = releases.format_version(target) or ctx.spec.image
     warning = (
-        f"The upgrade from {old_release} to {new_release} cannot be undone once a node has run {new_release}, because "
-        f"it changes the files of time series ({way_back.format_table_names(tables)}). Make a backup first."
+        f"The upgrade from {releases.format_version(oldest)} to {new_release} cannot be undone once a node has run it, "
+        f"because {release_gates.describe_time_series(tables)}. Make a backup first."
     )
-    if ctx.spec.pause_after:
-        warning += " While nodes of both releases run, queries on time series can fail: complete the upgrade soon."
     if ctx.spec.on_failure == "rollback":
         option = user_option_name("on_failure")
         warning += f" So {option}=rollback only undoes it if the new release has not started anywhere."
-    return [warning] if tables else []
+    if any(release_gates.is_release_unknown_until_pulled(ctx, step) for step in plan.steps):
+        warning += (
+            " The image's name does not tell its release. Step prepull asks the image, and the run refuses before the "
+            "first restart if that release needs an offline upgrade or is an older one."
+        )
+    return [warning]
 
 
 def _warn_of_reinterpreted_settings(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
@@ -52,7 +59,7 @@ def _warn_of_reinterpreted_settings(ctx: Context, oldest: Version | None, target
         except EngineError:
             continue
         if any(row["value"] == change.value for row in rows):
-            release, option = way_back.format_version(change.since), user_option_name("settings")
+            release, option = releases.format_version(change.since), user_option_name("settings")
             problem = f"{change.setting} is {change.value}. From {release} on {change.new_value} means the same"
             warnings.append(f"{problem}: set it after the upgrade, also in {option}.")
     return warnings

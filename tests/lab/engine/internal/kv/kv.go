@@ -37,6 +37,9 @@ const Any = ^uint64(0)
 // Closed is the key that ends a range for good: whatever else is written from then on is a conflict. Its past stays.
 const Closed = "\x01"
 
+// NewRows is the key that goes with every write of a time series in the format of 3.2.2 and later.
+const NewRows = "\x02"
+
 // HistoryKept is for how long the past can be read. The product keeps it for 25 hours.
 const HistoryKept = 5 * time.Minute
 

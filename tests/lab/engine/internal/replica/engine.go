@@ -111,6 +111,7 @@ func Open(db *bolt.DB, self int, send Sender, onChange func(), fatal func(error)
 	if err != nil {
 		return nil, err
 	}
+	e.dropUnreadableRows()
 	go e.loop()
 	return e, nil
 }

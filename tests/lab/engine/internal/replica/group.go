@@ -158,6 +158,9 @@ func (g *group) applyEntry(entry *pb.Entry) error {
 		if err != nil {
 			return err
 		}
+		if err := checkFormat(c); err != nil {
+			return err
+		}
 		_, again := g.state.results[c.id]
 		res, touched := g.state.apply(entry.GetIndex(), c)
 		for _, k := range touched {

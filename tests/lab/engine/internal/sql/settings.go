@@ -55,6 +55,7 @@ var clusterSettings = []clusterSetting{
 	{"sql.stats.automatic_collection.enabled", "b", "true", "automatic statistics collection mode"},
 	{isolationSetting, "s", "SERIALIZABLE", "default cluster transactions isolation"},
 	{"ts.raft_log.sync_period", "d", "0s", "the period of syncing the raft log of time series ranges"},
+	{"ts.wal.wal_level", "i", "2", "ts WAL level, default 2(flush)"},
 	{"version", "m", "", "set the active cluster version in the format '<major>.<minor>'"},
 }
 

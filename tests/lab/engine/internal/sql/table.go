@@ -113,7 +113,7 @@ func (c *tableCache) snapshot(ctx context.Context, t *tableDesc, gone func(conte
 
 // apply is idempotent and ignores what is older than what is there, so overlapping deltas do no harm.
 func (ct *cachedTable) apply(t *tableDesc, e kv.Entry) error {
-	if e.Version <= ct.version && ct.version > 0 {
+	if e.Key == kv.NewRows || e.Version <= ct.version && ct.version > 0 {
 		return nil
 	}
 	if strings.HasPrefix(e.Key, "u") {

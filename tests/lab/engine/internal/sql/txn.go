@@ -13,6 +13,7 @@ import (
 	"github.com/auxten/postgresql-parser/pkg/sql/pgwire/pgerror"
 	"github.com/auxten/postgresql-parser/pkg/sql/sem/tree"
 
+	"kwdbstandin/internal/build"
 	"kwdbstandin/internal/kv"
 )
 
@@ -207,6 +208,9 @@ func (t *txn) commit(ctx context.Context) error {
 	for id, tt := range t.tables {
 		if len(tt.pending) == 0 {
 			continue
+		}
+		if tt.desc.Series != nil && build.NewRows() {
+			tt.write(kv.NewRows, []byte{1}, kv.Any)
 		}
 		err := commitRange(ctx, t.srv.store, id, slices.Collect(maps.Values(tt.pending)), t.srv.cat.dropped(tt.desc))
 		if errors.Is(err, kv.ErrConflict) && !t.explicit {

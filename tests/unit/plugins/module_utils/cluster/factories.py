@@ -386,6 +386,9 @@ class Engine:
             raise EngineError("hung", "did not answer", name, "sql")
         return self.ids[name]
 
+    def run_query(self, _statement: str) -> list[Any]:
+        return []
+
     def run_queries(self, *statements: str) -> list[Any]:
         self.asked += statements
         names = [

@@ -67,7 +67,9 @@ class Client:
         self.event_list: list[Object] = []
         self.log_text = {True: "", False: ""}
         self.on_create: Callable[[Object], Object] = lambda obj: obj
-        self.on_exec: Callable[[str, list[str]], ExecResult] = lambda _pod, _argv: ExecResult(0, "", "")
+        self.on_exec: Callable[[str, list[str]], ExecResult] = lambda _pod, argv: ExecResult(
+            0, "nothing\n" * ("sql" in argv), ""
+        )
         for item in objects:
             self.put(item)
 

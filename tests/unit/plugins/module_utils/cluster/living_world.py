@@ -18,6 +18,8 @@ from .world import NAMES, World
 
 Object = dict[str, Any]
 BROKEN = "kwdb/kwdb:3.2.9"  # an image that reports its version, but whose database crashes
+# While devices write, nodes of the first release crash beside one of the second.
+BEFORE_NEW_ROWS, NEW_ROWS = "kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2"
 # The attributes that are saved with the objects. The fixtures of releases contain these names: do not rename them.
 KEPT = (
     "replicas", "version", "next_id", "beside", "settings", "stores", "modeless", "engine", "zone", "archived", "crashing", "stuck", "forgotten", "ranges",
@@ -40,6 +42,9 @@ class LivingWorld(World):
         self.initialized, self.provisions = True, False
         self.rights: set[str] | None = None
         self.domain = "cluster.local"
+        self.devices_write = False
+        self.poisoned: set[str] = set()  # uids of pods that crash because of rows of a newer release
+        self.builds: dict[str, str] = {}  # image -> its build, if its tag does not tell
         super().__init__(clock, replicas, workers)
         if empty:
             self.objects = {key: item for key, item in self.objects.items() if key[0] in ("Node", "Namespace")}
@@ -149,16 +154,21 @@ class LivingWorld(World):
     # ---- the engine
 
     def _cannot_serve(self, pod: Object, directory: str) -> bool:
-        broken = pod["spec"]["containers"][0]["image"] == BROKEN
+        image, uid = pod["spec"]["containers"][0]["image"], pod["metadata"]["uid"]
+        if self.devices_write and image == BEFORE_NEW_ROWS and NEW_ROWS in self.images():
+            self.poisoned.add(uid)
+        broken = image == BROKEN or uid in self.poisoned
         if broken:
             state = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off restarting failed container"}}
-            crashed = {"name": "kaiwudb", "image": BROKEN, "restartCount": 5, "state": state}
+            crashed = {"name": "kaiwudb", "image": image, "restartCount": 5, "state": state}
             pod["status"]["containerStatuses"] = [crashed]
-        return broken or not self.initialized or super()._cannot_serve(pod, directory)
+        lacks_majority = len(self.poisoned.intersection(self.uids().values())) * 2 >= self.replicas
+        return broken or lacks_majority or not self.initialized or super()._cannot_serve(pod, directory)
 
     def _build_version(self, ordinal: int) -> str:
         item = self._pod(ordinal)
-        return "V" + (item["spec"]["containers"][0]["image"].rpartition(":")[2] if item else "3.2.1")
+        image = item["spec"]["containers"][0]["image"] if item else BEFORE_NEW_ROWS
+        return self.builds.get(image) or "V" + image.rpartition(":")[2]
 
     def _answer_sql(self, statement: str, number: int) -> str:
         if "node_executable_version" in statement:
@@ -217,6 +227,8 @@ class LivingWorld(World):
         if dry_run or containers[0].get("name") != "pull":
             return super().create(obj, dry_run=dry_run)
         self._begin_request("writes", f"create Pod/{obj['metadata']['name']}")
+        if build := self.builds.get(containers[0]["image"]):
+            self.pod_logs[obj["metadata"]["name"]] = f"KaiwuDB Version:  {build}\n"
         stored = copied(self.put({**obj, "status": finished_status(container="pull")}))
         self._finish_request()
         return stored

@@ -144,6 +144,8 @@ class Engine:
     It records the node ids of each decommission command, and those that were recommissioned.
     """
 
+    profile = PROFILES["kwdb"]
+
     def __init__(self, left: int = 7) -> None:
         self.left, self.decommissioned, self.recommissioned = left, list[list[int]](), list[int]()
 
@@ -160,7 +162,7 @@ class Engine:
     def read_cluster_id(self, _pod: str) -> str:
         return ID
 
-    def run_query(self, _statement: str) -> list[Any]:
+    def run_query(self, _statement: str, _pod: str | None = None) -> list[Any]:
         return []
 
 
@@ -171,10 +173,14 @@ class Settings:
         past: The seconds since a setting was changed, C(default) if it never was, or C(broken) to let requests fail.
     """
 
+    profile = PROFILES["kwdb"]
+
     def __init__(self, values: dict[str, str], past: str | None = None) -> None:
         self.values, self.past, self.asked = values, past, list[str]()
 
-    def run_query(self, _statement: str) -> list[dict[str, str | None]]:
+    def run_query(self, statement: str, _pod: str | None = None) -> list[dict[str, str | None]]:
+        if "TS_RANGE" in statement or "kwdb_streams" in statement:
+            return []
         if self.past == "broken":
             raise EngineError("sql", "relation does not exist")
         return [] if self.past == "default" else [{"past": self.past}]

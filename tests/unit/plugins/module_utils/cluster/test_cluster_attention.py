@@ -33,6 +33,9 @@ END_MAINTENANCE = "maintain_node -e kaiwudb_kubernetes_node=w1 -e kaiwudb_mainte
         ({"time_series": [SILENT | {"newest": None}]}, [("warning", "table_empty", "")]),
         ({"time_series": [SILENT] * 6}, [*[("warning", "table_silent", "")] * 5, ("warning", "tables_silent", "")]),
         ({"backup": pages.BACKUP}, [("hint", "no_backup", "backup")]),
+        ({"streams": [{"name": "a", "trouble": None}, {"name": "b", "trouble": "it has failed"}]}, [("warning", "stream_stopped", "start")]),
+        ({"streams": [{"name": "b", "trouble": "a run stopped it"}], "journal": {"operation": {"name": "upgrade"}}}, []),
+        ({"cluster": {"upgrade_stuck": True, "image": "a:2"}}, [("bad", "upgrade_stuck", "upgrade -e kaiwudb_image=a:2")]),
     ],
 )  # fmt: skip
 def test_each_concern_has_a_severity_and_a_playbook(cluster_info, concerns):

@@ -16,7 +16,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
     select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import rollout
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReleaseVersionStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import (
+    ReleaseVersionStep,
+    RestartStep,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Job
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
@@ -51,10 +54,12 @@ from .factories import (
 from .runs import refused
 from .single_steps import THREE_ROWS, context_with_settings
 
+OFFLINE = RestartStep("full_stop/kw", "", "upgrade")
+
 
 def version_change_gates(state, image=NEW, **how):
     """Return the gates that check whether this cluster can change to the image."""
-    return restart_gates.check_version_change_allowed(context_with_settings(state, image=image, **how))
+    return restart_gates.check_version_change_allowed(context_with_settings(state, image=image, **how), OFFLINE)
 
 
 OLDER, NEWER = ("V3.1.0",) * 3, ("V3.3.0",) * 3
@@ -230,7 +235,7 @@ def test_age_of_a_required_setting_counts_from_the_first_check_if_the_database_d
     ctx = context_with_settings(cluster_with_builds(*OLDER), image=NEW, settings={PERIOD: "0s"}, setting_age="default")
     values = []
     for _turn in range(3):
-        values.append(restart_gates.check_version_change_allowed(ctx)[-1].value)
+        values.append(restart_gates.check_version_change_allowed(ctx, OFFLINE)[-1].value)
         clock.now += 150
     assert values == ["300 s left", "150 s left", "long enough"]
 
@@ -266,7 +271,7 @@ def test_version_gate_refuses_a_downgrade_if_a_table_uses_a_type_that_is_too_new
         return found
 
     ctx.engine.run_query = rows
-    refusing = [gate for gate in restart_gates.check_version_change_allowed(ctx) if not gate.holds]
+    refusing = [gate for gate in restart_gates.check_version_change_allowed(ctx, OFFLINE) if not gate.holds]
     assert [gate.name for gate in refusing] == (["version_path"] if sentence else [])
     assert sentence in "".join(gate.sentence for gate in refusing)
 

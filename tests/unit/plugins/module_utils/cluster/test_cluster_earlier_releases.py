@@ -64,8 +64,8 @@ STATES = list(read_recorded_states())
 def test_settled_cluster_of_an_earlier_release_needs_no_restart(release, objects, state, monkeypatch):
     """The first run only adds what the earlier release did not have.
 
-    These are a field of the PodDisruptionBudget, a database setting for the ranges of time series, and the connection
-    Secret for the first release 1.0.0.
+    Before 1.2.0, these are a field of the PodDisruptionBudget and a database setting for the ranges of time series.
+    The first release 1.0.0 also lacks the connection Secret.
     """
     world = restore_world(release, objects, state, monkeypatch)
     world.rights = None
@@ -73,7 +73,7 @@ def test_settled_cluster_of_an_earlier_release_needs_no_restart(release, objects
     assert (release == "1.0.0-9442649") is bool(made)
     before = world.uids()
     steps = run_story_command(world, Command())["steps"]
-    assert steps == ["repair/PodDisruptionBudget/kw-budget", *made, "spread"]
+    assert steps == (["repair/PodDisruptionBudget/kw-budget", *made, "spread"] if release < "1.2" else [])
     assert world.uids() == before and run_story_command(world, Command())["steps"] == []
 
 

@@ -53,6 +53,7 @@ GATES = {
     "finalize": (("engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"), ()),
     "stop": ((*HEALTH_GATES, "claims_kept", "rollout_idle", "place_kept"), ()),
     "start": (("claims_kept",), ()),
+    "scale_out": ((), ()),  # only for some releases
     "scale_in": (LEAVING, ("emptied",)),
     "decommission": (LEAVING, ()),
     "reclaim": ((*HEALTH_GATES, "place_kept"), ()),
@@ -180,7 +181,8 @@ def test_step_checks_exactly_the_gates_listed_for_its_kind(kind, clock, monkeypa
 
 
 def test_gate_catalog_has_exactly_the_gates_that_are_checked():
-    elsewhere = {"confirmed", "protected", "series_readable", "setting_lasts"}  # before a removal, or for some releases
+    # Before a removal, or for some releases.
+    elsewhere = {"confirmed", "protected", "rolling_proven", "series_readable", "setting_lasts"}
     assert {name for first, again in GATES.values() for name in first + again} | elsewhere == set(gate_catalog.BY_NAME)
 
 

@@ -14,6 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
     select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import MaintenanceStep, RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import maintenance
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import restart_gates
 
@@ -108,7 +109,8 @@ def test_restart_gates_let_only_a_crashing_pod_restart_while_the_engine_does_not
     pods = unready_pods()
     assert failing_gates(without_engine(live(pods=pods))) == ["engine_answers"]
     pods[2] = pod(2, ready=False, waiting=("CrashLoopBackOff", ""), restarts=5)
-    assert gate_names(gates_before(without_engine(live(pods=pods)))) == ["version_path"]
+    relational = replace(JOURNAL, operation=Operation(name="upgrade", has_series=False))
+    assert gate_names(gates_before(without_engine(live(pods=pods, journal=relational)))) == ["version_path"]
 
 
 def test_terminating_pod_needs_health_gates_until_the_new_template_is_written():

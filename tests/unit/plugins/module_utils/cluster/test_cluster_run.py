@@ -156,17 +156,17 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
     "create": ("create ×6, volume ×3, initialize", (126, 38, 13, 15)),
-    "scale_out": ("volume, scale_out", (70, 18, 11, 4)),
-    "scale_in": ("scale_in", (80, 10, 29, 0)),
-    "upgrade": ("prepull, upgrade ×3", (162, 21, 54, 22)),
-    "options": ("reconfigure ×3", (187, 13, 54, 30)),
+    "scale_out": ("volume, scale_out", (71, 18, 15, 4)),
+    "scale_in": ("scale_in", (80, 10, 32, 0)),
+    "upgrade": ("prepull, upgrade ×3", (162, 21, 68, 22)),
+    "options": ("reconfigure ×3", (187, 13, 59, 30)),
     "larger_volumes": ("template", (49, 10, 5, 0)),
-    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (125, 27, 50, 0)),
-    "drain": ("extend, cordon, evict", (57, 11, 24, 0)),
+    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (125, 27, 53, 0)),
+    "drain": ("extend, cordon, evict", (57, 11, 27, 0)),
     "decommission": ("decommission", (50, 6, 26, 0)),
     "pause": ("pause", (36, 4, 4, 0)),
     "settled": ("", (10, 0, 1, 0)),
-    "remove": ("remove ×5", (45, 22, 2, 0)),
+    "remove": ("remove ×5", (45, 22, 3, 0)),
 }
 
 
@@ -281,7 +281,7 @@ def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_numb
     world = LivingWorld(clock)
     error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
     assert format_step_summary(error.facts["steps"]) == "prepull, upgrade"
-    assert world.counts == {"reads": 144, "writes": 20, "execs": 27, "dry_runs": 10}
+    assert world.counts == {"reads": 145, "writes": 20, "execs": 39, "dry_runs": 10}
 
 
 def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_initialised(clock):

@@ -152,6 +152,17 @@ def single(world):
     return world
 
 
+def test_security_change_turns_the_write_ahead_log_on_while_the_pods_stop(world):
+    world.settings["ts.wal.wal_level"] = "0"
+    run_once(world, options=SECURE)
+    order = [
+        write[-1] if "wal_level" in write else "end"
+        for write in world.writes
+        if re.search("wal_level|delete Pod/kw", write)
+    ]
+    assert order == ["2", "end", "end", "end", "0"]
+
+
 UPGRADE = {"image": NEW, "pre_pull": False}
 FULL_STOP = RestartStep("full_stop/kw", "", "upgrade")
 
@@ -209,6 +220,8 @@ def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_tim
 
 def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock):
     world = LivingWorld(clock)
+    with killed(world, after=lambda: bool(world.journal.switching)):
+        run_once(world, options={"image": BROKEN, "upgrade_offline": True})
     ctx = context(world, options=spec(image=BROKEN))
     ctx.refresh_observed_state()
     with killed(world, after=lambda: "failed" in world.journal.switching):
@@ -216,7 +229,7 @@ def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock):
     ctx.refresh_observed_state()
     with refused("container_crash", rolled_back=True):
         security.restart_all_pods_or_roll_back(ctx, FULL_STOP)
-    assert world.images() == {OLD} and ["(container_crash)" in line for line in ctx.handover.lines] == [True]
+    assert world.images() == {OLD} and sum("(container_crash)" in line for line in ctx.handover.lines) == 1
 
 
 @pytest.mark.parametrize(("is_single_replica", "checks_nodes"), [(False, True), (True, False)])

@@ -15,9 +15,10 @@ from __future__ import annotations
 
 import csv
 import io
+import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import pytest
@@ -51,6 +52,17 @@ def use_fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     return clock
 
 
+@dataclass
+class Stream:
+    """A stream. Like a real one, it fails if one of its nodes goes, and misses the rows of nodes that come later."""
+
+    nodes: set[int]  # empty while it does not run
+    enable: str = "on"
+    process_history: str = "on"
+    refusal: str = ""  # the error with which it does not start
+    missed: set[int] = field(default_factory=set)  # nodes that have served while it ran without them
+
+
 class World:
     """The cluster kw in the namespace db, with one pod on each of the Kubernetes nodes w1, w2 and so on.
 
@@ -75,6 +87,8 @@ class World:
         self.writes: list[str] = []
         self.beside: dict[str, str] = {}  # directory -> content of the identity file beside its store
         self.settings = {STORE_DEAD: "00:30:00"}
+        self.series: list[str] = []  # tables of time series in the database plant
+        self.streams: dict[str, Stream] = {}
         self.zones = 0  # number of availability zones; 0 if the engine's nodes have no locality
         self.stores: dict[str, int] = {}  # directory -> engine node whose store it holds
         self.engine: dict[int, dict[str, Any]] = {}  # engine node -> its ordinal, and whether it is live or leaving
@@ -215,6 +229,10 @@ class World:
         self._update_engine()
         for number in self.ranges:
             self._move_replica(number)
+        serving = {node_id for node_id, row in self.engine.items() if row["live"]}
+        for stream in self.streams.values():
+            stream.nodes = stream.nodes if stream.nodes <= serving else set()
+            stream.missed |= serving - stream.nodes if stream.nodes else set()
 
     def _remove(self, kind: str, name: str) -> None:
         self.version += 1
@@ -542,7 +560,7 @@ class World:
             return ExecResult(0, f"65530\n{self.maps}\n", "")
         words = list(argv[5:])
         statements = [word.removeprefix("--execute=") for word in words if word.startswith("--execute=")]
-        changes = [text for text in statements if re.match("(SET|RESET) CLUSTER", text)]
+        changes = [text for text in statements if re.match("(SET|RESET) CLUSTER|ALTER STREAM", text)]
         if words[1].endswith("commission"):
             changes = [" ".join(words[:3])]
         self._begin_request("execs", "; ".join(changes))
@@ -558,6 +576,8 @@ class World:
             return ExecResult(0, "", "")
         if words[0] == "node":
             text = self._answer_node_status() if words[1] == "status" else self._set_leaving(words)
+        elif switch := re.match(r"ALTER STREAM .(\w+). SET OPTIONS \(enable = '(\w+)'", statements[0]):
+            return self._switch_stream(self.streams[switch[1]], switch[2])
         else:
             text = "".join(self._answer_sql(statement, node_id) for statement in statements)
         self._finish_request(changed=bool(changes))
@@ -591,6 +611,26 @@ class World:
         text = csv_of("id is_live replicas is_decommissioning is_draining", rows)
         return text if any(map(self._count_replicas, ids)) else text + ALL_MOVED
 
+    def _switch_stream(self, stream: Stream, enable: str) -> ExecResult:
+        if enable == "on" and stream.refusal:
+            return ExecResult(1, "", f"ERROR: {stream.refusal}\nSQLSTATE: XXUUU\n")
+        stream.enable = enable
+        stream.nodes = (stream.nodes or self._healthy_nodes()) if enable == "on" else set()
+        self._finish_request()
+        return ExecResult(0, "ALTER STREAM\n", "")
+
+    def _answer_about_streams(self, statement: str) -> str:
+        if "activeNodeList" in statement:
+            jobs = [
+                (name, "running" if item.nodes else "failed", sorted(item.nodes)) for name, item in self.streams.items()
+            ]
+            return csv_of("name status nodes", jobs)
+        rows = []
+        for name, item in self.streams.items():
+            options = json.dumps({"enable": item.enable, "process_history": item.process_history})
+            rows.append((name, options, *(("Enable", "") if item.nodes else ("Disable", "a node has gone"))))
+        return csv_of("name options status error_message", rows)
+
     def _is_reported_leaving(self, row: Mapping[str, Any]) -> bool:
         """Return whether gossip reports that the node is leaving."""
         return bool(row["leaving"]) and self.clock.now >= row.get("told", 0.0) + self.gossip_lag
@@ -604,6 +644,9 @@ class World:
             return csv_of(setting[2], [(self.settings.get(setting[2], ""),)])
         if numeric := re.match(r"SET CLUSTER SETTING (\S+) = (\d+)$", statement):
             self.settings[numeric[1]] = numeric[2]
+            return "SET CLUSTER SETTING\n"
+        if setting and ":" in (setting[3] or ""):
+            self.settings[setting[2]] = setting[3]
             return "SET CLUSTER SETTING\n"
         if setting:
             seconds = int(re.match(r"(\d+)s$", setting[3] or "1800s")[1])  # type: ignore[index]
@@ -621,6 +664,10 @@ class World:
             return csv_of("decommissioning", [(self._is_reported_leaving(self.engine[int(node_filter[1])]),)])
         if node_filter and ".ranges_no_leases" in statement:
             return csv_of("range_id", [(key,) for key, ids in self.ranges.items() if int(node_filter[1]) in ids])
+        if "kwdb_streams" in statement:
+            return self._answer_about_streams(statement)
+        if "DISTINCT database_name" in statement:
+            return csv_of("database_name table_name", [("plant", name) for name in self.series])
         if ".zones" in statement:
             config = f"num_replicas = {self.zone}, range_max_bytes = 67108864"
             row = ("RANGE default", "default", "NULL", "NULL", config)

@@ -99,19 +99,8 @@ def test_cluster_versions_increase_with_releases():
     [
         ("20.1", "20.1-1", True), ("20.1-1", "20.1", False), ("20.1-1", "20.1-3", True), ("20.1-3", "20.1-3", False), ("20.1-3", "20.2", True),
         ("20.1-9", "20.1-10", True), ("20.1-10", "20.1-9", False), ("19.2-14", "20.1", True), ("20.2", "20.1-3", False), ("20.1-3", "", False),
+        ("20.1-3", "3.2-2", True), ("3.2-2", "20.1-3", False), ("3.2-2", "3.3", True), ("3.2-2", "", False),
     ],
 )  # fmt: skip
-def test_engine_profiles_compare_cluster_versions_by_number(one, other, older):
+def test_engine_profiles_compare_cluster_versions_in_the_order_in_which_they_came(one, other, older):
     assert profiles.is_older_cluster_version(one, other) is older
-
-
-@pytest.mark.parametrize(
-    ("source", "target", "since"),
-    [
-        ((3, 2, 1), (3, 2, 0), [(3, 2, 1)]), ((3, 2, 1), (3, 1, 0), [(3, 2), (3, 2, 1)]), ((3, 2, 0), (3, 1, 0), [(3, 2)]), ((3, 1, 0), (3, 0, 0), [(3, 1)]),
-        ((3, 4, 0), (3, 0), [(3, 1), (3, 2), (3, 2, 1)]),
-        ((3, 2, 2), (3, 2, 1), []), ((3, 2, 1), (3, 2, 1), []), ((3, 1, 0), (3, 2, 1), []), (None, (3, 1, 0), []), ((3, 2, 1), None, []),
-    ],
-)  # fmt: skip
-def test_engine_profile_lists_the_time_series_formats_that_are_unreadable_after_a_downgrade(source, target, since):
-    assert [each.since for each in profiles.list_unreadable_series_formats(PROFILES["kwdb"], source, target)] == since

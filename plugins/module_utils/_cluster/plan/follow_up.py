@@ -1,0 +1,56 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Plans the steps that resume what a run suspends while nodes change: streams and settings. Pure. PRIVATE to the collection."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import replace
+
+from ..state.streams import can_streams_start
+from .step import Step
+
+if t.TYPE_CHECKING:
+    from ..state.observed import Observed
+    from ..state.streams import StreamState
+    from .plan import Plan
+
+
+def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[StreamState] | None) -> Plan:
+    """Return the plan with the steps that resume what this run or an interrupted one suspends.
+
+    C(streams) are those to start again; None if the database does not tell which it has.
+    """
+    if observed.paused_by or plan.paused:
+        return plan
+    steps: list[Step] = []
+    if observed.journal.hardened and observed.nodes is not None and not observed.journal.switching:
+        steps.append(
+            Step("relax", ", ".join(f"{name} is {old} again" for name, old in observed.journal.hardened.items()))
+        )
+    names = ", ".join(sorted({*observed.journal.streams, *(stream.name for stream in streams or ())}))
+    stops_streams = any(step.kind_properties.stops_streams for step in plan.steps)
+    if names and stops_streams:
+        steps.append(Step("streams", f"{names}: stopped while nodes change, then started again on all nodes"))
+    elif names and (plan.steps or can_streams_start(observed)):
+        steps.append(Step("streams", f"{names}: started again on all nodes"))
+    elif streams is None and any(step.kind_properties.stops_all_pods for step in plan.steps):
+        steps.append(Step("streams", "started again on all nodes, if there are any"))
+    if not steps:
+        return plan
+    # Streams and settings that the inventory declares come later, and so have the last word.
+    end = next((index for index, step in enumerate(plan.steps) if step.id.startswith("sql/")), len(plan.steps))
+    return replace(
+        plan,
+        headline=plan.headline if plan.steps else f"{observed.names.name}: {', '.join(step.id for step in steps)}",
+        steps=(*plan.steps[:end], *steps, *plan.steps[end:]),
+        warnings=(*plan.warnings, *_warn_of_gaps(streams or ())),
+    )
+
+
+def _warn_of_gaps(streams: t.Iterable[StreamState]) -> list[str]:
+    return [
+        f"stream {stream.name} has process_history off, so its table will lack the rows from while it is stopped."
+        for stream in streams
+        if not stream.catches_up
+    ]

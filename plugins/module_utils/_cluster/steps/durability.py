@@ -1,0 +1,81 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Makes acknowledged rows durable before all nodes stop, and restores the settings afterwards. PRIVATE to the collection.
+
+The last nodes of a cluster never end by themselves, so they are killed. With some settings they have acknowledged rows
+of time series only in memory. A node that turns on its write-ahead log first writes a checkpoint, and only then shows
+the new value (KWDB/KWDB: TSEngineImpl::UpdateSetting, settings/updater.go). So devices may write until the end.
+"""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import replace
+
+from ..._engine.errors import EngineError
+from ..._sql.objects.change import quote_literal
+from ..context.waiting import wait_until_done
+from ..state.observed import are_all_pods_serving
+from ..state.verdict import DONE, Verdict
+
+if t.TYPE_CHECKING:
+    from ..context.context import Context
+
+# For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
+_DURABLE_VALUES = {"ts.wal.wal_level": ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}
+_QUERY = "SELECT variable, value FROM kwdb_internal.cluster_settings WHERE variable IN ({})".format(  # noqa: S608 - our own words
+    ", ".join(map(quote_literal, _DURABLE_VALUES))
+)
+
+
+def make_rows_durable(ctx: Context) -> None:
+    """Change the settings with which a killed node would lose rows, and wait until each node has done so.
+
+    If the database is down in part and does not answer, go on without: the stop may be its repair.
+    """
+    if not ctx.profile.has_time_series or not ctx.observed.ready_pods:
+        return
+    try:
+        if unsafe := _read_unsafe_settings(ctx):
+            journal = ctx.observed.journal
+            ctx.write_journal(replace(journal, hardened={**journal.hardened, **unsafe}))
+        for name in unsafe:
+            _set(ctx, name, _DURABLE_VALUES[name][0])
+        if ctx.observed.journal.hardened:
+            wait_until_done(ctx, lambda: _check_each_node_is_durable(ctx), ctx.run_progress.step, poll_seconds=1.0)
+            changed = ", ".join(f"{name} is {_DURABLE_VALUES[name][0]}" for name in ctx.observed.journal.hardened)
+            ctx.report_progress(f"every node has its rows on disk: {changed} until the nodes have started again")
+    except EngineError as error:
+        if are_all_pods_serving(ctx.observed):
+            raise
+        ctx.report_progress(f"could not check whether the write-ahead log is on: {error}")
+
+
+def _read_unsafe_settings(ctx: Context, pod: str | None = None) -> dict[str, str]:
+    """Return the settings that have a value with which a killed node loses rows, as this or any pod knows them."""
+    values = {str(row["variable"]): str(row["value"]) for row in ctx.engine.run_query(_QUERY, pod)}
+    return {name: value for name, value in values.items() if value not in _DURABLE_VALUES[name]}
+
+
+def _check_each_node_is_durable(ctx: Context) -> Verdict:
+    ctx.refresh_pods()
+    for pod in ctx.observed.ready_pods:
+        if _read_unsafe_settings(ctx, pod):
+            return Verdict(False, f"{pod} is writing its rows to disk", pod=pod)
+    return DONE
+
+
+def restore_settings(ctx: Context) -> None:
+    """Give the settings that C(make_rows_durable) has changed their earlier values."""
+    hardened = ctx.observed.journal.hardened
+    for name in _DURABLE_VALUES:
+        if name in hardened:
+            _set(ctx, name, hardened[name])
+            ctx.report_progress(f"{name} is {hardened[name]} again")
+    if hardened:
+        ctx.write_journal(replace(ctx.observed.journal, hardened={}))
+
+
+def _set(ctx: Context, name: str, value: str) -> None:
+    literal = value if value.isdigit() else quote_literal(value)
+    ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {name} = {literal}", repeatable=True, timeout=ctx.spec.wait_timeout)

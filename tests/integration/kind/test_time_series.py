@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""On the real database, while devices write: a stream's summary has no hole after any operation, and a stop loses no row.
+
+Each test continues where the last one ended.
+"""
+
+import csv
+from datetime import datetime, timedelta, timezone
+
+import pytest
+from kindlab import INFO, REPLACE, STANDIN, UPGRADE_IMAGE, until
+
+from demo.devices import Devices
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.skipif(STANDIN, reason="the stand-in has no streams, and no write-ahead log"),
+]
+NAME = "plant"
+TAGS = "TAGS (device INT NOT NULL) PRIMARY TAGS (device)"
+WINDOW = "time_bucket(ts, '10s')"
+QUERY = f"SELECT first(ts) AS ts, last(ts) AS until, count(*) AS n, sum(reading) AS total, device AS device FROM plant.meters GROUP BY device, {WINDOW}"
+OPERATIONS = {
+    "restart": {"restart_id": "1"},
+    "upgrade": {"image": UPGRADE_IMAGE, "upgrade_offline": True},
+    "scale_out": {"replicas": 4},
+    "scale_in": {"replicas": 3, "volumes": "wipe"},
+}
+
+
+@pytest.fixture(scope="module")
+def devices(place):
+    """Deploy a cluster with a stream, and yield devices that write through all its nodes."""
+    place.good(NAME, service_type="NodePort", databases=[{"name": "plant", "engine": "time_series"}])
+    place.defaults["image"] = None
+    place.sql(NAME, f"CREATE TABLE plant.meters (ts TIMESTAMPTZ NOT NULL, reading FLOAT8) {TAGS}")
+    place.sql(
+        NAME, f"CREATE TABLE plant.tens (ts TIMESTAMPTZ NOT NULL, until TIMESTAMPTZ, n INT8, total FLOAT8) {TAGS}"
+    )
+    place.await_full_replication(NAME)
+    place.good(NAME, streams=[{"name": "tens", "table": "plant.tens", "query": QUERY}])
+    writing = Devices(place.addresses(f"{NAME}-public")[0], "plant.meters")
+    writing.start()
+    yield writing
+    writing.finish()
+
+
+def read_windows(place, table, figures, end):
+    """Return number and sum of the readings before this moment, by device and window."""
+    query = f"SELECT device, {WINDOW} AS w, {figures} FROM plant.{table} WHERE ts < '{end}' GROUP BY device, w"
+    rows = list(csv.reader(place.sql(NAME, query).splitlines()))[1:]
+    return {(device, window): (float(count), float(total)) for device, window, count, total in rows}
+
+
+def assert_summary_equals_raw_rows(place, devices):
+    """Check all windows up to half a minute from now, so that rows have arrived through every node."""
+    now = datetime.now(timezone.utc)
+    end = now.replace(second=now.second // 10 * 10, microsecond=0) + timedelta(seconds=30)
+    until("the devices have written that far", lambda: devices.moments and devices.moments[-1] > end, 180)
+    raw, differences = read_windows(place, "meters", "count(*), sum(reading)", end), {}
+
+    def has_caught_up():
+        summary = read_windows(place, "tens", "sum(n), sum(total)", end)
+        differences.clear()
+        differences.update(
+            {key: (raw.get(key), summary.get(key)) for key in raw | summary if raw.get(key) != summary.get(key)}
+        )
+        return not differences
+
+    try:
+        until("the summary equals the raw rows", has_caught_up, 300, 5)
+    finally:
+        print(f"{len(differences)} of {len(raw)} windows differ: {sorted(differences.items())[:12]}")
+    assert raw and devices.compare()[1] == 0
+    assert place.good(NAME, module=INFO).data["streams"] == [{"name": "tens", "enabled": True, "trouble": None}]
+
+
+def test_new_cluster_sends_no_reports(place, devices):
+    assert place.first_row(NAME, "SHOW CLUSTER SETTING diagnostics.reporting.enabled") == "false"
+
+
+@pytest.mark.parametrize("name", OPERATIONS)
+def test_summary_has_no_hole_after_an_operation(place, devices, name):
+    assert place.good(NAME, seconds=900, **OPERATIONS[name]).steps[-1] == "streams"
+    assert_summary_equals_raw_rows(place, devices)
+
+
+def test_summary_has_no_hole_after_a_lost_node_was_reported_and_replaced(place, devices):
+    place.lose_disk(NAME, 2)
+    until("the status reports the stream", lambda: place.good(NAME, module=INFO).data["streams"][0]["trouble"], 600, 5)
+    assert place.good(NAME, module=REPLACE, node="2", seconds=900).steps[-1] == "streams"
+    assert_summary_equals_raw_rows(place, devices)
+
+
+def test_stop_loses_no_row_without_a_write_ahead_log(place, devices):
+    place.sql(NAME, "SET CLUSTER SETTING ts.wal.wal_level = 0")
+    written = len(devices.moments)
+    until("the devices write", lambda: len(devices.moments) > written + 50, 120)
+    place.good(NAME, state="stopped")
+    place.good(NAME, state="started")
+    assert place.first_row(NAME, "SHOW CLUSTER SETTING ts.wal.wal_level") == "0"
+    assert_summary_equals_raw_rows(place, devices)
