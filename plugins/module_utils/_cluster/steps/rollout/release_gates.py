@@ -28,8 +28,8 @@ if t.TYPE_CHECKING:
 
 # Read from the ranges, because they also show tables that were dropped with their database, until their data is
 # deleted.
-_TABLES = """SELECT DISTINCT database_name, table_name FROM kwdb_internal.ranges_no_leases
-WHERE range_type = 'TS_RANGE' ORDER BY database_name, table_name LIMIT ALL"""
+_TABLES = """SELECT database_name, table_name FROM kwdb_internal.ranges_no_leases WHERE range_type = 'TS_RANGE'
+GROUP BY database_name, table_name ORDER BY database_name, table_name LIMIT ALL"""
 _OFFLINE_SECONDS = 40  # in which all nodes end, start again and serve; C(make pair) measures it
 
 

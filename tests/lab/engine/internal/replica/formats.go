@@ -18,11 +18,16 @@ const checkpointInterval = time.Minute
 var errNewRows = errors.New("unable to put data: non-deterministic failure: unable to put data: could not PutData: PutData Error!")
 
 // checkFormat ends a node before 3.2.2 that has to apply rows of a later release. The entry stays in its log, so it ends again at each start.
-func checkFormat(c command) error {
-	if !build.NewRows() && slices.ContainsFunc(c.writes, func(w kv.Write) bool { return w.Key == kv.NewRows }) {
-		return errNewRows
+// After a downgrade, the rows from before its start are dropped instead.
+func (g *group) checkFormat(c *command) error {
+	switch {
+	case build.NewRows() || !slices.ContainsFunc(c.writes, func(w kv.Write) bool { return w.Key == kv.NewRows }):
+		return nil
+	case c.at < g.downgraded:
+		c.writes = nil
+		return nil
 	}
-	return nil
+	return errNewRows
 }
 
 // dropUnreadableRows lets a node before 3.2.2 lose, without a word, what a later release has written in its last minute on this store.
@@ -35,7 +40,7 @@ func (e *Engine) dropUnreadableRows() {
 		if _, written := g.state.values[kv.NewRows]; written && !build.NewRows() {
 			g.state.undoSince(stopped - int64(checkpointInterval))
 			g.state.put(kv.NewRows, nil, 0)
-			g.dirty, g.wholeDirty = true, true
+			g.dirty, g.wholeDirty, g.downgraded = true, true, time.Now().UnixNano()
 		}
 	}
 }

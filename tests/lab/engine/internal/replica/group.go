@@ -82,6 +82,8 @@ type group struct {
 	lead      uint64
 	leading   bool
 
+	downgraded int64 // when this process found rows of a later release in the range; 0 if it did not
+
 	dirty        bool // state differs from the disk
 	wholeDirty   bool // ... entirely: a snapshot replaced it
 	dirtyKeys    map[string]bool
@@ -158,7 +160,7 @@ func (g *group) applyEntry(entry *pb.Entry) error {
 		if err != nil {
 			return err
 		}
-		if err := checkFormat(c); err != nil {
+		if err := g.checkFormat(&c); err != nil {
 			return err
 		}
 		_, again := g.state.results[c.id]

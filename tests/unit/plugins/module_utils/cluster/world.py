@@ -666,7 +666,7 @@ class World:
             return csv_of("range_id", [(key,) for key, ids in self.ranges.items() if int(node_filter[1]) in ids])
         if "kwdb_streams" in statement:
             return self._answer_about_streams(statement)
-        if "DISTINCT database_name" in statement:
+        if "GROUP BY database_name" in statement:
             return csv_of("database_name table_name", [("plant", name) for name in self.series])
         if ".zones" in statement:
             config = f"num_replicas = {self.zone}, range_max_bytes = 67108864"
