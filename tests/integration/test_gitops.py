@@ -146,5 +146,5 @@ def test_job_manifest_for_argocd_and_flux_changes_only_when_the_inventory_change
     assert mounted == first["ConfigMap"]["metadata"]["name"] and kustomize() == first
     inventory = here / "inventory.yml"
     assert first["ConfigMap"]["data"]["inventory.yml"] == inventory.read_text()
-    inventory.write_text(inventory.read_text().replace("3.2.1", "3.2.2"))
+    inventory.write_text(inventory.read_text() + "    kaiwudb_restart_id: another\n")
     assert kustomize()["Job"] != first["Job"]

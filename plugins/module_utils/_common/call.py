@@ -32,6 +32,7 @@ class Timers:
 
     ranges_whole: Timer = field(default_factory=Timer)  # every range has all its replicas
     ranges_available: Timer = field(default_factory=Timer)  # every range has a live majority
+    series_readable: Timer = field(default_factory=Timer)  # every node can query time series
     setting: Timer = field(default_factory=Timer)  # the setting of this name is in force
     hopeless: Timer = field(default_factory=Timer)  # a step waits for something that will not happen
     unscheduled: Timer = field(default_factory=Timer)  # the scheduler has overlooked this pod

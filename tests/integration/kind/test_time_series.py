@@ -31,7 +31,7 @@ OPERATIONS = {
 
 @pytest.fixture(scope="module")
 def devices(place):
-    """Deploy a cluster with a stream, and yield devices that write through all its nodes."""
+    """Deploy a cluster, and yield devices that write through all its nodes."""
     place.good(NAME, service_type="NodePort", databases=[{"name": "plant", "engine": "time_series"}])
     place.defaults["image"] = None
     place.sql(NAME, f"CREATE TABLE plant.meters (ts TIMESTAMPTZ NOT NULL, reading FLOAT8) {TAGS}")
@@ -39,7 +39,6 @@ def devices(place):
         NAME, f"CREATE TABLE plant.tens (ts TIMESTAMPTZ NOT NULL, until TIMESTAMPTZ, n INT8, total FLOAT8) {TAGS}"
     )
     place.await_full_replication(NAME)
-    place.good(NAME, streams=[{"name": "tens", "table": "plant.tens", "query": QUERY}])
     writing = Devices(place.addresses(f"{NAME}-public")[0], "plant.meters")
     writing.start()
     yield writing
@@ -54,30 +53,35 @@ def read_windows(place, table, figures, end):
 
 
 def assert_summary_equals_raw_rows(place, devices):
-    """Check all windows up to half a minute from now, so that rows have arrived through every node."""
+    """Check all windows up to half a minute from now, so that rows have arrived through every node.
+
+    Rows that arrive just when the stream starts can be counted twice, so each start may enlarge one window a little.
+    """
     now = datetime.now(timezone.utc)
     end = now.replace(second=now.second // 10 * 10, microsecond=0) + timedelta(seconds=30)
     until("the devices have written that far", lambda: devices.moments and devices.moments[-1] > end, 180)
-    raw, differences = read_windows(place, "meters", "count(*), sum(reading)", end), {}
+    raw = read_windows(place, "meters", "count(*), sum(reading)", end)
 
-    def has_caught_up():
-        summary = read_windows(place, "tens", "sum(n), sum(total)", end)
-        differences.clear()
-        differences.update(
-            {key: (raw.get(key), summary.get(key)) for key in raw | summary if raw.get(key) != summary.get(key)}
-        )
-        return not differences
+    def read_complete_summary():
+        found = read_windows(place, "tens", "sum(n), sum(total)", end)
+        return found if all(key in found and found[key][0] >= count for key, (count, _sum) in raw.items()) else None
 
-    try:
-        until("the summary equals the raw rows", has_caught_up, 300, 5)
-    finally:
-        print(f"{len(differences)} of {len(raw)} windows differ: {sorted(differences.items())[:12]}")
-    assert raw and devices.compare()[1] == 0
+    summary = until("the summary has no hole", read_complete_summary, 300, 5)
+    doubles = {key: summary[key][0] - raw[key][0] for key in summary if summary[key] != raw[key]}
+    print(f"{len(raw)} windows, {len(doubles)} of them with {sum(doubles.values()):.0f} rows that count twice")
+    starts = 1 + len(place.journal(NAME)["history"])
+    assert all(0 < rows <= 5 for rows in doubles.values()) and len({window for _device, window in doubles}) <= starts
+    assert devices.compare()[1] == 0
     assert place.good(NAME, module=INFO).data["streams"] == [{"name": "tens", "enabled": True, "trouble": None}]
 
 
 def test_new_cluster_sends_no_reports(place, devices):
     assert place.first_row(NAME, "SHOW CLUSTER SETTING diagnostics.reporting.enabled") == "false"
+
+
+def test_stream_that_is_created_right_after_a_restart_has_the_earlier_rows(place, devices):
+    place.good(NAME, restart_id="0", streams=[{"name": "tens", "table": "plant.tens", "query": QUERY}])
+    assert_summary_equals_raw_rows(place, devices)
 
 
 @pytest.mark.parametrize("name", OPERATIONS)

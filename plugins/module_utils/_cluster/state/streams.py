@@ -14,6 +14,7 @@ from dataclasses import dataclass
 
 from ..._common.stored_format import parse_json_dict
 from ..._engine.errors import EngineError
+from ..._sql.table_names import TableName, list_table_names
 from .not_serving import format_node_with_pod
 from .observed import are_all_pods_serving
 
@@ -22,7 +23,7 @@ if t.TYPE_CHECKING:
     from ..._engine.parse import Row
     from .observed import Observed
 
-_STREAMS = "SELECT name, options, status, error_message FROM kwdb_internal.kwdb_streams"
+_STREAMS = "SELECT name, options, query, status, error_message FROM kwdb_internal.kwdb_streams"
 _JOBS = """SELECT s.name, j.status,
 kwdbdb_internal.pb_to_json('kwbase.sql.jobs.jobspb.Payload', j.payload)->'stream'->>'activeNodeList' AS nodes
 FROM system.kwdb_streams AS s JOIN system.jobs AS j ON j.id = s.job_id"""
@@ -39,6 +40,7 @@ class StreamState:
     has_job: bool = True  # whether its job has not ended; only then can it be started again
     nodes: frozenset[int] = frozenset()  # whose rows it receives
     catches_up: bool = True  # whether it processes the rows that were written while it was stopped
+    sources: tuple[TableName, ...] = ()  # the tables that it reads
     error: str = ""
 
     def runs_on_all_nodes(self, observed: Observed) -> bool:
@@ -86,6 +88,7 @@ def _parse_stream(row: Row, job: Row) -> StreamState:
         has_job=job.get("status") not in _ENDED,
         nodes=frozenset(map(int, re.findall(r"\d+", job.get("nodes") or ""))),
         catches_up=options.get("process_history") == "on",
+        sources=tuple(list_table_names(row["query"] or "")),
         error=row["error_message"] or "",
     )
 

@@ -21,10 +21,13 @@ from ..._sql.objects import declared, password_hashes, streams, users
 from ..._sql.objects.change import refuse_unconfirmed_deletion
 from ..._sql.pods import list_database_pods
 from ..._sql.psycopg_session import import_psycopg
+from ..._sql.table_names import list_table_names
 from ..plan.maintenance import STORE_DEAD_SETTING
+from ..plan.step_kinds import STEP_KINDS, kind_of_step
 from ..spec import manifests
 from ..spec.certificates import APP_USER
 from . import login_secrets
+from .streams import wait_until_tables_are_readable
 
 if t.TYPE_CHECKING:
     from ..._sql.objects.change import Change, RunQuery
@@ -70,6 +73,12 @@ def _build_cached_query_function(ctx: Context) -> RunQuery:
 def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
     """Bring all SQL objects to their declared state. Plan again first, because the database may have changed."""
     current_step = steps[0].id
+    has_changed_nodes = any(STEP_KINDS[kind_of_step(done)].stops_streams for done in ctx.handover.steps)
+    if has_changed_nodes and any(step.id.startswith("sql/stream/") for step in steps):
+        queries = [stream.query for stream in declared.parse_declared_objects(ctx.spec.values).streams]
+        wait_until_tables_are_readable(
+            ctx, {table for query in queries for table in list_table_names(query)}, current_step
+        )
     try:
         pods = list_database_pods(list(ctx.refresh_pods().values()))
         with open_admin_session(ctx.client, ctx.names, pods) as session:

@@ -8,6 +8,7 @@ has come, and catches up. The journal has the stopped streams, so that any later
 
 from __future__ import annotations
 
+import itertools
 import typing as t
 from dataclasses import replace
 
@@ -20,11 +21,13 @@ from ..state.streams import StreamState, can_streams_start, read_streams
 from ..state.verdict import DONE, Verdict
 
 if t.TYPE_CHECKING:
+    from ..._sql.table_names import TableName
     from ..context.context import Context
     from ..plan.step import Step
 
 # A node that has just joined may be unknown to the one that starts the stream, so the first start can miss it.
 _MAX_STARTS = 5
+_BRPC_RECONNECT_SECONDS = 3  # after which a node tries again to reach one that has restarted
 
 
 def stop_streams(ctx: Context) -> None:
@@ -61,10 +64,36 @@ def start_streams(ctx: Context, step: Step) -> None:
         names = ", ".join(ctx.observed.journal.streams)
         ctx.report_progress(f"streams stay stopped until every node serves and none is leaving: {names}")
         return
+    sources = {table for item in streams if item.name in ctx.observed.journal.streams for table in item.sources}
+    wait_until_tables_are_readable(ctx, sources, step.id)
     wait_until_done(ctx, lambda: _start_and_check_streams(ctx), step.id)
     failed = ctx.handover.notes.get("failed_streams", {})
     journal = ctx.observed.journal
     ctx.write_journal(replace(journal, streams={name: at for name, at in journal.streams.items() if name in failed}))
+
+
+def wait_until_tables_are_readable(ctx: Context, tables: t.Collection[TableName], step_id: str) -> None:
+    """Wait until every node can query these time series, and still can after all nodes have had time to reconnect.
+
+    For some seconds after a restart, such queries fail in bRPC. A stream that starts then takes its source for empty,
+    and passes over all rows since its stop (seen with KWDB 3.2.1).
+    """
+    wait_until_done(ctx, lambda: _check_tables_are_readable(ctx, tables), step_id, poll_seconds=1.0)
+
+
+def _check_tables_are_readable(ctx: Context, tables: t.Collection[TableName]) -> Verdict:
+    problem = ""
+    for pod, table in itertools.product(ctx.observed.ready_pods, tables):
+        try:
+            ctx.engine.run_query(f"SELECT last(*) FROM {quote_identifier(*table)}", pod)  # noqa: S608 - quoted
+        except EngineError as error:
+            problem = f"{pod} cannot query time series yet: {error}" if "brpc" in error.text else problem
+    seconds = ctx.handover.timers.series_readable.count_seconds_true(is_true_now=not problem)
+    return (
+        DONE
+        if seconds > _BRPC_RECONNECT_SECONDS
+        else Verdict(False, problem or "the nodes connect to each other", kind="brpc")
+    )
 
 
 def _start_and_check_streams(ctx: Context) -> Verdict:

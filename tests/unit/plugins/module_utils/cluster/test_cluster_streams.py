@@ -5,6 +5,7 @@
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import SleepTask
 
 from .living_world import BROKEN, LivingWorld
@@ -89,6 +90,23 @@ def test_stream_that_cannot_start_is_a_warning_and_stays_in_the_status(clock):
     warnings = run_once(world, options={"cache": "1GiB"})["warnings"]
     assert [text for text in warnings if "stream broken does not start: " in text and "its table is gone" in text]
     assert [name for name, trouble in read_status(world)[0].items() if trouble] == ["broken"]
+
+
+def test_stream_starts_only_when_every_node_can_query_its_source(clock, monkeypatch):
+    world = cluster_with_streams(clock)
+    world.streams["hourly"].nodes = set()
+    answer, reconnected = world.exec, clock.now + 20
+
+    def without_brpc(namespace, pod, container, argv, *, timeout):
+        if clock.now < reconnected:
+            assert not world.streams["hourly"].nodes
+            if pod == "kw-2" and "last(*)" in "".join(argv):
+                return ExecResult(1, "", "ERROR: internal error: brpc failed, error={Host is down}\nSQLSTATE: XX000\n")
+        return answer(namespace, pod, container, argv, timeout=timeout)
+
+    monkeypatch.setattr(world, "exec", without_brpc)
+    run_once(world, SleepTask, state="started")
+    assert clock.now > reconnected + 3 and world.streams["hourly"].nodes == {1, 2, 3}
 
 
 def test_plan_warns_of_a_stream_that_does_not_catch_up(clock):

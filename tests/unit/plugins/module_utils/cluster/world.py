@@ -628,8 +628,15 @@ class World:
         rows = []
         for name, item in self.streams.items():
             options = json.dumps({"enable": item.enable, "process_history": item.process_history})
-            rows.append((name, options, *(("Enable", "") if item.nodes else ("Disable", "a node has gone"))))
-        return csv_of("name options status error_message", rows)
+            rows.append(
+                (
+                    name,
+                    options,
+                    "SELECT count(*) FROM plant.public.meters",
+                    *(("Enable", "") if item.nodes else ("Disable", "a node has gone")),
+                )
+            )
+        return csv_of("name options query status error_message", rows)
 
     def _is_reported_leaving(self, row: Mapping[str, Any]) -> bool:
         """Return whether gossip reports that the node is leaving."""
