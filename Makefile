@@ -11,7 +11,7 @@
 #   make lab-up / lab-images        the kind cluster / the database's images in it
 #   make crowd                      the walk of make demo beside a webhook that changes pods, a quota, limits and a policy, through a proxy (10 minutes)
 #   make devices                    3,000 simulated devices write through Telegraf during an upgrade and the loss of a node; needs the product (15 minutes)
-#   make pair FROM=IMAGE TO=IMAGE   upgrades and ways back between two releases while devices write; prints the rows for docs/en/upgrade.md (40 minutes)
+#   make pair FROM=IMAGE TO=IMAGE   upgrades and ways back between two releases while devices write; prints the rows for docs/en/upgrade.md (35 to 50 minutes)
 #   make lint | typing | units | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
 #   make docs                       the documentation as a site: open .lab/site/index.html
 #   make snapshot                   what users of the coming release may rely on, for the tests of all later ones (CONTRIBUTING.md, A release)

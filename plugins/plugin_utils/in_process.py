@@ -16,8 +16,8 @@ import tempfile
 import typing as t
 
 from ansible.module_utils import basic
-from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common import warnings
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.discreet_module import DiscreetModule
 
 if t.TYPE_CHECKING:
     from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
@@ -44,7 +44,7 @@ def run_in_process(module: Module, arguments: t.Mapping[str, t.Any], show: t.Cal
     """
     results: list[Result] = []
 
-    class InProcessModule(AnsibleModule):  # type: ignore[misc]  # Ansible ships no types
+    class InProcessModule(DiscreetModule):
         def _load_params(self) -> None:
             # Give the module a temporary directory. It would delete its own one at the end of its process, but workers
             # skip Python's exit handlers.

@@ -29,6 +29,8 @@ _LIBRARIES = {
     "program": ("psycopg", "typing_extensions", "yaml"),
     "s3": ("boto3", "botocore", "s3transfer", "jmespath", "dateutil", "six", "urllib3"),
 }
+# Only some versions of the other libraries need these, and then pip has installed them.
+_OPTIONAL_LIBRARIES = ("six", "typing_extensions")
 # Of boto3's 400 services only S3 and STS are needed. With STS a pod can use an AWS role.
 _EXCLUDED_FILES = re.compile(
     r"botocore/data/(?!s3/|sts/)[^/]+/|/examples-1\.json|boto3/(data/(?!s3/)|examples/)|dateutil/zoneinfo/"
@@ -87,8 +89,10 @@ def _list_module_utils_to_pack() -> list[tuple[str, Path]]:
 
 
 def _list_library_files(library: str) -> list[tuple[str, Path]]:
-    """Return the files of a Python library, each with its name in the archive. Raise Refusal if it is not installed."""
+    """Return the files of a Python library, each with its name in the archive. Raise Refusal if a needed one is missing."""
     spec = find_spec(library)
+    if spec is None and library in _OPTIONAL_LIBRARIES:
+        return []
     if spec is None or spec.origin is None:
         package = "boto3" if library in _LIBRARIES["s3"] else "psycopg[binary]"
         raise Refusal(

@@ -8,7 +8,7 @@ Names and K8S_AUTH_* variables are those of kubernetes.core, so that existing in
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule, env_fallback
@@ -24,7 +24,6 @@ def _build_env_option(kind: str, variable: str, *aliases: str, **more: Any) -> d
 
 
 AUTH_ARGS: dict[str, dict[str, Any]] = {
-    # no_log keeps a kubeconfig's content out of the system log. read_connection_options() limits what results hide.
     "kubeconfig": _build_env_option("raw", "KUBECONFIG", no_log=True),
     "context": _build_env_option("str", "CONTEXT"),
     "host": _build_env_option("str", "HOST"),
@@ -44,20 +43,7 @@ _SECRET_KEYS = frozenset(
 )
 
 
-def iterate_nested_texts(value: Any) -> Iterator[str]:
-    """Yield all scalars and dictionary keys of a nested value as texts."""
-    if isinstance(value, dict):
-        for key, item in value.items():
-            yield str(key)
-            yield from iterate_nested_texts(item)
-    elif isinstance(value, list):
-        for item in value:
-            yield from iterate_nested_texts(item)
-    elif value is not None:
-        yield str(value)
-
-
-def find_credentials_in_url(url: Any) -> set[str]:
+def _find_credentials_in_url(url: Any) -> set[str]:
     """Return the C(user:password) part of a URL as a set of one text, or an empty set if the URL has none.
 
     Results hide it as a whole, because the password alone may be a common word.
@@ -65,10 +51,10 @@ def find_credentials_in_url(url: Any) -> set[str]:
     return set(re.findall(r"://([^/@]*:[^/@]*)@", str(url or "")))
 
 
-def find_kubeconfig_secrets(kubeconfig: Any) -> set[str]:
+def _find_kubeconfig_secrets(kubeconfig: Any) -> set[str]:
     """Return the secret values in a kubeconfig that was given as a dictionary; none for a path."""
     if isinstance(kubeconfig, list):
-        return set().union(*map(find_kubeconfig_secrets, kubeconfig))
+        return set().union(*map(_find_kubeconfig_secrets, kubeconfig))
     secrets: set[str] = set()
     for key, item in kubeconfig.items() if isinstance(kubeconfig, dict) else ():
         if key in _SECRET_KEYS and isinstance(item, (str, int)) and item != "":
@@ -76,26 +62,22 @@ def find_kubeconfig_secrets(kubeconfig: Any) -> set[str]:
         elif key == "args" and isinstance(item, list):  # arguments of a credential plugin (exec)
             secrets |= {str(word) for word, shown in zip(item, mask_secrets(item), strict=True) if word != shown}
         elif isinstance(item, str):
-            secrets |= find_credentials_in_url(item)
+            secrets |= _find_credentials_in_url(item)
         else:
-            secrets |= find_kubeconfig_secrets(item)
+            secrets |= _find_kubeconfig_secrets(item)
     return secrets
 
 
-def read_connection_options(module: AnsibleModule, options: dict[str, Any] | None = None) -> dict[str, Any]:
-    """Return a module's connection options for ``Client``.
-
-    Also limit what Ansible hides of a kubeconfig to its secrets. Otherwise words such as ``default`` or ``v1`` would
-    be censored in the whole result.
-
-    If a module connects to several clusters, ``options`` are those of one of them.
-    """
-    options = module.params if options is None else options
+def find_connection_secrets(options: Mapping[str, Any]) -> set[str]:
+    """Return the secrets in connection options. A kubeconfig that is given as text is secret as a whole."""
     kubeconfig = options.get("kubeconfig")
-    if kubeconfig and not (isinstance(kubeconfig, str) and is_content_instead_of_path(kubeconfig)):
-        secrets = find_kubeconfig_secrets(kubeconfig)
-        module.no_log_values.difference_update(set(iterate_nested_texts(kubeconfig)) - secrets)
-        module.no_log_values.update(secrets)
-    for option in ("host", "proxy"):
-        module.no_log_values.update(find_credentials_in_url(options.get(option)))
-    return {key: options.get(key) for key in AUTH_ARGS}
+    is_text = isinstance(kubeconfig, str) and is_content_instead_of_path(kubeconfig)
+    secrets = {str(kubeconfig)} if is_text else _find_kubeconfig_secrets(kubeconfig)
+    if options.get("api_key"):
+        secrets.add(str(options["api_key"]))
+    return secrets | _find_credentials_in_url(options.get("host")) | _find_credentials_in_url(options.get("proxy"))
+
+
+def read_connection_options(module: AnsibleModule) -> dict[str, Any]:
+    """Return a module's connection options for ``Client``."""
+    return {key: module.params.get(key) for key in AUTH_ARGS}

@@ -17,7 +17,6 @@ from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import BY_NAME, Options, argument_spec
 from .._cluster.steps.remove import refuse_unconfirmed_removal
 from .backups import prepare_options_for_backup_pods
-from .sql_objects import limit_no_log_to_secrets
 from .task_module import build_task_module
 
 if t.TYPE_CHECKING:
@@ -98,7 +97,6 @@ class SleepTask(Task):
 
 def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
     """Return the task that deploys, removes, stops or starts the cluster, as the option C(state) says."""
-    limit_no_log_to_secrets(module)
     requested = prepare_options_for_backup_pods(parse_requested_options(module.params))
     schedule = requested.get("backup_schedule")
     if schedule and (warning := cron.explain_assumed_time_zone(schedule, datetime.now().astimezone())):

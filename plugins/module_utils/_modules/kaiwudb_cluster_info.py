@@ -21,11 +21,9 @@ from .._common.call import ModuleCall
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .module import Module, Result
-from .sql_objects import limit_no_log_to_secrets
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-    limit_no_log_to_secrets(module)
     requested, client = parse_requested_options(module.params), Client(read_connection_options(module))
     seconds, silence_limits = module.params["healthy_for"], parse_silence_limits(module.params["max_silence"])
     if seconds is None:

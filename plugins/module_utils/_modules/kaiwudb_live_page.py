@@ -28,7 +28,8 @@ from .._common.paths import parse_file_path
 from .._common.private_file import write_private_file
 from .._common.times import format_rounded_duration, format_utc
 from .._common.wording import pluralize
-from .._kube.connection_options import AUTH_ARGS, find_kubeconfig_secrets, iterate_nested_texts, read_connection_options
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .discreet_module import without_no_log_for_mixed_options
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
 _CLUSTER: ArgumentSpec = {
@@ -52,19 +53,13 @@ _ANSWER_TIMEOUT = 30.0  # seconds within which clusters must answer to be on a p
 _RATE_SECONDS = 5.0  # seconds after the first answers, in which rates are measured
 
 
-def _merge_connection_and_limit_no_log(module: AnsibleModule, given: dict[str, t.Any], host: str) -> dict[str, t.Any]:
-    """Return the module's connection options, overridden by those given for one cluster.
-
-    Also stop C(no_log) from hiding the given values that are not secret.
-    """
-    checked = ArgumentSpecValidator(AUTH_ARGS).validate(given)
+def _merge_connection_options(module: AnsibleModule, given: dict[str, t.Any], host: str) -> dict[str, t.Any]:
+    """Return the module's connection options, overridden by those given for one cluster."""
+    checked = ArgumentSpecValidator(without_no_log_for_mixed_options(AUTH_ARGS)).validate(given)
     if problems := "; ".join(checked.error_messages):
         raise InputError("clusters", f"the connection options of {host} are not valid: {problems}")
     own_options = {key: checked.validated_parameters[key] for key in given if key in AUTH_ARGS}
-    options = {**read_connection_options(module), **own_options}
-    secrets = find_kubeconfig_secrets(options["kubeconfig"]) | {str(options["api_key"] or "")}
-    module.no_log_values.difference_update(set(iterate_nested_texts(given)) - secrets)
-    return read_connection_options(module, options)
+    return {**read_connection_options(module), **own_options}
 
 
 def parse_watched_clusters(module: AnsibleModule) -> list[WatchedCluster]:
@@ -78,7 +73,7 @@ def parse_watched_clusters(module: AnsibleModule) -> list[WatchedCluster]:
         except InputError as error:
             raise InputError(f"clusters[{number}] ({host})", error.msg) from None
         names = Names(requested["name"], requested["namespace"])
-        connection = _merge_connection_and_limit_no_log(module, item["connection"], host)
+        connection = _merge_connection_options(module, item["connection"], host)
         clusters.append(WatchedCluster(host, names, connection, silence_limits))
     hosts = [cluster.host for cluster in clusters]
     if duplicates := ", ".join(sorted({host for host in hosts if hosts.count(host) > 1})):

@@ -10,6 +10,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from contextlib import AbstractContextManager, nullcontext
+from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -23,7 +24,7 @@ from .._common.wording import pluralize, user_option_name
 from .._engine.engine import Engine, build_pod_command_runner
 from .._engine.profiles import PROFILES
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, iterate_nested_texts, read_connection_options
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._sql.command_line_session import CommandLineSession
 from .._sql.errors import SqlError
 from .._sql.login import open_logged_in_session
@@ -33,6 +34,7 @@ from .._sql.run import StatementReport, StatementRequest, run_statements
 from .._sql.script import read_statements
 from .._sql.session import Login, Outcome, Session
 from .._sql.statements import split_statements
+from .discreet_module import iterate_nested_texts
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
 ARGUMENTS: ArgumentSpec = {
@@ -200,22 +202,24 @@ def _explain_missing_shell_quotes(error: SqlError, params: Mapping[str, Any]) ->
     return f". The query is only {query!r}: are the inner quotes missing on the command line?" if is_cut_off else ""
 
 
-def _hide_statement_arguments(module: AnsibleModule) -> set[str]:
-    """Remove the statement's arguments, which may be passwords, from the parameters that Ansible shows.
+def _mask_statement_arguments(error: SqlError, params: Mapping[str, Any]) -> SqlError:
+    """Mask the arguments, which may be passwords, where the database's message repeats them.
 
-    Return their texts. C(no_log) is switched off for them, because it would also mask them in each returned row.
+    Short ones stay, because they would also mask parts of other words.
     """
-    positional, named = module.params["positional_args"], module.params["named_args"]
-    texts = set(iterate_nested_texts([positional or [], list((named or {}).values())]))
-    module.no_log_values = set(module.no_log_values) - (texts - {module.params["password"], module.params["api_key"]})
-    hidden = "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"
-    module.params.update(positional_args=positional and hidden, named_args=named and hidden)
-    return texts
+    texts = [text for text in iterate_nested_texts([params["positional_args"], params["named_args"]]) if len(text) > 5]
+
+    def mask(message: str) -> str:
+        for text in sorted(texts, key=len, reverse=True):
+            message = message.replace(text, "********")
+        return message
+
+    detail, hint = error.detail and mask(error.detail), error.hint and mask(error.hint)
+    return replace(error, message=mask(error.message), detail=detail, hint=hint)
 
 
 def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     params = dict(module.params)
-    arguments = _hide_statement_arguments(module)
     if params["result_file"]:
         params["result_file"] = parse_local_path("result_file", params["result_file"])
         refuse_unwritable_path("result_file", params["result_file"])  # before any statement runs
@@ -226,9 +230,8 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         client = Client(read_connection_options(module))
         report = run_statements_in_cluster(client, params, request)
     except SqlError as error:
-        # The database's message may repeat arguments, so hide them. Short ones would also hide parts of other words.
-        module.no_log_values.update(text for text in arguments if len(text) > 5)
-        raise error.to_task_error(_explain_missing_shell_quotes(error, params)) from error
+        hint = _explain_missing_shell_quotes(error, params)
+        raise _mask_statement_arguments(error, params).to_task_error(hint) from None
     result = build_module_result(report, params, module.check_mode) | {"server": client.server}
     if params["result_file"] and report.last_result_with_rows and not module.check_mode:
         lines = "".join(f"{json.dumps(row, ensure_ascii=False)}\n" for row in report.last_result_with_rows.rows or [])

@@ -15,8 +15,6 @@ import time
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible.module_utils.basic import AnsibleModule
-
 from .._cluster.run.transient_errors import convert_to_task_error
 from .._cluster.spec.allowed_values import refuse_empty_name_or_namespace
 
@@ -26,9 +24,9 @@ from .._common import interruption, values
 from .._common.call import Handover, ModuleCall
 from .._common.errors import TaskError
 from .._engine.errors import EngineError
-from .._kube.connection_options import iterate_nested_texts
 from .._kube.errors import KubeError
 from .._sql.errors import SqlError
+from .discreet_module import DiscreetModule
 
 Result = dict[str, t.Any]
 Show = t.Callable[[str], None]
@@ -48,17 +46,15 @@ class Module:
     """A module of the collection: its arguments and its function."""
 
     arguments: t.Mapping[str, t.Any]  # argument spec
-    work: t.Callable[[AnsibleModule, ModuleCall], Result]  # returns the module's result
+    work: t.Callable[[DiscreetModule, ModuleCall], Result]  # returns the module's result
     # Further arguments of AnsibleModule, such as mutually_exclusive.
     rules: t.Mapping[str, t.Any] = field(default_factory=dict)
     long: bool = False  # whether a run may be divided into several short calls
 
-    def run(self, module_class: type[AnsibleModule] = AnsibleModule, show: Show = lambda _line: None) -> t.NoReturn:
+    def run(self, module_class: type[DiscreetModule] = DiscreetModule, show: Show = lambda _line: None) -> t.NoReturn:
         """Run the module, and exit with its result or error. C(show) prints a line of progress for the user."""
         spec = {**self.arguments, **(REMOTE_CALL if self.long else {})}
         module = module_class(argument_spec=spec, supports_check_mode=True, **self.rules)
-        # Hide private keys that were typed into an option for a path or a certificate.
-        module.no_log_values.update(text for text in iterate_nested_texts(module.params) if "PRIVATE KEY" in text)
         try:
             refuse_empty_name_or_namespace(
                 {name: module.params[name] for name, facts in spec.items() if facts.get("required")}
@@ -86,12 +82,12 @@ class Module:
             sys.exit(128 + ended.number)  # pylint: disable=ansible-bad-function
 
 
-def _pop_and_show_warnings(module: AnsibleModule, result: Result) -> None:
+def _pop_and_show_warnings(module: DiscreetModule, result: Result) -> None:
     for text in result.pop("warnings", ()):
         module.warn(text)
 
 
-def _build_module_call(module: AnsibleModule, show: Show) -> ModuleCall:
+def _build_module_call(module: DiscreetModule, show: Show) -> ModuleCall:
     remote_call = module.params.get("remote_call") or {}
     # A value that is no time is refused later, together with the other options.
     limit = values.parse_seconds(module.params.get("max_runtime")) or None

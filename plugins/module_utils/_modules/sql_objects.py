@@ -4,34 +4,22 @@
 
 from __future__ import annotations
 
-import re
 import typing as t
-
-from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.spec.names import Names
 from .._common.call import ModuleCall
 from .._common.wording import pluralize
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, iterate_nested_texts, read_connection_options
-from .._kube.masking import is_harmless_variable
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._sql.login import open_admin_session
-from .._sql.objects import users
 from .._sql.objects.change import Change, format_diff, refuse_unconfirmed_deletion
 from .._sql.objects.declared import DeclaredObjects
-from .._sql.objects.settings import is_secret_setting
 from .._sql.psycopg_session import import_psycopg
 from .._sql.session import Login
+from .discreet_module import DiscreetModule
 from .kaiwudb_sql import list_running_pods_or_fail
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
-_NAME = re.compile(r"[\w.-]+")  # of a user that is declared by its name alone; other texts may contain a password
-# For each option that is a dictionary: a function that returns whether an entry may be shown.
-_IS_PUBLIC: dict[str, t.Callable[[str, t.Any], bool]] = {
-    "settings": lambda name, _value: not is_secret_setting(name),
-    "backup_options": lambda name, _value: name != "s3_secret_key",
-    "env": is_harmless_variable,
-}
 STATE: dict[str, t.Any] = {"type": "str", "choices": ["present", "absent"], "default": "present"}
 LOGIN_ARGUMENTS: ArgumentSpec = {
     **CLUSTER_ARGUMENTS,
@@ -50,11 +38,9 @@ def build_sql_object_module(
         rules: further arguments of AnsibleModule.
     """
 
-    def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
+    def run_module(module: DiscreetModule, _call: ModuleCall) -> Result:
         declared = parse_options({name: module.params[name] for name in arguments if name != "confirm"})
-        module.no_log_values.update(
-            setting.value for setting in declared.settings if setting.is_secret and setting.value
-        )
+        module.hide([setting.value for setting in declared.settings if setting.is_secret and setting.value])
         client = Client(read_connection_options(module))
         import_psycopg()
         return _plan_and_apply_changes(client, module.params, declared, module.check_mode) | {"server": client.server}
@@ -94,23 +80,3 @@ def _build_module_result(changes: t.Sequence[Change], pod: str, check_mode: bool
         "diff": format_diff(changes),
         "pod": pod,
     }
-
-
-def limit_no_log_to_secrets(module: AnsibleModule) -> None:
-    """Make C(no_log) hide only the secrets in the options users, settings, env and backup_options.
-
-    Otherwise it would replace each harmless text of these options, such as C(app) or C(true), by asterisks in the whole
-    result. Values under unknown keys stay hidden, because the key may be a misspelt C(password).
-    """
-    users_given = module.params.get("users")
-    users_given = users_given if isinstance(users_given, list) else []
-    entries = [user for user in users_given if isinstance(user, dict)]
-    entries += [{"name": user} for user in users_given if isinstance(user, str) and _NAME.fullmatch(user)]
-    values = [(key != "password" and key in users.OPTIONS, value) for user in entries for key, value in user.items()]
-    for option, is_public in _IS_PUBLIC.items():
-        named = module.params.get(option)
-        if isinstance(named, dict):
-            values += [(is_public(str(name), value), value) for name, value in named.items()]
-    shown = set(iterate_nested_texts([value for public, value in values if public]))
-    hidden = set(iterate_nested_texts([value for public, value in values if not public]))
-    module.no_log_values = set(module.no_log_values) - (shown - hidden)

@@ -52,10 +52,16 @@ def read_windows(place, table, figures, end):
     return {(device, window): (float(count), float(total)) for device, window, count, total in rows}
 
 
+def counts_some_rows_twice(raw, summary):
+    """Return whether the surplus of a window's summary consists of readings of that window, which are consecutive."""
+    (count, total), extra_count, extra_total = raw, summary[0] - raw[0], summary[1] - raw[1]
+    return 0 < extra_count <= count and abs(extra_total / extra_count - total / count) <= (count - extra_count) / 2
+
+
 def assert_summary_equals_raw_rows(place, devices):
     """Check all windows up to half a minute from now, so that rows have arrived through every node.
 
-    Rows that arrive just when the stream starts can be counted twice, so each start may enlarge one window a little.
+    Rows that arrive just when the stream starts can be counted twice, so each start may enlarge one window.
     """
     now = datetime.now(timezone.utc)
     end = now.replace(second=now.second // 10 * 10, microsecond=0) + timedelta(seconds=30)
@@ -67,10 +73,10 @@ def assert_summary_equals_raw_rows(place, devices):
         return found if all(key in found and found[key][0] >= count for key, (count, _sum) in raw.items()) else None
 
     summary = until("the summary has no hole", read_complete_summary, 300, 5)
-    doubles = {key: summary[key][0] - raw[key][0] for key in summary if summary[key] != raw[key]}
-    print(f"{len(raw)} windows, {len(doubles)} of them with {sum(doubles.values()):.0f} rows that count twice")
-    starts = 1 + len(place.journal(NAME)["history"])
-    assert all(0 < rows <= 5 for rows in doubles.values()) and len({window for _device, window in doubles}) <= starts
+    enlarged = {key: (raw[key], summary[key]) for key in summary if summary[key] != raw[key]}
+    print(f"{len(enlarged)} of {len(raw)} windows count rows twice: {enlarged}")
+    assert [key for key, figures in enlarged.items() if not counts_some_rows_twice(*figures)] == []
+    assert len({window for _device, window in enlarged}) <= 1 + len(place.journal(NAME)["history"])
     assert devices.compare()[1] == 0
     assert place.good(NAME, module=INFO).data["streams"] == [{"name": "tens", "enabled": True, "trouble": None}]
 

@@ -88,7 +88,7 @@ class Job:
             **(env or {}),
         }
         # With -v the log shows the finished tests, even if the stage is ended early.
-        options = ["-v", "-p", "no:cacheprovider", "--color=no", "--import-mode=importlib", f"--junitxml={junit}"]
+        options = ["-v", "-p", "no:cacheprovider", "--color=no", f"--junitxml={junit}"]
         code = self.run(
             python.bin / "python", "-m", "pytest", *options, *arguments, cwd=cwd, env=variables, seconds=seconds
         )

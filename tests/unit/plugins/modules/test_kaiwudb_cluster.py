@@ -24,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 def module_with(**params):
-    return SimpleNamespace(params={**KW, "state": "present", **params}, no_log_values={"app", "s3cret"})
+    return SimpleNamespace(params={**KW, "state": "present", **params})
 
 
 @pytest.mark.parametrize(
@@ -45,12 +45,6 @@ def test_option_state_decides_the_task(state, task):
 def test_each_task_of_the_cluster_modules_may_do_only_what_its_module_is_for(task, flags):
     """For example, the maintenance of a node must not enlarge volumes or continue a rollback."""
     assert {name for name in dir(task) if getattr(task, name) is True} == set(flags.split())
-
-
-def test_cluster_module_hides_the_password_of_a_declared_user_but_not_its_name():
-    module = module_with(users=[{"name": "app", "password": "s3cret"}])
-    create_task(module)
-    assert module.no_log_values == {"s3cret"}
 
 
 @pytest.mark.parametrize(("prepare", "required"), [("pod", ("image",)), ("ssh", ())])

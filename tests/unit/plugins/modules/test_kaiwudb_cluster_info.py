@@ -12,12 +12,11 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 
 @pytest.mark.parametrize(("healthy_for", "problems"), [(None, []), (0, None)])
-def test_module_returns_problems_only_without_healthy_for_and_hides_only_secrets(monkeypatch, healthy_for, problems):
-    world, env = World(use_fake_clock(monkeypatch)), {"TZ": "UTC", "DB_PASSWORD": "s3cret-enough"}
+def test_module_returns_problems_only_without_healthy_for(monkeypatch, healthy_for, problems):
+    world = World(use_fake_clock(monkeypatch))
     monkeypatch.setattr(kaiwudb_cluster_info, "Client", lambda _connection: world)
-    options = {"name": "kw", "namespace": "db", "env": env, "healthy_for": healthy_for}
+    options = {"name": "kw", "namespace": "db", "healthy_for": healthy_for}
     checked = ArgumentSpecValidator(kaiwudb_cluster_info.MODULE.arguments).validate(options)
-    module = SimpleNamespace(params=checked.validated_parameters, no_log_values=checked._no_log_values)
+    module = SimpleNamespace(params=checked.validated_parameters)
     result = kaiwudb_cluster_info.run_module(module, ModuleCall())
     assert (result["changed"], result.get("problems"), result["requests"]["writes"]) == (False, problems, 0)
-    assert module.no_log_values == {"s3cret-enough"}

@@ -148,14 +148,6 @@ def test_sql_module_suggests_quotes_after_a_syntax_error_in_a_query_of_one_word(
     assert ("quotes" in run_module(query)["msg"]) is has_hint
 
 
-@pytest.mark.parametrize(("option", "value"), [("positional_args", ["a", "pw"]), ("named_args", {"x": "a", "y": "pw"})])
-def test_statement_arguments_are_hidden_in_the_parameters_but_not_masked_in_rows(option, value):
-    params = {"positional_args": None, "named_args": None, "password": "pw", "api_key": None}
-    module = SimpleNamespace(params=params | {option: value}, no_log_values={"a", "pw"})
-    assert kaiwudb_sql._hide_statement_arguments(module) == {"a", "pw"}
-    assert (module.params, module.no_log_values) == (params | {option: "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}, {"pw"})
-
-
 def test_sql_module_masks_arguments_of_more_than_five_characters_in_errors(monkeypatch):
     error = SqlError("sql", "duplicate key (s3cret, short)")
     monkeypatch.setattr(kaiwudb_sql, "read_connection_options", Mock(side_effect=error))

@@ -70,12 +70,6 @@ def test_every_module_refuses_an_empty_required_option():
     assert (found["failed"], found["reason"], found["option"]) == (True, "invalid_option", "namespace")
 
 
-def test_every_module_hides_a_private_key_that_is_given_in_an_option_for_a_path():
-    work, key = Mock(return_value={}), "-----BEGIN PRIVATE KEY-----\nabc"
-    in_process.run_in_process(Module({"ca_cert": {"type": "str"}}, work), {"ca_cert": key}, print)
-    assert work.call_args.args[0].no_log_values == {key}
-
-
 def test_every_module_shows_its_warnings_after_success_or_failure_and_does_not_return_them(monkeypatch):
     shown = []
     monkeypatch.setattr(AnsibleModule, "warn", lambda _self, text: shown.append(text))

@@ -13,8 +13,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import
     kaiwudb_user,
     sql_objects,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import MODULE
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.sql.objects.recorded_database import LIVE
@@ -74,28 +72,13 @@ def test_setting_module_needs_a_value_or_reset(session):
 
 
 @pytest.mark.parametrize(("setting", "is_shown"), [("cluster.secret", False), ("new.one", True)])
-def test_module_for_settings_masks_the_value_in_its_result_only_if_the_setting_is_secret(session, setting, is_shown):
-    result = run_module(kaiwudb_setting, setting=setting, value="kw-0")
-    assert (result["pod"] == "kw-0") is is_shown
+def test_module_for_settings_hides_the_value_only_if_the_setting_is_secret(session, monkeypatch, setting, is_shown):
+    hidden = set()
+    monkeypatch.setattr(sql_objects.DiscreetModule, "hide", lambda _module, secrets: hidden.update(secrets))
+    run_module(kaiwudb_setting, setting=setting, value="4f1c")
+    assert hidden == (set() if is_shown else {"4f1c"})
 
 
 def test_module_fails_without_psycopg(session, monkeypatch):
     monkeypatch.setitem(sys.modules, "psycopg", None)
     assert run_module(kaiwudb_db, db="shop")["reason"] == "library_missing"
-
-
-def test_module_result_masks_passwords_but_not_user_names_or_plain_settings():
-    """Ansible would otherwise hide every text in an option that has no_log."""
-
-    def return_message_with_secrets(module, _call):
-        sql_objects.limit_no_log_to_secrets(module)
-        return {"msg": "report and app join readers; s3cret geheim 4f1c pr0xy true UTC {password: in a text}"}
-
-    arguments = {
-        "name": "kw", "namespace": "db",
-        "users": [{"name": "report", "member_of": ["readers"], "password": "s3cret", "pasword": "geheim"}, "app", "{password: in a text}"],
-        "settings": {"cluster.secret": "4f1c", "audit.enabled": "true"}, "env": {"PROXY_PASSWORD": "pr0xy", "TZ": "UTC"},
-    }  # fmt: skip
-    result = in_process.run_in_process(Module(MODULE.arguments, return_message_with_secrets), arguments, print)
-    assert result["msg"] == "report and app join readers; ******** ******** ******** ******** true UTC ********"
-    assert not any(secret in str(result) for secret in ("s3cret", "geheim", "4f1c", "pr0xy"))

@@ -19,6 +19,14 @@ def test_archive_has_the_libraries_as_files_that_any_user_can_read(monkeypatch):
         assert {entry.mode for entry in archive} == {0o644}  # the pods' user is not the owner
 
 
+def test_archive_is_built_without_libraries_that_only_some_versions_of_the_others_need(monkeypatch):
+    monkeypatch.setattr(packing, "_LIBRARIES", {"s3": ("keyword", "six", "typing_extensions")})
+    find_spec = packing.find_spec
+    monkeypatch.setattr(packing, "find_spec", lambda library: find_spec(library) if library == "keyword" else None)
+    with tarfile.open(fileobj=io.BytesIO(packing.build_archive("s3"))) as archive:
+        assert archive.getnames() == ["keyword.py"]
+
+
 def test_archive_for_backup_pods_is_refused_with_the_package_to_install_if_a_library_is_missing(monkeypatch):
     monkeypatch.setattr(packing, "find_spec", lambda _library: None)
     with fails_with("library_missing", "'boto3'", resumable=False):

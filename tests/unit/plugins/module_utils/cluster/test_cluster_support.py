@@ -242,7 +242,7 @@ def test_support_bundle_module_applies_its_limits_and_refuses_negative_ones(worl
     def run(value):
         options = {"name": "kw", "namespace": "db", "dest": f"{tmp_path}/x.tar.gz", option: value}
         params = ArgumentSpecValidator(kaiwudb_support_bundle.MODULE.arguments).validate(options).validated_parameters
-        module = SimpleNamespace(params=params, check_mode=False, no_log_values=set())
+        module = SimpleNamespace(params=params, check_mode=False)
         return kaiwudb_support_bundle.run_module(module, ModuleCall())
 
     monkeypatch.setattr(kaiwudb_support_bundle, "Client", lambda *_connection, **_limits: world)

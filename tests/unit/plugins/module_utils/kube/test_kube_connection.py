@@ -22,7 +22,6 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
     connection,
-    connection_options,
     credentials,
     login_program,
     proxies,
@@ -405,18 +404,3 @@ def test_token_of_an_openid_auth_provider_is_used():
     assert first.authorization == f"Bearer {token}" and identity.get_or_fetch_credentials() is first
     with fails_with("ConfigInvalid", "auth-provider"):
         authorization({"kubeconfig": kubeconfig(user={"auth-provider": {"name": "azure"}})})
-
-
-def test_connection_options_hide_only_the_secrets_of_a_kubeconfig_and_not_its_other_values():
-    """Otherwise texts such as v1 and default would be hidden in the whole result."""
-    program = {"command": "login", "args": ["get-token", "--client-secret", "s1", "--password=s2"]}
-    given = kubeconfig(user={**TOKEN, "exec": program}, **{"proxy-url": "http://me:s3@proxy.example"})
-    params = {"kubeconfig": given, "proxy": "http://me:s4@proxy.example", "host": "https://a.example", "context": "a"}
-    hidden = {*connection_options.iterate_nested_texts(given), "password-of-sql"}
-    options = connection_options.read_connection_options(SimpleNamespace(params=params, no_log_values=hidden))
-    assert options == {**dict.fromkeys(connection_options.AUTH_ARGS), **params}
-    assert hidden == {"hunter2", "s1", "--password=s2", "me:s3", "me:s4", "password-of-sql"}
-    for text, still_hidden in (("/home/me/.kube/config", set()), ("token: x\n", {"token: x\n"})):
-        module = SimpleNamespace(params={"kubeconfig": text}, no_log_values={text})
-        connection_options.read_connection_options(module)
-        assert module.no_log_values == still_hidden

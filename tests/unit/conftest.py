@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Lets Python and Ansible find the collection, wherever it was cloned."""
+
+import atexit
+import os
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+PLACE = Path("ansible_collections", "kaiwudb", "kubernetes")
+
+
+def find_or_link_collection():
+    """Return a directory that has the collection at the path that Ansible expects."""
+    if ROOT.parts[-3:] == PLACE.parts:
+        return str(ROOT.parents[2])
+    collections = tempfile.mkdtemp(prefix="collections-")
+    atexit.register(shutil.rmtree, collections)
+    (collections / PLACE).parent.mkdir(parents=True)
+    (collections / PLACE).symlink_to(ROOT)
+    return collections
+
+
+os.environ["ANSIBLE_COLLECTIONS_PATH"] = find_or_link_collection()
+sys.path.insert(0, os.environ["ANSIBLE_COLLECTIONS_PATH"])
