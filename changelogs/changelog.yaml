@@ -1027,6 +1027,10 @@ releases:
   1.3.0:
     changes:
       bugfixes:
+      - all modules - with ansible-core 2.22, SQL arguments, user names and the words
+        of a kubeconfig are no longer blanked out in all later output.
+      - kaiwudb_cluster - scheduled backups no longer need ``six`` or ``typing_extensions``
+        if the installed libraries do without them.
       - kaiwudb_cluster - streams run on all nodes again after a restart, upgrade,
         scale out, scale in, replacement or maintenance, and catch up.
       - stop - this playbook, offline upgrades and every other stop of all pods keep
@@ -1039,6 +1043,7 @@ releases:
         the first made the old nodes crash, and the second lost acknowledged rows.
         For an unknown pair, waive ``rolling_proven`` or ``series_readable``.
       minor_changes:
+      - all modules - they no longer write their arguments to the system log.
       - kaiwudb_cluster - new clusters send no reports to the database's vendor. ``docs/en/day-to-day.md``
         says how to turn them off in existing clusters.
       - status - it reports streams that have stopped or miss a node, also in its
@@ -1049,5 +1054,6 @@ releases:
         first.'
     fragments:
     - 1.3.0.yml
+    - newest-libraries.yml
     - proven-pairs.yml
     release_date: '2026-12-26'
