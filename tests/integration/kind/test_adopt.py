@@ -10,11 +10,14 @@ import shutil
 import socket
 from contextlib import contextmanager
 from datetime import datetime, timezone
-from types import SimpleNamespace
 
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
+    parse_requested_options,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca
 from kindlab import (
     IMAGE,
@@ -263,9 +266,10 @@ def test_cluster_from_a_helm_chart_is_adopted(place, by):
 @pytest.mark.thorough
 def test_adopted_secure_cluster_keeps_its_certificates(place):
     now = datetime.now(timezone.utc)
-    asked = {"name": "bini", "namespace": place.namespace, "cluster_domain": "cluster.local", "certificate_days": 300}
+    asked = {"name": "bini", "namespace": place.namespace, "image": IMAGE, "certificate_days": 300}
+    spec = resolve_spec(parse_requested_options({**asked, "security": "generated"}), None)
     ca = create_ca("somebody's", days=900, now=now)
-    files = {"ca.crt": ca.certificate, **certificates.issue_leaf_certificates(SimpleNamespace(**asked), ca, now)}
+    files = {"ca.crt": ca.certificate, **certificates.issue_leaf_certificates(spec, ca, now)}
     place.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "bini-tls"}, "stringData": files})
     create_unmanaged_cluster(place, SECURE, "--certs-dir=/certs")
     before = read_restart_markers(place)

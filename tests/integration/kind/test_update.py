@@ -59,6 +59,7 @@ def then(released, tmp_path_factory):
         mine.good(NAME, collections=released)
         mine.sql(NAME, "CREATE TABLE kept (id INT PRIMARY KEY)")
         mine.sql(NAME, f"INSERT INTO kept VALUES {', '.join(f'({number})' for number in range(ROWS))}")
+        mine.await_full_replication(NAME)  # so that both releases report the same ranges
         yield mine
 
 

@@ -120,7 +120,8 @@ def test_paused_cluster_is_not_changed(cluster, place):
     before = place.uids(NAME)
     paused = place.good(NAME, paused="true", restart_id="one")
     assert paused.steps == ["pause"] and paused.data["remaining"] == [f"reconfigure/{NAME}-1", f"reconfigure/{NAME}-0"]
-    refused = place.refused(NAME, "paused", restart_id="one")
+    place.assert_settled(NAME, restart_id="one")  # the held restart waits; only a new wish is refused
+    refused = place.refused(NAME, "paused", restart_id="two")
     assert refused.writes == [] and place.uids(NAME) == before and "Nothing was changed" in refused.msg
     place.refused(NAME, "paused", state="absent", confirm=NAME, deletion_protection="false")
     info = place.good(NAME, module=INFO)
