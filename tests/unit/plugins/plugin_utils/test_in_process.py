@@ -52,8 +52,10 @@ def test_in_process_result_equals_that_of_a_separate_process(arguments, warned):
     warned += found.pop("warnings", [])
     # Ansible reads both a text and its own data since 2.19.
     assert warned == [item if isinstance(item, str) else item["event"]["msg"] for item in there.pop("warnings", [])]
+    hidden_later = there.pop("_ansible_new_secrets", [])  # since 2.22, Ansible hides secrets when it prints a result
+    found.pop("_ansible_new_secrets", None)  # this process may know them from an earlier test
     assert found == there
-    assert "hunter2" not in json.dumps(found)
+    assert "hunter2-hunter2" in hidden_later or ("hunter2" not in json.dumps(found))
 
 
 def test_result_does_not_contain_the_warnings_of_the_previous_loop_item(warned):
