@@ -102,14 +102,20 @@ def as_far(call: Call) -> Call:
 
     The API server runs no pods, so short calls are repeated. If a call ends right after it has created the StatefulSet,
     the next one waits for pods at `initialize`. A call that ends right before a step also names that step, so two calls in a row must end there.
+    On a busy machine even both may end before it, so the StatefulSet must also exist.
     """
+
+    def is_begun(step: str, arguments: dict[str, Any]) -> bool:
+        cluster = {name: arguments[name] for name in ("kubeconfig", "name", "namespace")}
+        return not step.startswith("create/StatefulSet/") or call("kaiwudb_cluster_info", cluster)["exists"]
 
     def run(step: str, **arguments: Any) -> dict[str, Any]:
         done, before = list[str](), ""
         for seconds in (1, 1, 2, 2, 4, 4, 8, 8, 16, 16, 32, 32):  # one second is too short on a busy machine
             result = call("kaiwudb_cluster", {**arguments, "max_runtime": seconds})
             done += result.get("steps", [])
-            if result.get("failed") or result["at"] == "initialize" or result["at"] == before == step:
+            has_ended = result.get("failed") or result["at"] == "initialize"
+            if has_ended or (result["at"] == before == step and is_begun(step, arguments)):
                 return {**result, "steps": done, "changed": bool(done) or bool(result.get("changed"))}
             before = result["at"]
         raise AssertionError(f"it never comes to {step}: {result}")

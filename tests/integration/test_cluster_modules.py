@@ -315,7 +315,7 @@ def test_change_of_an_immutable_option_is_refused_without_a_write(created, clust
         {"storage_size": "5Gi"}, {"storage": "dynamic"}, {"sql_port": 5}, {"single_node": True, "replicas": 1}, {"engine": "kwdb2"},
     ):  # fmt: skip
         failed = cluster(**options)
-        refused = (failed["reason"], failed["option"], failed["resumable"])
+        refused = (failed["reason"], failed.get("option"), failed["resumable"])
         assert refused == ("invalid_option", next(iter(options)), False), failed
     shown = cluster(module="kaiwudb_cluster_info")
     assert shown["exists"] and shown["ranges"] is None
