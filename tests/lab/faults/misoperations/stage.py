@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import csv
 import json
 import random
 import subprocess
@@ -235,8 +236,7 @@ class Stage:
         for name in view.ready:
             with suppress(AssertionError, subprocess.TimeoutExpired):
                 rows, ranges = self.place.exec(name, "sh", "-c", ASK).split("----\n")
-                lines = [line.split(",") for line in rows.splitlines() if line]
-                view.rows = [dict(zip(lines[0], line, strict=False)) for line in lines[1:]]
+                view.rows = list(csv.DictReader(rows.splitlines()))
                 view.ranges = [set(line.strip('"{}').split(",")) for line in ranges.splitlines()[1:]]
                 break
         return view
