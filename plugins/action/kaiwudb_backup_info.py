@@ -8,9 +8,9 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import backups_table
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.compiled import import_module_code
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.module_action import ModuleAction
+from ..plugin_utils import backups_table
+from ..plugin_utils.compiled import import_module_code
+from ..plugin_utils.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):

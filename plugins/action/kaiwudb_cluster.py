@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.compiled import import_module_code
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.module_action import ModuleAction
+from ..plugin_utils.compiled import import_module_code
+from ..plugin_utils.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):

@@ -9,8 +9,9 @@ import os
 import sys
 
 from ansible.utils.display import Display
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.compiled import import_module_code
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.module_action import AWX, ModuleAction, Result
+
+from ..plugin_utils.compiled import import_module_code
+from ..plugin_utils.module_action import AWX, ModuleAction, Result
 
 # Whether a user watches the run in a terminal. This is found out in Ansible's main process, because its workers have no
 # terminal. AWX and some CI systems emulate one.

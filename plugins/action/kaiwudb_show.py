@@ -9,7 +9,8 @@ import typing as t
 
 from ansible.errors import AnsibleAction
 from ansible.plugins.action import ActionBase
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import screen
+
+from ..plugin_utils import screen
 
 OPTIONS = {
     "lines": {"type": "list", "elements": "str", "default": []},

@@ -25,7 +25,8 @@ requirements:
 import typing as t
 
 from ansible.plugins.callback.default import CallbackModule as Default
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import short_failures
+
+from ..plugin_utils import short_failures
 
 
 class CallbackModule(Default):  # type: ignore[misc]  # Ansible ships no types

@@ -37,7 +37,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import build_drift_report
+from ..plugin_utils.drift import build_drift_report
 
 
 class FilterModule:

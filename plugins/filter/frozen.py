@@ -44,8 +44,9 @@ import typing as t
 from datetime import datetime, timezone
 
 from ansible.errors import AnsibleFilterError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import UTC_FORMAT
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.freeze import find_freeze_end
+
+from ..module_utils._common.times import UTC_FORMAT
+from ..plugin_utils.freeze import find_freeze_end
 
 
 def format_freeze_end(windows: t.Any) -> str:

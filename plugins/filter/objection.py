@@ -34,7 +34,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import explain_why_query_stops_rollout
+from ..plugin_utils.waves import explain_why_query_stops_rollout
 
 
 class FilterModule:

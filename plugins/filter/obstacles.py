@@ -42,7 +42,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import find_clusters_to_leave_out
+from ..plugin_utils.waves import find_clusters_to_leave_out
 
 
 class FilterModule:

@@ -44,7 +44,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.waves import build_rollout_summary
+from ..plugin_utils.waves import build_rollout_summary
 
 
 class FilterModule:

@@ -46,11 +46,8 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.sizing import (
-    format_size_proposal,
-    parse_load,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
+from ..module_utils._cluster.spec.sizing import format_size_proposal, parse_load
+from ..module_utils._common.errors import InputError
 
 
 def propose_cluster_size(

@@ -36,7 +36,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.sql_answer import format_sql_result
+from ..plugin_utils.sql_answer import format_sql_result
 
 
 class FilterModule:

@@ -41,7 +41,7 @@ _value:
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import status_table
+from ..plugin_utils import status_table
 
 
 def format_current_status(results: t.Mapping[str, status_table.Result], details: t.Any = False) -> list[str]:

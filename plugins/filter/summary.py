@@ -40,7 +40,7 @@ _value:
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import format_run_summary
+from ..plugin_utils.run_table import format_run_summary
 
 
 class FilterModule:

@@ -109,12 +109,13 @@ from hashlib import sha256
 
 from ansible.errors import AnsibleParserError
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import cluster_list
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import contexts
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.contexts import Cluster, KubeContext
+
+from ..module_utils._cluster.state import cluster_list
+from ..module_utils._common.errors import TaskError
+from ..module_utils._kube.client import Client
+from ..module_utils._kube.errors import KubeError
+from ..plugin_utils import contexts
+from ..plugin_utils.contexts import Cluster, KubeContext
 
 if t.TYPE_CHECKING:
     from ansible.inventory.data import InventoryData

@@ -54,7 +54,8 @@ from ansible.inventory.manager import InventoryManager, split_host_pattern
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import inventory_files, short_failures
+
+from ..plugin_utils import inventory_files, short_failures
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader

@@ -45,9 +45,10 @@ from ansible import context
 from ansible.errors import AnsibleError
 from ansible.plugins.lookup import LookupBase
 from ansible.template import Templar
-from ansible_collections.kaiwudb.kubernetes.plugins.lookup.clusters import read_inventory_hosts
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import waves
+
+from ..module_utils._common.errors import Refusal
+from ..plugin_utils import waves
+from .clusters import read_inventory_hosts
 
 NAME = "kaiwudb_waves"
 

@@ -122,7 +122,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_account import MODULE
+from ..module_utils._modules.kaiwudb_account import MODULE
 
 
 def main() -> None:

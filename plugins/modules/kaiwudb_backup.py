@@ -193,7 +193,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_backup import MODULE
+from ..module_utils._modules.kaiwudb_backup import MODULE
 
 
 def main() -> None:

@@ -147,7 +147,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_backup_info import MODULE
+from ..module_utils._modules.kaiwudb_backup_info import MODULE
 
 
 def main() -> None:

@@ -313,7 +313,7 @@ evidence:
   type: dict
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import MODULE
+from ..module_utils._modules.kaiwudb_cluster import MODULE
 
 
 def main() -> None:

@@ -134,7 +134,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster_adopt import MODULE
+from ..module_utils._modules.kaiwudb_cluster_adopt import MODULE
 
 
 def main() -> None:

@@ -336,7 +336,7 @@ status:
   elements: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster_info import MODULE
+from ..module_utils._modules.kaiwudb_cluster_info import MODULE
 
 
 def main() -> None:

@@ -117,7 +117,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_db import MODULE
+from ..module_utils._modules.kaiwudb_db import MODULE
 
 
 def main() -> None:

@@ -192,7 +192,7 @@ option:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_host_storage import MODULE
+from ..module_utils._modules.kaiwudb_host_storage import MODULE
 
 
 def main() -> None:

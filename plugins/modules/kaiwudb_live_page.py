@@ -119,7 +119,7 @@ dest:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_live_page import MODULE
+from ..module_utils._modules.kaiwudb_live_page import MODULE
 
 
 def main() -> None:

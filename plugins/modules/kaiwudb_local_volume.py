@@ -74,7 +74,7 @@ plan:
   type: dict
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_local_volume import MODULE
+from ..module_utils._modules.kaiwudb_local_volume import MODULE
 
 
 def main() -> None:

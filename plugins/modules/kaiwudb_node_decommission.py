@@ -103,7 +103,7 @@ figures:
   type: dict
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import MODULE
+from ..module_utils._modules.kaiwudb_node_decommission import MODULE
 
 
 def main() -> None:

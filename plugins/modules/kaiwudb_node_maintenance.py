@@ -107,7 +107,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_maintenance import MODULE
+from ..module_utils._modules.kaiwudb_node_maintenance import MODULE
 
 
 def main() -> None:

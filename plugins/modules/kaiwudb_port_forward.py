@@ -89,7 +89,7 @@ server:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_port_forward import MODULE
+from ..module_utils._modules.kaiwudb_port_forward import MODULE
 
 
 def main() -> None:

@@ -116,7 +116,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_privs import MODULE
+from ..module_utils._modules.kaiwudb_privs import MODULE
 
 
 def main() -> None:

@@ -204,7 +204,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_restore import MODULE
+from ..module_utils._modules.kaiwudb_restore import MODULE
 
 
 def main() -> None:

@@ -92,7 +92,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_setting import MODULE
+from ..module_utils._modules.kaiwudb_setting import MODULE
 
 
 def main() -> None:

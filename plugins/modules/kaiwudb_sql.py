@@ -319,7 +319,7 @@ may_have_run:
   type: bool
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_sql import MODULE
+from ..module_utils._modules.kaiwudb_sql import MODULE
 
 
 def main() -> None:

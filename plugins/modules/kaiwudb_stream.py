@@ -108,7 +108,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_stream import MODULE
+from ..module_utils._modules.kaiwudb_stream import MODULE
 
 
 def main() -> None:

@@ -123,7 +123,7 @@ reason:
   type: str
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_support_bundle import MODULE
+from ..module_utils._modules.kaiwudb_support_bundle import MODULE
 
 
 def main() -> None:

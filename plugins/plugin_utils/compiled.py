@@ -19,7 +19,7 @@ from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_file_location
 
 if t.TYPE_CHECKING:
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
+    from ..module_utils._modules.module import Module
 
 PACKAGE = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils."
 

@@ -14,8 +14,8 @@ from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from itertools import combinations
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.kubeconfig import Kubeconfig, read_kubeconfig
+from ..module_utils._common.errors import InputError
+from ..module_utils._kube.kubeconfig import Kubeconfig, read_kubeconfig
 
 T = t.TypeVar("T")
 Cluster = dict[str, t.Any]

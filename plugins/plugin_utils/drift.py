@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import format_table
+from ..module_utils._cluster.plan.step_kinds import STEP_KINDS
+from ..module_utils._common.tables import format_table
 
 Result = t.Mapping[str, t.Any]
 Difference = t.Mapping[str, t.Any]  # a row of the table

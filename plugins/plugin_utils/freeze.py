@@ -10,7 +10,7 @@ import re
 import typing as t
 from datetime import datetime, time, timedelta, timezone
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import times, values
+from ..module_utils._common import times, values
 
 _FULL_DAY_NAMES = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 DAYS = tuple(day[:3] for day in _FULL_DAY_NAMES)

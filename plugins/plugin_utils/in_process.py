@@ -17,10 +17,11 @@ import typing as t
 
 from ansible.module_utils import basic
 from ansible.module_utils.common import warnings
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.discreet_module import DiscreetModule
+
+from ..module_utils._modules.discreet_module import DiscreetModule
 
 if t.TYPE_CHECKING:
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
+    from ..module_utils._modules.module import Module
 
 # Import these once in the main process, not in each worker. Create no clients, threads or connections here: they would
 # not survive the fork, or two workers would share them. If a library is missing, the tasks that need it fail, and other
@@ -86,9 +87,7 @@ def to_json_types(value: t.Any) -> t.Any:
 def _clear_warnings() -> None:
     """Clear Ansible's global lists of warnings. Otherwise the next item of a loop would repeat them."""
     for name in ("_global_warnings", "_global_deprecations"):
-        messages = getattr(warnings, name, None)
-        if hasattr(messages, "clear"):
-            messages.clear()
+        getattr(warnings, name, []).clear()
 
 
 @contextlib.contextmanager

@@ -10,7 +10,8 @@ import json
 import typing as t
 
 from ansible.parsing.splitter import split_args
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import KNOWN
+
+from .known_variables import KNOWN
 
 PREFIX = "kaiwudb_"
 OUTPUT_FILES = (f"{PREFIX}adopt_file", f"{PREFIX}report_file")  # paths that a playbook writes at its end

@@ -24,19 +24,14 @@ from shlex import quote
 from ansible import constants, context
 from ansible.plugins.action import ActionBase
 from ansible.utils.vars import load_extra_vars
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption, values, wording
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.paths import parse_local_path
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import (
-    in_process,
-    mistyped_variables,
-    option_variables,
-    screen,
-    typed_arguments,
-)
+
+from ..module_utils._common import interruption, values, wording
+from ..module_utils._common.errors import InputError, Refusal
+from ..module_utils._common.paths import parse_local_path
+from . import in_process, mistyped_variables, option_variables, screen, typed_arguments
 
 if t.TYPE_CHECKING:
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
+    from ..module_utils._modules.module import Module
 
 Result = dict[str, t.Any]
 # Durations in seconds of the calls of one run over a remote connection. The first ones are short, because progress only
@@ -103,7 +98,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         if not given:
             return {}
         # Imported here, because most runs do not need it.
-        from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import unsaved_extra_vars
+        from . import unsaved_extra_vars
 
         # This is only a hint, so no error may fail the task, such as one in a template of the inventory.
         with suppress(Exception):
@@ -188,7 +183,8 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         return is_current_interpreter(str(self._templar.template(python)).strip())
 
     def _run_in_process(self) -> Result:
-        arguments, environment = dict(self._task.args), {}
+        arguments = dict(self._task.args)
+        environment: dict[str, str] = {}
         self._update_module_args(self._task.action, arguments, self._variables)
         self._compute_environment_string(environment)
         host = self._variables.get("inventory_hostname")

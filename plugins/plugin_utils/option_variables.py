@@ -16,13 +16,14 @@ from fnmatch import fnmatchcase
 
 from ansible import errors
 from ansible.executor import task_executor
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import S3_ARGS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import backup_schedule
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import BY_NAME
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection_options import AUTH_ARGS
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.in_process import to_json_types
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import KNOWN
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.mistyped_variables import PREFIX
+
+from ..module_utils._backup.bucket import S3_ARGS
+from ..module_utils._cluster.spec import backup_schedule
+from ..module_utils._cluster.spec.options import BY_NAME
+from ..module_utils._kube.connection_options import AUTH_ARGS
+from .in_process import to_json_types
+from .known_variables import KNOWN
+from .mistyped_variables import PREFIX
 
 Values = t.Mapping[str, t.Any]  # arguments or variables, with their values
 READS = "__kaiwudb_reads"

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import format_table
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import unsaved_extra_vars
+from ..module_utils._common.tables import format_table
+from . import unsaved_extra_vars
 
 Result = t.Mapping[str, t.Any]
 

@@ -10,13 +10,8 @@ import json
 import re
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import (
-    UNLIMITED_WIDTH,
-    format_table,
-    measure_display_width,
-    pad_text,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording import pluralize
+from ..module_utils._common.tables import UNLIMITED_WIDTH, format_table, measure_display_width, pad_text
+from ..module_utils._common.wording import pluralize
 
 Result = t.Mapping[str, t.Any]
 Rows = t.Sequence[t.Mapping[str, t.Any]]

@@ -11,19 +11,17 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import health, report
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.language import Translator
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.operation_data import (
-    build_current_operation,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import format_table
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, to_unix_time
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.values import parse_boolean
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording import pluralize
+from ..module_utils._cluster.page import attention, health, report
+from ..module_utils._cluster.page.language import Translator
+from ..module_utils._cluster.page.operation_data import build_current_operation
+from ..module_utils._cluster.spec.names import Names
+from ..module_utils._common.tables import format_table
+from ..module_utils._common.times import format_utc, to_unix_time
+from ..module_utils._common.values import parse_boolean
+from ..module_utils._common.wording import pluralize
 
 if t.TYPE_CHECKING:
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.model import ClusterData
+    from ..module_utils._cluster.page.model import ClusterData
 
 Result = t.Mapping[str, t.Any]
 
@@ -111,6 +109,6 @@ def _describe_cluster_problem(cluster: ClusterData, result: Result, language: Tr
         return str(result["status"][0]).removeprefix(result["cluster"]["name"]).strip()
     return (
         ""
-        if health.judge_displayed_state(cluster) in (health.WORK, health.GOOD)
+        if health.judge_displayed_state(cluster) in (health.WORK, attention.GOOD)
         else health.format_state_line(cluster, language)
     )

@@ -12,10 +12,10 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import values
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.unquoted_texts import refuse_unquoted_number
+from ..module_utils._cluster.spec.options import OPTIONS
+from ..module_utils._common import values
+from ..module_utils._common.errors import InputError
+from ..module_utils._common.unquoted_texts import refuse_unquoted_number
 
 Values = t.Mapping[str, t.Any]  # the arguments of a task
 Kind = t.Mapping[str, t.Any]  # type, choices and other properties of an argument

@@ -12,8 +12,9 @@ import json
 import typing as t
 
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import DESCRIBING
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import masking
+
+from ..module_utils._cluster.spec.options import DESCRIBING
+from ..module_utils._kube import masking
 
 Variables = t.Mapping[str, t.Any]
 OPTIONS = tuple(name for name in DESCRIBING if name not in ("name", "namespace", "profile"))

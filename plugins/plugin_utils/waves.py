@@ -10,15 +10,11 @@ import os
 import re
 import typing as t
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.condition import judge_cluster_health
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import values
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import format_table
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import freeze
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import (
-    Result,
-    format_inventory_advice,
-    format_result_cells,
-)
+from ..module_utils._cluster.run.condition import judge_cluster_health
+from ..module_utils._common import values
+from ..module_utils._common.tables import format_table
+from . import freeze
+from .run_table import Result, format_inventory_advice, format_result_cells
 
 Wave = int | str  # a number of clusters, or a percentage such as C(10%)
 
@@ -99,7 +95,7 @@ def explain_why_query_stops_rollout(answer: t.Mapping[str, t.Any]) -> str:
     a problem.
     """
     data = answer.get("data") or {}
-    kind, result = data.get("resultType"), data.get("result")
+    kind, result = data.get("resultType"), data.get("result") or []
     if kind == "scalar":
         is_problem = str(result[1]) in ("0", "NaN")
         return f"the query returned {result[1]}, so its condition does not hold" if is_problem else ""

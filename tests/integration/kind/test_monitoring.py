@@ -61,7 +61,7 @@ def relabel(target, *sources, **more):
 
 def build_annotation_rules():
     """Return the rules of the Helm chart's job kubernetes-service-endpoints that use our annotations."""
-    scrape, port, path = (f"service_annotation_{name}" for name in monitoring.ANNOTATIONS)
+    scrape, port, path, _scheme = (f"service_annotation_{name}" for name in monitoring.ANNOTATIONS)
     return [
         keep(scrape, "true"),
         relabel("__metrics_path__", meta_label_name(path), regex="(.+)"),

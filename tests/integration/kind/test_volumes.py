@@ -178,6 +178,7 @@ def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four_nodes, place
         assert place.kube_node_of_volume(NAME, LAST) == node
         mark, old = json.loads(on_node(node, "cat", f"{path}/{FILE}")), place.node_id(NAME, LAST)
         inside, before = set(list_directory(node, path)), list_archives(place, node)
+        mode = on_node(node, "stat", "--format=%a", path)  # Kubernetes has given the pod's group its rights
         scale_in(place, volumes="archive", local_pv_prepare=prepare)
         assert not place.volume(NAME, LAST)
         assert list_directory(node, path) == [ASIDE] and list_archives(place, node) == before
@@ -189,7 +190,7 @@ def test_data_in_a_mount_point_is_archived_into_a_subdirectory(four_nodes, place
         scale_in(place, volumes="wipe", local_pv_prepare=prepare)
         assert list_directory(node, path) == [ASIDE] and list_directory(node, aside) == [archive]
         assert json.loads(on_node(node, "cat", f"{aside}/{archive}/{FILE}")) == mark, "whose store it was"
-        assert on_node(node, "stat", "--format=%a", path).strip() == "711", "as its administrator made it"
+        assert on_node(node, "stat", "--format=%a", path) == mode == "2771\n", "711, and the rights of the group"
 
 
 def test_volume_directory_below_a_mount_point_is_archived_by_renaming_it(four_nodes, place):

@@ -5,8 +5,10 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ..._common.wording import user_option_name
+from ..state.lost_majority import check_majority
 from .disruption import check_before_disruption, check_replicas_can_move
 from .gate import UNKNOWN, Gate, build_minimum_duration_gate
 
@@ -21,12 +23,13 @@ def check_before_replacement(
 ) -> list[Gate]:
     """Return the gates that must hold before the claim and volume of a lost database node are deleted.
 
-    Ranges may be under-replicated, but each one must have a live majority without the lost node.
+    Ranges may be under-replicated, but each one must have a live majority without the lost node. If most pods are
+    down, the run does not wait: somebody must bring one of them back first.
     """
     relevant_gates = ("engine_answers", "ranges_unavailable")
     gates = [gate for gate in check_before_disruption(observed, health) if gate.name in relevant_gates]
     if health is None or observed.nodes is None:
-        return gates
+        return [replace(gate, hopeless=not check_majority(observed).done) for gate in gates]
     may_return = (
         f"{diagnosis.explanation}. If it is switched off for good, confirm this with {user_option_name('lost')}=true, "
         "with the taint node.kubernetes.io/out-of-service, or by deleting the Node. Otherwise bring it back."

@@ -43,9 +43,10 @@ def cluster_with_dead_nodes(clock, *nodes, gone):
     return world
 
 
+@pytest.mark.parametrize("gone", [True, False], ids=["lost", "down"])
 @pytest.mark.parametrize("lost", [("w2", "w3"), ("w2", "w3", "w4")], ids=["a-node-is-free", "no-node-is-free"])
-def test_replacement_is_refused_at_once_if_the_majority_is_lost(clock, lost):
-    world = cluster_with_dead_nodes(clock, *lost, gone=True)
+def test_replacement_is_refused_at_once_if_the_majority_is_lost_or_down(clock, lost, gone):
+    world = cluster_with_dead_nodes(clock, *lost, gone=gone)
     began = clock.now
     with refused("engine_answers", "restore a backup", untouched=world):
         run_once(world, ReplaceTask, node="2")
