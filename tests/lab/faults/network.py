@@ -50,7 +50,7 @@ class Network(Kill):
     resting: bool = False
 
     def __post_init__(self) -> None:
-        super().__init__(0, "before")
+        super().__init__(0)
         self._numbers: Counter[str] = Counter()
         self._one = threading.Lock()
 

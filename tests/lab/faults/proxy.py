@@ -99,7 +99,6 @@ class Proxy:
         on_request: called before a request is forwarded. It returns an action or None.
         on_answer: called when the whole answer has arrived, but before it is relayed. Watches, port-forwards and
             streams with CutStream are relayed immediately; for them it is called when the server has ended the stream.
-        on_relayed: called after the client has got the answer.
     """
 
     def __init__(self, kubeconfig: Path) -> None:
@@ -110,7 +109,6 @@ class Proxy:
         self.requests: list[Request] = []
         self.on_request: Callable[[Request], Action | None] = lambda _request: None
         self.on_answer: Callable[[Request], None] = lambda _request: None
-        self.on_relayed: Callable[[Request], None] = lambda _request: None
         self._failures: list[BaseException] = []
         self._lock = threading.Lock()
         self._sockets: set[socket.socket] = set()
@@ -199,7 +197,6 @@ class Proxy:
         if isinstance(action, Reply):
             request.status = action.status
             client.sock.sendall(_encode_status_reply(action))
-            self.on_relayed(request)
             return upstream
         if action == Reset("before"):
             raise _Cut
@@ -228,7 +225,6 @@ class Proxy:
         client.sock.sendall(kept)
         if upstream.done:
             client.sock.shutdown(socket.SHUT_WR)
-        self.on_relayed(request)
         return upstream
 
     def _rewrite_head(self, head: bytes, close: bool) -> bytes:

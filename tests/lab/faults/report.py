@@ -2,9 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Writes tables of all fault tests, and prints their totals.
 
-    python tests/lab/faults/report.py PAGE.md RECORD [--retries]
+    python tests/lab/faults/report.py PAGE.md RECORD... [--retries]
 
-If the record has a row several times, the last one counts. The exit code is 1 if there are no rows, if an acknowledged
+If the records have a row several times, the last one counts. The exit code is 1 if there are no rows, if an acknowledged
 row was lost, or if a cluster needed a human. With --retries it is also 1 if a retry failed although no database node
 was stopped. That is only useful on an idle machine.
 """
@@ -21,7 +21,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from faults.figures import MATRICES, Row, figures, read
 
-POINT = re.compile(r"(.+): killed (before|after) answer (\d+)$")
+POINT = re.compile(r"(.+): killed at request (\d+)$")
 
 
 def _format_row(*cells: object) -> str:
@@ -37,23 +37,21 @@ def summarize_kill_points(rows: Sequence[Row]) -> tuple[list[str], list[Row]]:
 
     Those are rows that are not a kill at a certain request, and rows with an unexpected outcome.
     """
-    walks: dict[tuple[str, str], list[tuple[int, Row]]] = {}
+    walks: dict[str, list[tuple[int, Row]]] = {}
     rest = []
     for row in rows:
         found = POINT.match(row.row)
         if found:
-            walks.setdefault((found[1], found[2]), []).append((int(found[3]), row))
+            walks.setdefault(found[1], []).append((int(found[2]), row))
         if not found or not row.held:
             rest.append(row)
-    lines = _format_header(
-        "operation", "killed", "at its requests", "none skipped", "as expected", "acknowledged", "lost"
-    )
-    for (operation, moment), walk in sorted(walks.items()):
+    lines = _format_header("operation", "killed at its requests", "none skipped", "as expected", "acknowledged", "lost")
+    for operation, walk in sorted(walks.items()):
         numbers = {number for number, _row in walk}
         first, last = min(numbers), max(numbers)
         skipped = sorted(set(range(first, last + 1)) - numbers)
         lines.append(_format_row(
-            operation, f"right {moment} the answer", f"{first} to {last}", "yes" if not skipped else f"**not played: {', '.join(map(str, skipped))}**",
+            operation, f"{first} to {last}", "yes" if not skipped else f"**not played: {', '.join(map(str, skipped))}**",
             f"{sum(row.held for _number, row in walk)} of {len(walk)}", sum(row.acknowledged for _number, row in walk),
             sum(row.lost for _number, row in walk),
         ))  # fmt: skip
@@ -90,10 +88,10 @@ def main() -> int:
     """Write the tables, print the totals, and return the exit code."""
     parser = argparse.ArgumentParser(description="Tables and figures of the fault tests.")
     parser.add_argument("page", type=Path, help="Markdown file for the tables")
-    parser.add_argument("record", type=Path, help="file of rows")
+    parser.add_argument("records", type=Path, nargs="+", help="files of rows")
     parser.add_argument("--retries", action="store_true", help="a failed retry that no fault explains fails too")
     asked = parser.parse_args()
-    rows = list({(row.matrix, row.row): row for row in read(asked.record)}.values())
+    rows = list({(row.matrix, row.row): row for file in asked.records for row in read(file)}.values())
     asked.page.write_text(format_report(rows), encoding="utf-8")
     for name, count in (sums := figures(rows)).items():
         print(f"{count:>8}  {name}")

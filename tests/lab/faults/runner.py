@@ -19,7 +19,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any
 
 import kindlab
 import yaml
@@ -28,8 +28,6 @@ from processes import parse_task_result
 
 from faults.proxy import Action, Proxy, Request, Reset
 
-Mode = Literal["before", "after"]
-MODES: tuple[Mode, ...] = ("before", "after")
 COUNTED = ("write", "exec")
 MODULE = "ansible_collections.kaiwudb.kubernetes.plugins.modules.kaiwudb_cluster"
 SECONDS = 240.0  # longer than any operation of these tests on a busy machine
@@ -86,13 +84,14 @@ class Answer:
 
 
 class Kill:
-    """Kills a run at a certain request: ``before`` it gets the answer, or right ``after``.
+    """Kills a run when the server has done a certain request, before the run gets the answer.
 
-    From then on no request of the run reaches the server, not even on another connection.
+    From then on no request of the run reaches the server, not even on another connection. A kill at any moment between
+    this request and the next one would leave the same state, because a run keeps nothing on its own machine.
     """
 
-    def __init__(self, number: int, mode: Mode) -> None:
-        self.number, self.mode = number, mode
+    def __init__(self, number: int) -> None:
+        self.number = number
         self.end: Callable[[], None] = lambda: None
         self.victim: Request | None = None
         self._target: Request | None = None
@@ -102,7 +101,7 @@ class Kill:
     def arm(self, proxy: Proxy, end: Callable[[], None]) -> None:
         """Register with the proxy. ``end`` kills the run."""
         self.end = end
-        proxy.on_request, proxy.on_answer, proxy.on_relayed = self._on_request, self._on_answer, self._on_relayed
+        proxy.on_request, proxy.on_answer = self._on_request, self._on_answer
 
     def _on_request(self, request: Request) -> Action | None:
         with self._lock:
@@ -115,11 +114,7 @@ class Kill:
         return None
 
     def _on_answer(self, request: Request) -> None:
-        if request is self._target and self.mode == "before":
-            self._kill_at(request)
-
-    def _on_relayed(self, request: Request) -> None:
-        if request is self._target and self.mode == "after":
+        if request is self._target:
             self._kill_at(request)
 
     def _kill_at(self, request: Request) -> None:
@@ -134,7 +129,7 @@ class KillInside(Kill):
     def __init__(
         self, words: tuple[str, ...], hang: Callable[[Request], None], seen: Callable[[Request], bool]
     ) -> None:
-        super().__init__(0, "before")
+        super().__init__(0)
         self.words, self.hang, self.seen = words, hang, seen
 
     def _on_request(self, request: Request) -> Action | None:

@@ -13,8 +13,6 @@ from faults.figures import REPO, Row, record
 from faults.misoperations import Stage
 
 INSTALLED = Path(os.environ.get("KAIWUDB_COLLECTIONS") or REPO / ".lab" / "collections").resolve()
-BAD = {}  # rows that lost data or got stuck without their guards
-pytestmark = pytest.mark.xdist_group("control")
 
 
 @pytest.mark.quick
@@ -25,7 +23,7 @@ def test_every_patch_that_disables_a_safety_check_still_applies(name, tmp_path):
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.row)
 def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(row, kind_cluster, tmp_path):
-    """With its guards the collection loses nothing. What happens without them is only recorded."""
+    """With its guards the collection loses nothing. Without them, the rows marked `harms` do damage."""
     bare = copy_without_guards(row.guards, INSTALLED, tmp_path / "bare")
     stage = Stage(row.shape, tmp_path / "stage", INSTALLED)
     try:
@@ -51,14 +49,9 @@ def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_witho
     finally:
         stage.close()
     bad = not found.startswith("harmless")
-    if bad:
-        BAD[row.row] = found
     guards = ", ".join(PATCHES[name].what for name in row.guards)
     record(Row(
         "control", row.row, f"{row.does} With guards: {guarded}", f"{guards}: {bare_outcome}; {found}", bad,
         operations=stage.operations, faults=stage.faults, lost=lost, disturbs_nodes=True,
     ))  # fmt: skip
-
-
-def test_at_least_five_operator_mistakes_cause_damage_without_safety_checks(kind_cluster):
-    assert len(BAD) >= 5, BAD
+    assert bad or not row.harms, f"without the guards: {bare_outcome}; {found}"

@@ -27,6 +27,7 @@ class Control:
         asks: the misoperation.
         again: whether the run with guards succeeds. Then the cluster is restored before the one without.
         silent: whether the preparation leaves no majority, so that no row can be read until the end.
+        harms: whether it must lose rows or wedge the cluster without the guards.
     """
 
     row: str
@@ -39,6 +40,7 @@ class Control:
     shape: Shape = THREE
     again: bool = False
     silent: bool = False
+    harms: bool = False
 
 
 def _build_request(cluster: str = NAME, **options: str | list[str] | None) -> Callable[[Stage], Result]:
@@ -75,19 +77,19 @@ def _create_foreign_service(stage: Stage) -> None:
 
 ROWS = (
     Control("scale-in-with-a-dead-node", "Two nodes fewer while one is dead.", ("gates", "decommission"), ("refused: nodes_live",),
-            "3 nodes of 3.2.90", _build_request(replicas="3"), _kill_one_node, Shape(5)),
+            "3 nodes of 3.2.90", _build_request(replicas="3"), _kill_one_node, Shape(5), harms=True),
     Control("scale-in-with-a-dead-node-gates-only", "The same; decommission itself is left in.", ("gates",), ("refused: nodes_live",),
             "3 nodes of 3.2.90", _build_request(replicas="3"), _kill_one_node, Shape(5)),
     Control("scale-in-without-decommission", "Two nodes fewer, their volumes wiped.", ("gates", "decommission"), ("done",),
-            "3 nodes of 3.2.90", _build_request(replicas="3"), shape=Shape(5), again=True),
+            "3 nodes of 3.2.90", _build_request(replicas="3"), shape=Shape(5), again=True, harms=True),
     Control("below-the-replication-factor", "Three nodes to one.", ("gates", "count", "decommission"), ("refused: invalid_option",),
-            "1 nodes of 3.2.90", _build_request(replicas="1")),
+            "1 nodes of 3.2.90", _build_request(replicas="1"), harms=True),
     Control("below-the-replication-factor-decommissioned", "Three nodes to two, decommission left in.", ("gates", "count"),
             ("refused: invalid_option",), "2 nodes of 3.2.90", _build_request(replicas="2")),
     Control("upgrade-with-a-dead-node", "A release that does not start, while one of three is dead.", ("gates",), ("refused: nodes_live",),
-            "3 nodes of 3.2.92-crash", _build_request(image=CRASH_IMAGE), _kill_one_node),
+            "3 nodes of 3.2.92-crash", _build_request(image=CRASH_IMAGE), _kill_one_node, harms=True),
     Control("a-retired-store-comes-back", "Grow onto the volume of the node that left.", ("retired",), ("refused: store_retired",),
-            "4 nodes of 3.2.90", _build_request(replicas="4", volumes="retain"), _scale_in_and_keep_volume, Shape(4)),
+            "4 nodes of 3.2.90", _build_request(replicas="4", volumes="retain"), _scale_in_and_keep_volume, Shape(4), harms=True),
     Control("initialise-on-an-emptied-pod-0", "Pod 0's store is empty and the others are dead: initialise.", ("memory",),
             ("stopped: timeout", "refused: timeout", "refused: never_initialised"), "3 nodes of 3.2.90", _initialise, _restart_pod_0_alone_and_empty,
             silent=True),

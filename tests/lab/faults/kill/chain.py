@@ -2,8 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Kills runs at one request after the other on the same cluster.
 
-A point is an operation, the number of a write or exec request, and whether the run is killed right before or right
-after the answer. Each operation ends in the state in which another one begins, such as scaling out and in.
+A point is an operation and the number of a write or exec request. Each operation ends in the state in which another one
+begins, such as scaling out and in.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from kindlab import Place
 from faults import figures, runner
 from faults.kill import state
 from faults.kill.state import Wanted
-from faults.runner import Answer, Kill, Mode, Start
+from faults.runner import Answer, Kill, Start
 from workload import Options, Workload
 
 NAME = "kw"
@@ -79,7 +79,6 @@ class Chain:
     """
 
     label: str
-    mode: Mode
     every: int
     home: Path
     defaults: dict[str, Any] = field(default_factory=dict)
@@ -129,10 +128,10 @@ class Chain:
             f"{summary.rows.acknowledged} acknowledged, {summary.rows.lost} lost, {summary.wrong_reads} read wrong"
         )
         if summary.exit_code:
-            self.failures.append(f"{self.label} {self.mode}: {outcome}: {summary.rows.as_dict()}")
+            self.failures.append(f"{self.label}: {outcome}: {summary.rows.as_dict()}")
         last = summary.phases[-1]
         figures.record(figures.Row(
-            "kill", f"{self.label} {self.mode}: the workload's rows, {self.place.namespace}", "none lost", outcome,
+            "kill", f"{self.label}: the workload's rows, {self.place.namespace}", "none lost", outcome,
             held=not summary.exit_code, acknowledged=last.acknowledged, lost=summary.rows.lost,
             retries_failed=last.retries_failed, disturbs_nodes=self.disturbs_nodes,
         ))  # fmt: skip
@@ -144,8 +143,7 @@ class Chain:
         return any(not self._walk(operation).over for operation in operations)
 
     def _walk(self, operation: str) -> Walk:
-        first = self.start + (self.every // 2 if self.mode == "after" else 0)
-        return self.walks.setdefault(operation, Walk(first, self.every))
+        return self.walks.setdefault(operation, Walk(self.start, self.every))
 
     def kill_at_next_point(self, operation: str, wanted: Wanted, *, partial: bool = False, **options: Any) -> None:
         """Kill a run at the operation's next point, then repeat it without a kill.
@@ -165,8 +163,8 @@ class Chain:
         if walk.over:
             self._check_recovery("", self.run(operation, **options), wanted, options)
             return
-        kill = Kill(walk.number, self.mode)
-        row = f"{operation}: killed {self.mode} answer {walk.number}"
+        kill = Kill(walk.number)
+        row = f"{operation}: killed at request {walk.number}"
         takeover = not walk.takeover_seen and kill.number > walk.counted // 3
         try:
             _killed, plain = self.kill_and_repeat(row, kill, wanted, takeover=takeover, **options)

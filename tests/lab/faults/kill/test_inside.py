@@ -80,7 +80,7 @@ def kill_during_command(chain, operation, words, wanted, **options):
 )
 def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster, tmp_path, calls):
     """Each kind of command is tested once on the same cluster. Each time the test waits for the command's timeout."""
-    chain = Chain("inside", "before", 1, tmp_path)
+    chain = Chain("inside", 1, tmp_path)
     out, back = {"replicas": "4"}, {"replicas": "3", "volumes": "wipe"}
     with chain.living():
         # Forbid SQL sessions, so that queries run as commands in pods.

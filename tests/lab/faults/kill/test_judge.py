@@ -10,7 +10,7 @@ import pytest
 from faults.kill.chain import Walk
 from faults.kill.state import ID, RETIRED, Found, Wanted, list_differences
 from faults.proxy import Reset, parse_request
-from faults.runner import MODES, Kill
+from faults.runner import Kill
 
 pytestmark = pytest.mark.quick
 
@@ -123,11 +123,11 @@ def test_state_comparison_reports_directories_left_after_a_removal(left, differe
 class Traffic:
     """Reports requests to a kill like the proxy. ``dead_with`` are those that were answered before the kill."""
 
-    def __init__(self, number, mode):
+    def __init__(self, number):
         self.relayed = []
         self.dead_with = None
-        self.kill = Kill(number, mode)
-        self.kill.arm(self, self._die)  # sets on_request, on_answer and on_relayed
+        self.kill = Kill(number)
+        self.kill.arm(self, self._die)  # sets on_request and on_answer
 
     def _die(self):
         self.dead_with = list(self.relayed)
@@ -139,13 +139,11 @@ class Traffic:
             return False
         self.on_answer(request)
         self.relayed.append(target)
-        self.on_relayed(request)
         return True
 
 
-@pytest.mark.parametrize("mode", MODES)
-def test_no_request_reaches_the_server_after_the_kill_point(mode):
-    traffic = Traffic(2, mode)
+def test_no_request_reaches_the_server_after_the_kill_point():
+    traffic = Traffic(2)
     one, two = "/api/v1/namespaces/ns/configmaps/one", "/api/v1/namespaces/ns/pods/kw-0/exec?command=timeout"
     traffic.send("GET", one)
     traffic.send("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews")
@@ -153,7 +151,7 @@ def test_no_request_reaches_the_server_after_the_kill_point(mode):
     assert traffic.dead_with is None
     traffic.send("GET", two)
     assert traffic.kill.victim.sort == "exec"
-    assert traffic.dead_with[-1] == (one if mode == "before" else two)
+    assert traffic.dead_with[-1] == one
     assert not traffic.send("PATCH", one)
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Kills each operation at every write and exec request, right before and right after the answer.
+"""Kills each operation at every write and exec request.
 
 The next run must reach the desired state, the one after it must write nothing, and no acknowledged row may be lost.
 """
@@ -13,7 +13,6 @@ from kindlab import IMAGE, UPGRADE_IMAGE
 
 from faults.kill.chain import NAME, Broken, Chain
 from faults.kill.state import Wanted
-from faults.runner import MODES
 
 CLUSTERS = 8  # maximum number of clusters for one chain
 NOTHING = Wanted(0)
@@ -62,23 +61,13 @@ def sleep(chain):
         chain.run("start", state="started")  # after a failure, too: the rows can only be read while the database runs
 
 
-CHAINS = (lifecycle, membership, upgrade, sleep)
-QUICK = ((upgrade, "after"),)  # other quick tests include the rest: test_whole.py, test_faults.py, test_inside.py
-POINTS = [
-    pytest.param(
-        chain, mode, id=f"{chain.__name__}-{mode}", marks=[pytest.mark.quick] if (chain, mode) in QUICK else []
-    )
-    for chain in CHAINS
-    for mode in MODES
-]
-
-
-@pytest.mark.parametrize(("operations", "mode"), POINTS)
-def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, mode, pytestconfig, kind_cluster, tmp_path):
+# The quick tests have only one chain. Others of them kill the other operations: test_whole.py and test_inside.py.
+@pytest.mark.parametrize("operations", [lifecycle, membership, pytest.param(upgrade, marks=pytest.mark.quick), sleep])
+def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, pytestconfig, kind_cluster, tmp_path):
     """After a failure the remaining points are tested on a new cluster."""
     # Send clients to other nodes before a pod stops. Otherwise normal restarts would make statements fail, too.
     defaults = {} if operations is lifecycle else {"pre_stop_seconds": "2"}
-    chain = Chain(operations.__name__, mode, pytestconfig.option.every, tmp_path, defaults, pytestconfig.option.start)
+    chain = Chain(operations.__name__, pytestconfig.option.every, tmp_path, defaults, pytestconfig.option.start)
     for _cluster in range(CLUSTERS):
         with chain.living():
             try:
@@ -87,7 +76,7 @@ def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, mode
             except Broken:
                 continue
             except (AssertionError, subprocess.TimeoutExpired) as error:
-                chain.failures.append(f"{chain.label} {mode}: {error}")
+                chain.failures.append(f"{chain.label}: {error}")
     else:
         chain.failures.append(f"{CLUSTERS} clusters were broken; points are left")
     print("\n".join(walk.said(operation) for operation, walk in chain.walks.items()))

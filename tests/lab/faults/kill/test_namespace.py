@@ -3,7 +3,6 @@
 """Kills runs at the requests that create or delete the cluster's namespace."""
 
 import copy
-import itertools
 from contextlib import suppress
 
 import yaml
@@ -12,7 +11,7 @@ from kindlab import ACCOUNT, IMAGE, REPO, kubectl
 from faults.kill.chain import Broken, Chain
 from faults.kill.state import Wanted
 from faults.kill.test_kill import NOTHING, REMOVE
-from faults.runner import MODES, Kill
+from faults.runner import Kill
 
 FIRST = 4  # number of first requests to test: namespace, journal, lock, and the next one
 LAST = 5  # number of last requests to test: the end of the journal, namespace, lock, and two before
@@ -34,11 +33,8 @@ def prepare_missing_namespace(home):
     return there
 
 
-def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(
-    kind_cluster, pytestconfig, tmp_path
-):
-    every = pytestconfig.option.every
-    chain = Chain("namespace", "before", every, tmp_path)
+def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(kind_cluster, tmp_path):
+    chain = Chain("namespace", 1, tmp_path)
     with chain.living():
         home = chain.place
         chain.place = prepare_missing_namespace(home)
@@ -47,8 +43,8 @@ def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_ru
             whole = len(chain.plain(**REMOVE).counted)
             points = [("deploy", number) for number in range(1, FIRST + 1)]
             points += [("remove", number) for number in range(whole - LAST + 1, whole + 1)]
-            for (operation, number), mode in itertools.islice(itertools.product(points, MODES), 0, None, every):
-                row, kill = f"{operation}: killed {mode} answer {number}", Kill(number, mode)
+            for operation, number in points:
+                row, kill = f"{operation}: killed at request {number}", Kill(number)
                 chain.cluster_id = ""
                 with suppress(Broken):  # the failure is in chain.failures
                     if operation == "deploy":

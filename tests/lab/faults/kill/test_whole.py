@@ -18,15 +18,15 @@ def test_killed_play_is_continued_by_the_next_one(kind_cluster, tmp_path):
 
     The upgrade's next play must take over the lock.
     """
-    chain = Chain("whole ansible", "before", 1, tmp_path)
+    chain = Chain("whole ansible", 1, tmp_path)
     with chain.living():
-        for operation, number, mode, wanted, options in (
-            ("deploy", 20, "after", Wanted(3, IMAGE), {}),
-            ("upgrade", 14, "before", Wanted(3, UPGRADE_IMAGE), {"image": UPGRADE_IMAGE}),
-            ("remove", 10, "after", NOTHING, REMOVE),
+        for operation, number, wanted, options in (
+            ("deploy", 20, Wanted(3, IMAGE), {}),
+            ("upgrade", 14, Wanted(3, UPGRADE_IMAGE), {"image": UPGRADE_IMAGE}),
+            ("remove", 10, NOTHING, REMOVE),
         ):  # fmt: skip
-            kill = Kill(number, mode)
-            row = f"{operation}: killed {mode} answer {number}"
+            kill = Kill(number)
+            row = f"{operation}: killed at request {number}"
             chain.kill_and_repeat(row, kill, wanted, takeover=operation == "upgrade", start=AnsibleRun, **options)
             assert kill.victim, f"{operation} ended before its request {number}"
     assert not chain.failures, "\n".join(chain.failures)
