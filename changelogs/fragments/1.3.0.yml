@@ -1,3 +1,31 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
 ---
+bugfixes:
+  - >-
+    all modules - with ansible-core 2.22, SQL arguments, user names and the words of a kubeconfig are no longer blanked out in all later output.
+  - >-
+    kaiwudb_cluster - scheduled backups no longer need ``six`` or ``typing_extensions`` if the installed libraries do without them.
+  - >-
+    kaiwudb_cluster - streams run on all nodes again after a restart, upgrade, scale out, scale in, replacement or maintenance, and catch up.
+  - >-
+    stop - this playbook, offline upgrades and every other stop of all pods keep acknowledged rows also if the write-ahead log is turned off.
+  - >-
+    upgrade - if the old pods crash in the middle of an upgrade, ``status`` says so, and ``upgrade`` completes it.
+  - >-
+    upgrade - the cluster version ``3.2-2`` counts as later than ``20.1-3``.
+  - >-
+    upgrade - with time series, a rolling upgrade and the way back are refused unless the pair of releases is proven to handle them. From 3.2.1 to 3.2.2, the
+    first made the old nodes crash, and the second lost acknowledged rows. For an unknown pair, waive ``rolling_proven`` or ``series_readable``.
+  - >-
+    replace_node - while most pods are down, it refuses at once. It waited until ``kaiwudb_wait_timeout``.
+minor_changes:
+  - >-
+    all modules - they no longer write their arguments to the system log.
+  - >-
+    kaiwudb_cluster - new clusters send no reports to the database's vendor. ``docs/en/day-to-day.md`` says how to turn them off in existing clusters.
+  - >-
+    status - it reports streams that have stopped or miss a node, also in its alert and as ``streams`` of ``kaiwudb_cluster_info``. ``start`` starts them
+    again.
 release_summary: >-
-  An upgrade does only what is proven for its two releases. Clusters with time series need ``kaiwudb_upgrade_offline=true``: read ``docs/en/upgrade.md`` first.
+  An upgrade does only what is proven for its two releases. Clusters with time series need ``kaiwudb_upgrade_offline=true``: read ``docs/en/upgrade.md``
+  first.

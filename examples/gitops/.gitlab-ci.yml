@@ -7,7 +7,7 @@ default:
   before_script:
     - apt-get update -q && apt-get install -qy jq
     - pip install -q -r requirements.txt
-    - ansible-galaxy collection install git+https://github.com/kaiwudb/kaiwudb.kubernetes.git
+    - ansible-galaxy collection install -r collections/requirements.yml
 
 .differ: &differ # clusters that differ from clusters.yml; `kept` marks values that are not in the file
   - ansible-playbook -i clusters.yml kaiwudb.kubernetes.drift -e kaiwudb_report_file=drift.json | tee plan.txt

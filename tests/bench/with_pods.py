@@ -60,7 +60,7 @@ def deploy(bench: Bench) -> list[Figure]:
             ours.append(life.deployed)
         by_hand.append(_deploy_by_hand(bench.home))
     ratio = median(one / other for one, other in zip(ours, by_hand, strict=True))
-    what = f"deploy to the first SQL answer, time: × the article's kubectl steps, median of {PAIRS}"
+    what = f"deploy to the first SQL answer, time: × the same steps with kubectl, median of {PAIRS}"
     return [Figure("deploy", what, ratio, "≤", 1.0, raw={"ours": ours, "by hand": by_hand})]
 
 

@@ -44,6 +44,6 @@ def get_supported_format_number(stored: t.Mapping[str, t.Any], newest_format: in
     if number > newest_format:
         limit = f"this release of the collection only reads formats up to {newest_format}"
         why = f"{data_name} has format {number}, but {limit}: a newer release has written it"
-        advice = "Update the collection (ansible-galaxy collection install --upgrade kaiwudb.kubernetes)."
+        advice = "Update the collection (docs/en/update.md)."
         raise Refusal(why, "format", advice, resumable=False)
     return number

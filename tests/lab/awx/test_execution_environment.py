@@ -45,7 +45,7 @@ def test_collection_can_be_installed_from_each_documented_source(source, tmp_pat
     awx, galaxy = tmp_path / "awx", Path(sys.executable).parent / "ansible-galaxy"
     shutil.copytree(REPO / "examples" / "awx", awx)
     requirements = awx / "project" / "collections" / "requirements.yml"
-    lines = re.findall(r"^  # (- .*)$", requirements.read_text(), re.MULTILINE)
+    lines = re.findall(r"^  (?:# )?(- .*)$", requirements.read_text(), re.MULTILINE)
     line = next(line for line in lines if f"type: {source}" in line)
     if source == "file":
         output_of(galaxy, "collection", "build", "--output-path", requirements.parent, REPO)

@@ -3,9 +3,7 @@
 # the project.
 ---
 collections:
-  - name: https://github.com/kaiwudb/kaiwudb.kubernetes.git
-    type: git
-    version: main
+  - {name: https://git.example.com/databases/kaiwudb.kubernetes.git, type: git, version: main} # your clone of the collection
 
-  # Without a way to it:
-  # - {name: collections/kaiwudb-kubernetes-1.3.0.tar.gz, type: file} # next to this file, from ansible-galaxy collection build
+  # Or a file next to this one, from ansible-galaxy collection build:
+  # - {name: collections/kaiwudb-kubernetes-1.3.0.tar.gz, type: file}

@@ -20,7 +20,7 @@ jobs:
       - name: Install
         run: |
           pip install -q -r requirements.txt
-          ansible-galaxy collection install git+https://github.com/kaiwudb/kaiwudb.kubernetes.git
+          ansible-galaxy collection install -r collections/requirements.yml
       - name: Take the kubeconfig
         env: {CONTENT: "${{ secrets.KUBECONFIG }}"}
         run: |

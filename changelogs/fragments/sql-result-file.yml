@@ -1,2 +1,0 @@
-bugfixes:
-  - kaiwudb_sql - a ``result_file`` that cannot be written is refused before the statements run.
