@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 #
-#   make test                       everything, as continuous integration runs it (.ci/run); ends with its counts
-#   make demo                       the article's whole job on the kind cluster
-#   make faults                     kills, misoperations and faults in every row, under a workload; ends with its figures (about three hours on two cores)
-#   make thorough                   every test of what the modules do on the cluster, also those too long for make test (two to three hours)
+#   make test                       the tests of every commit; ends with their counts
+#   make demo                       a cluster's whole life on the kind cluster
+#   make thorough PART=3            one part of the long tests, at most 20 minutes; without PART all of them; `make parts` lists them
+#   make faults                     the parts with kills, misoperations and faults under a workload; ends with their figures
+#   make crowd                      the part that walks make demo beside a webhook that changes pods, a quota, limits and a policy, through a proxy
+#   make devices                    the part in which 3,000 simulated devices write through Telegraf during an upgrade and the loss of a node
+#   make pair FROM=IMAGE TO=IMAGE   upgrades and ways back between two releases while devices write; prints the rows for docs/en/upgrade.md (35 to 50 minutes)
 #   make random-faults              60 random faults in the source, one at a time: how many do the unit tests notice? SEED=1 repeats a run (20 minutes)
-#   make molecule SCENARIO=deploy   one scenario; without SCENARIO all of them
+#   make molecule SCENARIO=scale    one scenario; without SCENARIO all of them
 #   make bench                      times and costs as ratios of one run beside their targets; ROWS="settled fleet" chooses (tests/bench/README.md)
 #   make lab-up / lab-images        the kind cluster / the database's images in it
-#   make crowd                      the walk of make demo beside a webhook that changes pods, a quota, limits and a policy, through a proxy (10 minutes)
-#   make devices                    3,000 simulated devices write through Telegraf during an upgrade and the loss of a node; needs the product (15 minutes)
-#   make pair FROM=IMAGE TO=IMAGE   upgrades and ways back between two releases while devices write; prints the rows for docs/en/upgrade.md (35 to 50 minutes)
 #   make lint | typing | units | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
 #   make docs                       the documentation as a site: open .lab/site/index.html
 #   make snapshot                   what users of the coming release may rely on, for the tests of all later ones (CONTRIBUTING.md, A release)
@@ -22,11 +22,12 @@
 # KAIWUDB_IMAGE and KAIWUDB_UPGRADE_IMAGE say otherwise, and to the other tests too. See tests/lab/kind/lib.sh for the
 # lab's own variables (KAIWUDB_LAB_ADOPT, KAIWUDB_LAB_NO_DOCKER, KAIWUDB_LAB_CLUSTER, KAIWUDB_LAB_KUBERNETES, KAIWUDB_LAB_NODE_IMAGE).
 
-SCENARIO ?= deploy article_bini prepare_ssh
+PART ?= all
+SCENARIO ?= local_pv statefulset init scale upgrade deploy bini prepare_ssh
 run = tests/lab/env/run
-stages = lint typing units units-official sanity sanity-slow sanity-newer engine conformance modules modules-newer behaviour behaviour-nodes harness backup
+stages = lint typing units sanity engine conformance modules behaviour behaviour-nodes harness backup
 
-.PHONY: test bench demo crowd devices pair docs snapshot thorough faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
+.PHONY: test bench demo crowd devices pair docs snapshot thorough parts faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
 .DEFAULT_GOAL := test
 .NOTPARALLEL:
 
@@ -42,26 +43,26 @@ molecule: lab-up install
 demo:
 	@tests/lab/demo/run
 
-thorough: lab-up lab-images install
-	@$(run) thorough thorough-nodes crowd modules-newer modules-oldest modules-newest harness-thorough units-thorough units-official sanity-slow sanity-newer \
-		backup-thorough cert-manager flux rulebook slices molecule-deploy molecule-prepare_ssh lab-oldest lab-newest
+thorough:
+	@$(run) thorough $(PART)
+
+parts:
+	@$(run) parts
 
 bench:
 	@tests/bench/run $(ROWS)
 
-crowd: lab-up lab-images
-	@$(run) crowd
-
-devices: lab-up lab-images
-	@$(run) devices
+crowd devices:
+	@$(run) thorough $@
 
 pair:
 	@test -n "$(FROM)" -a -n "$(TO)" || { echo "usage: make pair FROM=kwdb/kwdb:3.2.1 TO=kwdb/kwdb:3.2.2" >&2; exit 2; }
 	@tests/lab/kind/up
 	@KAIWUDB_IMAGE="$(FROM)" KAIWUDB_UPGRADE_IMAGE="$(TO)" $(run) pair
 
-faults: lab-up lab-images install
-	@$(run) faults-all
+faults:
+	@$(run) thorough faults
+	@$(run) faults-report
 
 faults-quick: lab-up lab-images install
 	@$(run) faults

@@ -5,7 +5,7 @@ name: kubernetes
 version: 1.3.0
 readme: README.md
 authors:
-  - kaiwudb.kubernetes contributors (https://github.com/kaiwudb)
+  - kaiwudb.kubernetes contributors
 description: >-
   Runs KaiwuDB (KWDB) clusters on Kubernetes for their whole life: local volumes, StatefulSet, initialisation, SQL,
   growing, shrinking with decommission, rolling upgrade, deletion
@@ -22,9 +22,8 @@ tags:
   - statefulset
 # Nothing else is needed at run time: no other collection, no kubectl.
 dependencies: {}
-repository: https://github.com/kaiwudb/kaiwudb.kubernetes
-documentation: https://github.com/kaiwudb/kaiwudb.kubernetes/blob/main/README.md
-issues: https://github.com/kaiwudb/kaiwudb.kubernetes/issues
+# Galaxy requires an address. Whoever publishes the collection writes their own here.
+repository: https://git.example.com/databases/kaiwudb.kubernetes
 build_ignore:
   - .ci
   - .git
@@ -34,6 +33,7 @@ build_ignore:
   - .cache
   - .lab
   - .mypy_cache
+  - .nox
   - .pytest_cache
   - .ruff_cache
   - .venv
@@ -42,8 +42,11 @@ build_ignore:
   - "*.egg-info"
   - __pycache__
   - Makefile
+  - antsibull-nox.toml
+  - noxfile.py
   - changelogs/.plugin-cache.yaml
   - tests/bench
   - tests/lab
   - tests/output
+  - tests/sanity
   - tests/tools

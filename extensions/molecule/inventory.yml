@@ -12,8 +12,9 @@ all:
     kaiwudb_kubeconfig: "{{ kubeconfig }}"
     kaiwudb_namespace: "mol-{{ scenario | replace('_', '-') }}"
     kaiwudb_create_namespace: true
-    # The stand-in for the database, or the product: KAIWUDB_IMAGE=kwdb/kwdb:3.2.2.
-    kaiwudb_image: "{{ lookup('ansible.builtin.env', 'KAIWUDB_IMAGE') | default('kwdb-standin:3.2.2', true) }}"
+    # The stand-in for the database, or the product: KAIWUDB_IMAGE=kwdb/kwdb:3.2.1 KAIWUDB_UPGRADE_IMAGE=kwdb/kwdb:3.2.2.
+    kaiwudb_image: "{{ lookup('ansible.builtin.env', 'KAIWUDB_IMAGE') | default('kwdb-standin:3.2.1', true) }}"
+    upgrade_image: "{{ lookup('ansible.builtin.env', 'KAIWUDB_UPGRADE_IMAGE') | default('kwdb-standin:3.2.2', true) }}"
     kaiwudb_security: generated
     kaiwudb_storage_size: 1Gi
     kaiwudb_resources: {} # all Kubernetes nodes share one machine, and each counts the whole of it as its own

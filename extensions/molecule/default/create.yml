@@ -16,3 +16,8 @@
         argv: [make, -C, "{{ project }}", lab-up, lab-images]
       when: found.rc != 0
       changed_when: true
+
+    - name: Install the collection from its tarball
+      ansible.builtin.command:
+        argv: [make, -C, "{{ project }}", install]
+      changed_when: true

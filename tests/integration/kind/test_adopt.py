@@ -43,7 +43,7 @@ ADOPT = "kaiwudb.kubernetes.kaiwudb_cluster_adopt"
 PODS = [f"bini-{ordinal}" for ordinal in range(3)]
 
 # Its volumes are not reserved for certain pods, and its ports and container have other names than the collection's.
-ARTICLE = """
+BY_HAND = """
 apiVersion: v1
 kind: Service
 metadata: {name: bini-public, labels: {app: bini}}
@@ -99,7 +99,7 @@ spec:
 """
 # The collection uses the same labels as charts for other values. The disruption budget and the Service for applications differ, too.
 CHART = (
-    ARTICLE.replace("app: bini", "app.kubernetes.io/name: bini, app.kubernetes.io/instance: orders")
+    BY_HAND.replace("app: bini", "app.kubernetes.io/name: bini, app.kubernetes.io/instance: orders")
     .replace("bini-budget", "bini-pdb")
     .replace("maxUnavailable: 1", "minAvailable: 2")
     .replace("bini-public", "orders-sql")
@@ -108,7 +108,7 @@ CHART = (
 
 # The same cluster with certificates from a Secret of the user.
 SECURE = (
-    ARTICLE.replace("--insecure", "--certs-dir /certs")
+    BY_HAND.replace("--insecure", "--certs-dir /certs")
     .replace("port: http}", "port: http, scheme: HTTPS}")
     .replace("--join bini-0.bini,bini-1.bini,bini-2.bini", "--join bini-0.bini.NAMESPACE.svc.cluster.local")
     .replace("volumeMounts: [", "volumeMounts: [{name: certs, mountPath: /certs}, ")
@@ -207,7 +207,7 @@ def options_of(variables):
 
 @pytest.mark.thorough
 def test_cluster_from_manifests_is_adopted(place):
-    create_unmanaged_cluster(place, ARTICLE)
+    create_unmanaged_cluster(place, BY_HAND)
     with undisturbed_applications(place, "bini-public") as load:
         before, mark = read_restart_markers(place), place.audit.mark()
         inventory = place.inventory({"orders": {}}, kaiwudb_namespace=place.namespace)
@@ -285,7 +285,7 @@ def test_adopted_secure_cluster_keeps_its_certificates(place):
 
 def test_adoption_of_an_unsupported_cluster_is_refused_with_the_reason(place):
     """The clusters have no pods, because none of these checks needs one."""
-    *_others, odd = yaml.safe_load_all(ARTICLE.replace("NAMESPACE", place.namespace).replace("IMAGE", IMAGE))
+    *_others, odd = yaml.safe_load_all(BY_HAND.replace("NAMESPACE", place.namespace).replace("IMAGE", IMAGE))
     odd["spec"].update(replicas=0, serviceName="other")
     odd["spec"]["volumeClaimTemplates"][0]["metadata"]["name"] = "data"
     odd["spec"]["template"]["spec"]["containers"][0]["volumeMounts"][0]["name"] = "data"

@@ -7,17 +7,17 @@ import subprocess
 import time
 
 import pytest
-from kindlab import IMAGE, REPO, UPGRADE_IMAGE, workers
+from kindlab import REPO
+from manual import BLOCK, adapt_to_lab
 
 pytestmark = pytest.mark.thorough
 PAGES = re.findall(r"docs/en/(\S+\.md)", (REPO / "docs" / "mkdocs.yml").read_text(encoding="utf-8"))
 PAGES.sort(key=lambda page: page == "uninstall.md")  # it removes everything, so it must be the last one
-BLOCK = re.compile(r'^```(bash|yaml|sql) ?(?:title="(.+?)")?\n(.*?)^```$', re.MULTILINE | re.DOTALL)
 
 # Commands, by their beginning, and whole pages that cannot run here, each with the reason or the test that covers it.
 ELSEWHERE = {
-    "ansible-galaxy collection install": "every test installs the collection, from its tarball",
-    "pip install": "the tests' environment has it",
+    "ansible-galaxy collection install": "test_installation.py",
+    "pip install": "test_installation.py",
     "rm -r ~/.ansible": "nothing to test",
     "ansible-playbook -i inventory.yml kaiwudb.kubernetes.account": "test_account.py, with an administrator's rights",
     "ansible-playbook -i inventory.yml kaiwudb.kubernetes.adopt": "test_adopt.py, which makes a cluster by hand first",
@@ -28,23 +28,6 @@ ELSEWHERE = {
     "maintenance.md": "test_maintain_node.py, which has the Kubernetes nodes to itself",
     "monitoring.md": "test_monitoring.py",
 }
-
-
-def adapt_to_lab(text, place):
-    """Replace the names in a text of the documentation with those of this cluster."""
-    for pattern, ours in {
-        r"kwdb/kwdb:3\.2\.2": IMAGE,
-        r"kwdb/kwdb:3\.3\.0": UPGRADE_IMAGE,
-        r"kaiwudb_context: [\w-]+": "kaiwudb_context: the-context",
-        r"kaiwudb_namespace: orders\b": f"kaiwudb_namespace: {place.namespace}",
-        # Local volumes, which can grow in any cluster.
-        r"( *)kaiwudb_storage_size: 10Gi\n": rf"\g<0>\1kaiwudb_local_path: {place.local_path}\n",
-        r"\bw3\b": list(workers())[-1],
-        # The reader's account has rights in only one namespace.
-        r"kubernetes\.verify_backup": f"kubernetes.verify_backup -e kaiwudb_verify_namespace={place.namespace}",
-    }.items():
-        text = re.sub(pattern, ours, text)
-    return text
 
 
 @pytest.fixture(scope="module")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The stages of ``make test`` and of the longer test runs."""
+"""The stages of ``make test`` and the steps of the long tests (parts.py)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,13 @@ IMAGES = (
     *database.STAND_IN, *database.ROLLING_STAND_IN, "kwdb-standin:3.2.92-crash", "kwdb-standin:3.90.0", "bini-standin:release2.0",
 )  # fmt: skip
 S3_SERVER = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
-OLDEST, NEWEST = "1.28.15", "1.37.3"  # the oldest Kubernetes that the README names, and the newest available one
+ACTIONLINT = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7"
+KIND_TESTS, FAULTS = INTEGRATION / "kind", LAB / "faults"
+ROLE_SCENARIOS, LONG_SCENARIOS = (
+    ("local_pv", "statefulset", "init", "scale", "upgrade"),
+    ("deploy", "bini", "prepare_ssh"),
+)
+PART_SECONDS = 1800  # a part takes 20 minutes at most, unless the machine is busy
 QUICK = ("-m", "not thorough")
 FILE_BY_FILE = ("--dist", "loadfile", "--no-loadscope-reorder")
 # Long test files begin first, so that none of them runs alone at the end.
@@ -44,33 +50,19 @@ def install(job: Job) -> None:
 
 def lint(job: Job) -> None:
     """Check the files of the collection, without running its code."""
-    tool, tree, env = ws.first().bin, ws.sync_tree(), ws.ansible_env(ws.first(), ws.TREE)
-    job.check("ruff", tool / "ruff", "check", "--no-cache", "--output-format=concise", ws.REPO)
-    for program, *arguments in (
-        ("ansible-lint", "--offline", "--profile=production"),
-        ("antsibull-changelog", "lint"),
-        ("antsibull-docs", "lint-collection-docs", "--plugin-docs", "--skip-rstcheck", "."),
-    ):
-        job.check(program, tool / program, *arguments, cwd=tree, env=env)
-    _check_like_galaxy(job)
-    job.check("reuse", tool / "reuse", "lint")
+    tool, env = ws.first().bin, ws.ansible_env(ws.first(), ws.TREE)
+    job.check("ruff", tool / "ruff", "check")
+    job.check("ansible-lint", tool / "ansible-lint", cwd=ws.sync_tree(), env=env)
+    job.check("antsibull-changelog", tool / "antsibull-changelog", "lint")
+    job.check("nox", tool / "nox", "-R", f"--envdir={ws.LAB / 'nox'}", env=env)
+    if "non-fatal error" in ws.tail_of(job.log, 200):  # nox only warns of them
+        job.checks.append(Check("galaxy-importer", FAILED, "it reports errors"))
+    job.install_go_program(ACTIONLINT)
+    job.check(
+        "actionlint", ws.BIN / "actionlint", *ws.REPO.glob(".github/*/*.yml"), *ws.REPO.glob("examples/*/.github/*/*")
+    )
     docs(job)
     job.check("generated files are current", tool / "python", TOOLS / "generate.py", "--check", env=env)
-
-
-def _check_like_galaxy(job: Job) -> None:
-    """Check the tarball with galaxy-importer, like Galaxy and Automation Hub."""
-    python, work = ws.first(), ws.LAB / "importer"
-    tarball = ws.build(python, job.log, work / "dist")  # its own directory, because other stages use the default
-    (work / "config").write_text(
-        "[galaxy-importer]\nCHECK_REQUIRED_TAGS = True\nCHECK_CHANGELOG = True\nRUN_ANSIBLE_LINT = False\n"
-        "RUN_ANSIBLE_TEST = False\nANSIBLE_LOCAL_TMP = ~/.ansible/tmp\n"
-    )
-    env = {**ws.ansible_env(python), "GALAXY_IMPORTER_CONFIG": work / "config"}
-    start = job.log.stat().st_size
-    job.check("galaxy-importer", python.bin / "python", "-m", "galaxy_importer.main", tarball, cwd=work, env=env)
-    if error := re.search(rb"ERROR: .*", job.log.read_bytes()[start:]):  # its exit code does not show all errors
-        job.checks[-1] = Check("galaxy-importer", FAILED, error[0].decode())
 
 
 def docs(job: Job) -> None:
@@ -80,9 +72,7 @@ def docs(job: Job) -> None:
 
 
 def typing(job: Job) -> None:
-    source = ws.sync_tree().relative_to(ws.TREE) / "plugins" / "module_utils"
-    options = ["--strict", "--config-file", ws.REPO / "pyproject.toml", f"--cache-dir={ws.LAB / 'mypy'}"]
-    job.check("mypy", ws.first().bin / "mypy", *options, source, cwd=ws.TREE, env=ws.ansible_env(ws.first()))
+    job.check("mypy", ws.first().bin / "mypy")
 
 
 def snapshot(job: Job) -> None:
@@ -112,6 +102,14 @@ def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
     shutil.rmtree(output, ignore_errors=True)  # old files would make the next run fail
 
 
+# `make test` leaves out the first two: they take as long as all other sanity tests, and ruff and mypy find much the same.
+SLOW_ANSIBLE_TESTS = (
+    partial(ansible_test, arguments="sanity --junit --test=import --test=pylint"),
+    partial(ansible_test, arguments="sanity --junit --test=compile --test=import", which="newer"),
+    partial(ansible_test, arguments="units"),
+)
+
+
 def engine(job: Job) -> None:
     """Test the stand-in database. The flags are those of its image; with others Go would compile all packages again."""
     for command in (["vet"], ["test", "-vet=off"]):
@@ -125,11 +123,10 @@ def harness(job: Job, marker: str = "not thorough") -> None:
     job.pytest(*(LAB / name for name in parts), "-n", "4", "--dist", "worksteal", "-p", "plain_api", "-m", marker)
 
 
-def backup(job: Job, thorough: bool = False) -> None:
+def backup(job: Job, marker: str = "not thorough") -> None:
     """Back up one cluster of local processes and restore it into another one."""
-    if thorough:
-        job.install_go_program(S3_SERVER)
-    job.pytest(LAB / "backup", *(() if thorough else QUICK), from_source=True)
+    job.install_go_program(S3_SERVER)
+    job.pytest(LAB / "backup", "-m", marker, from_source=True)
 
 
 # ---- with an API server
@@ -183,34 +180,69 @@ def images(job: Job, *wanted: str) -> None:
     job.checks.append(Check("the nodes have the images", PASSED))
 
 
-def behaviour(job: Job, alone: bool = False, thorough: bool = False) -> None:
-    """Test the modules on the cluster. ``alone`` chooses the tests that change its nodes, which run one at a time."""
+def behaviour(job: Job) -> None:
+    """Test the modules on the cluster."""
     install(job)
-    if thorough:
-        job.install_package("busybox", "busybox-static")  # for the image of a CronJob
+    job.install_go_program(S3_SERVER)
+    files = _list_test_files(KIND_TESTS, LONG_BEHAVIOUR, without=ALONE)
+    job.pytest(*files, "-n", "4", *FILE_BY_FILE, *QUICK, env=ws.cluster_env(), seconds=2400)
+
+
+def long_behaviour(job: Job, names: Sequence[str]) -> None:
+    """Run all tests of these files on the cluster."""
+    install(job)
+    for program, package in (("busybox", "busybox-static"), ("psql", "postgresql-client")):  # for images of Python
+        job.install_package(program, package)
+    job.install_go_program(S3_SERVER)
+    if "live_page" in names:
         job.install_package("chromium", "chromium")
+    if "monitoring" in names:
+        job.install_package("promtool", "prometheus")
+    if "adopt" in names:
         job.install_go_program("helm.sh/helm/v3/cmd/helm@v3.19.0")
-        job.install_go_program(S3_SERVER)
-    parallel = [*_list_test_files(INTEGRATION / "kind", LONG_BEHAVIOUR, without=ALONE), "-n", "4", *FILE_BY_FILE]
-    tests = [INTEGRATION / "kind" / f"test_{name}.py" for name in ALONE] if alone else parallel
-    job.pytest(*tests, *(() if thorough else QUICK), env=ws.cluster_env(), seconds=3600 if thorough else 2400)
+    files = [KIND_TESTS / f"test_{name}.py" for name in names]
+    job.pytest(*files, "-n", min(4, len(files)), *FILE_BY_FILE, env=ws.cluster_env(), seconds=PART_SECONDS)
 
 
-def faults(job: Job, every_row: bool = False) -> None:
+def behaviour_nodes(job: Job, thorough: bool = False) -> None:
+    """Run the tests that change the cluster's nodes, one at a time."""
+    install(job)
+    files = [KIND_TESTS / f"test_{name}.py" for name in ALONE]
+    job.pytest(*files, *(() if thorough else QUICK), env=ws.cluster_env(), seconds=PART_SECONDS)
+
+
+def laptop(job: Job) -> None:
+    """Test the quick start on a Kubernetes of one node, which takes the place of the usual one meanwhile."""
+    install(job)
+    try:
+        name, kubeconfig = os.environ.get("KAIWUDB_LAB_CLUSTER", "kaiwudb"), ws.LAB / "kubeconfig"
+        job.require(
+            "delete the cluster", ws.BIN / "kind", "delete", "cluster", "--name", name, "--kubeconfig", kubeconfig
+        )
+        job.pytest(KIND_TESTS / "test_small_cluster.py", env=ws.cluster_env())
+    finally:
+        lab(job)
+
+
+def faults(job: Job) -> None:
+    """Run a few rows of the fault matrices."""
+    fault_matrix(job, (FAULTS, "-n", "4", "--dist", "loadgroup", "-m", "quick", "--every", "60", "--start", "31"))
+
+
+def fault_matrix(job: Job, arguments: Sequence[object]) -> None:
     """Run operations under a workload while they are killed or disturbed, and write tables and figures."""
     install(job)
-    record = ws.RESULTS / f"faults-{'all' if every_row else 'quick'}.jsonl"
-    ws.RESULTS.mkdir(exist_ok=True)
+    job.install_package("faketime", "faketime")
+    record = ws.RESULTS / f"{job.name}.jsonl"
     record.unlink(missing_ok=True)
-    test = partial(job.pytest, LAB / "faults", env={**ws.cluster_env(), "KAIWUDB_FAULTS_RECORD": str(record)})
-    if every_row:
-        job.install_package("faketime", "faketime")
-        test("-n", "4", "--dist", "loadgroup", "--no-loadscope-reorder", "-k", "not whole-", seconds=5 * 3600)
-        test("-k", "whole-", seconds=5 * 3600)  # faults of the whole Kubernetes cluster run alone
-    else:
-        test("-n", "4", "--dist", "loadgroup", "-m", "quick", "--every", "60", seconds=1500)
-    arguments = [job.log.with_suffix(".md"), record, *(["--retries"] if every_row else [])]
-    job.check("tables and figures", ws.first().bin / "python", LAB / "faults" / "report.py", *arguments)
+    job.pytest(*arguments, env={**ws.cluster_env(), "KAIWUDB_FAULTS_RECORD": str(record)}, seconds=PART_SECONDS)
+    job.check("tables and figures", ws.first().bin / "python", FAULTS / "report.py", job.log.with_suffix(".md"), record)
+
+
+def faults_report(job: Job) -> None:
+    """Write the tables and figures of all parts of the fault matrices."""
+    arguments = [job.log.with_suffix(".md"), *sorted(ws.RESULTS.glob("part-faults-*.jsonl")), "--retries"]
+    job.check("tables and figures", ws.first().bin / "python", FAULTS / "report.py", *arguments)
 
 
 def demo(job: Job, env: Mapping[str, str] | None = None) -> None:
@@ -225,16 +257,18 @@ def lab_on(job: Job, version: str) -> None:
         if (found := ws.kubernetes_version()) != f"v{version}":
             raise ws.StageError(f"the cluster has Kubernetes {found}")
         demo(job, env)
-        job.pytest(INTEGRATION / "kind" / "test_lower_pod.py", env=ws.cluster_env())
+        job.pytest(KIND_TESTS / "test_lower_pod.py", env=ws.cluster_env())
     finally:
         lab(job)
 
 
-def molecule(job: Job, scenario: str) -> None:
-    home = ws.LAB / "ansible" / scenario  # Molecule's state, which simultaneous scenarios must not share
-    shutil.rmtree(home / "tmp", ignore_errors=True)  # Molecule would take an interrupted run for a prepared one
-    env = {**ws.ansible_env(ws.first()), **ws.cluster_env(), "ANSIBLE_HOME": home}
-    job.check(scenario, ws.first().bin / "molecule", "test", "-s", scenario, env=env, seconds=900)
+def molecule(job: Job, scenarios: Sequence[str]) -> None:
+    install(job)
+    for scenario in scenarios:
+        home = ws.LAB / "ansible" / scenario  # Molecule's state, which simultaneous scenarios must not share
+        shutil.rmtree(home / "tmp", ignore_errors=True)  # Molecule would take an interrupted run for a prepared one
+        env = {**ws.ansible_env(ws.first()), **ws.cluster_env(database.STAND_IN), "ANSIBLE_HOME": home}
+        job.check(scenario, ws.first().bin / "molecule", "test", "-s", scenario, env=env, seconds=900)
 
 
 # ---- with other products
@@ -283,16 +317,27 @@ def crowd(job: Job) -> None:
     job.check("the demo among others", ws.first().bin / "python", LAB / "crowd" / "run", env=env, seconds=3600)
 
 
+def _load_product(job: Job) -> dict[str, str]:
+    """Load the product's images, and return the variables for tests with them. Raise StageError if there are none."""
+    env = ws.cluster_env(database.PRODUCT)
+    images(job, *(env[name] for name in database.VARIABLES))
+    install(job)
+    return env
+
+
+def time_series(job: Job, words: str) -> None:
+    """Test streams and the write-ahead log, which the stand-in lacks, and the pair of releases that it imitates."""
+    files = [KIND_TESTS / f"test_{name}.py" for name in ("time_series", "failing_pair")]
+    job.pytest(*files, "-k", words, env=_load_product(job), seconds=PART_SECONDS)
+
+
 def devices(job: Job) -> None:
     """Run 3,000 simulated devices that write through the real Telegraf, during an upgrade and the loss of a node."""
-    install(job)
+    env = {**ws.ansible_env(ws.first()), **_load_product(job)}
     job.install_package("mosquitto", "mosquitto")
     job.install_package("psql", "postgresql-client")
-    print(database.choose(), flush=True)
     plugins = "custom,outputs.exec,inputs.mqtt_consumer,parsers.json,serializers.json"
     job.install_go_program("github.com/influxdata/telegraf/cmd/telegraf@v1.37.2", f"-tags={plugins}")
-    images(job, *(os.environ[name] for name in database.VARIABLES))
-    env = {**ws.ansible_env(ws.first()), "KUBECONFIG": ws.LAB / "kubeconfig"}
     job.check("3,000 devices", ws.first().bin / "python", LAB / "devices" / "run", env=env, seconds=3600)
 
 
@@ -313,32 +358,17 @@ def pair(job: Job) -> None:
 
 
 STAGES: dict[str, Callable[[Job], None]] = {
-    **{stage.__name__: stage for stage in (lint, docs, typing, snapshot, units, engine, harness, backup)},
     **{
-        stage.__name__: stage
-        for stage in (modules, slices, lab, behaviour, faults, demo, rulebook, flux, crowd, devices, pair)
+        stage.__name__.replace("_", "-"): stage
+        for stage in (
+            *(lint, docs, typing, snapshot, units, engine, harness, backup, modules),
+            *(lab, behaviour, behaviour_nodes, faults, faults_report, demo, pair),
+        )
     },
-    **{f"molecule-{name}": partial(molecule, scenario=name) for name in ("deploy", "article_bini", "prepare_ssh")},
+    **{f"molecule-{name}": partial(molecule, scenarios=[name]) for name in (*ROLE_SCENARIOS, *LONG_SCENARIOS)},
     "install": lambda job: job.checks.append(Check(str(ws.install(ws.first(), job.log)), PASSED)),
-    "units-thorough": partial(units, marker="thorough"),
-    "units-official": partial(ansible_test, arguments="units"),
-    # The two skipped tests take as long as all others, and ruff, mypy and the unit tests find most of the same errors.
     "sanity": partial(ansible_test, arguments="sanity --junit --skip-test=import --skip-test=pylint"),
-    "sanity-slow": partial(ansible_test, arguments="sanity --junit --test=import --test=pylint"),
-    "sanity-newer": partial(ansible_test, arguments="sanity --junit --test=compile --test=import", which="newer"),
     "conformance": lambda job: job.pytest(LAB / "conformance", seconds=1500),
-    "harness-thorough": partial(harness, marker="thorough"),
-    "backup-thorough": partial(backup, thorough=True),
-    "modules-newer": partial(modules, which="newer"),
-    "modules-oldest": partial(modules, kubernetes=OLDEST),
-    "modules-newest": partial(modules, kubernetes=NEWEST),
     "lab-images": images,
-    "lab-oldest": partial(lab_on, version=OLDEST),
-    "lab-newest": partial(lab_on, version=NEWEST),
-    "behaviour-nodes": partial(behaviour, alone=True),
-    "thorough": partial(behaviour, thorough=True),
-    "thorough-nodes": partial(behaviour, alone=True, thorough=True),
-    "faults-all": partial(faults, every_row=True),
     "bench": lambda job: job.check("bench", ws.REPO / "tests" / "bench" / "run", "requests"),  # its shortest row
-    "cert-manager": cert_manager,
 }

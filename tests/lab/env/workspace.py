@@ -31,7 +31,6 @@ KIND = REPO / "tests" / "lab" / "kind"
 COLLECTIONS = LAB / "collections"  # the collection as a user installs it, from its tarball
 TREE = LAB / "tree"  # a copy of the files that git does not ignore, at a path that Ansible's tools accept
 COLLECTION = TREE / "ansible_collections" / "kaiwudb" / "kubernetes"
-_OUTSIDE = ("tests/lab/", "tests/bench/", ".ci/")  # not part of the collection
 # Keep these in the copy: files of git, and those that ansible-test may be writing in another stage.
 _THEIRS = (COLLECTION / ".git", COLLECTION / "tests" / "output")
 _BYTECODE = "__pycache__"  # kept, so that the next run of the unit tests is faster
@@ -175,7 +174,7 @@ def kubernetes_version() -> str:
 def sync_tree() -> Path:
     """Update the copy of the collection in .lab/tree and return its directory. Only changed files are written."""
     listed = subprocess.check_output(["git", "ls-files", "-coz", "--exclude-standard"], cwd=REPO, text=True).split("\0")
-    wanted = {name for name in listed if name and not name.startswith(_OUTSIDE) and (REPO / name).is_file()}
+    wanted = {name for name in listed if name and (REPO / name).is_file()}
     with _tree_lock:
         if not (COLLECTION / ".git").exists():  # ansible-test lists the files with git
             subprocess.run(["git", "init", "-q", COLLECTION], check=True)

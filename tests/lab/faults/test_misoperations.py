@@ -2,7 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Mistakes of an operator are refused or have the stated result, and no acknowledged row is lost.
 
-Rows of the same stage share a cluster. ``-n 2 --dist loadgroup`` runs two stages at a time.
+Rows of the same stage share a cluster, which each of them restores.
 """
 
 import pytest
@@ -22,7 +22,7 @@ def stage(request, kind_cluster, tmp_path_factory):
 def _list_cases():
     for row in sorted(ROWS.values(), key=lambda row: list(SHAPES).index(row.stage)):
         name = row.row if row.stage == row.row else f"{row.stage}/{row.row}"
-        yield pytest.param(row.stage, row, id=name, marks=pytest.mark.xdist_group(row.stage))
+        yield pytest.param(row.stage, row, id=name)
 
 
 @pytest.mark.parametrize(("stage", "row"), list(_list_cases()), indirect=["stage"], scope="module")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Starts a real S3 server, versitygw, if it is in PATH. `make thorough` builds it."""
+"""Starts a real S3 server, versitygw, if it is in PATH. `make test` builds it."""
 
 from __future__ import annotations
 
@@ -20,10 +20,11 @@ KEYS = {"s3_access_key": "lab", "s3_secret_key": "lab-secret"}
 
 
 @contextmanager
-def served(root: Path, *more: str, **options: str) -> Iterator[dict[str, str]]:
+def served(root: Path, *more: str, host: str = "127.0.0.1", **options: str) -> Iterator[dict[str, str]]:
     """Start an S3 server, and yield the options for its bucket C(lab).
 
     By default the buckets are the directories in C(root). C(more) are other arguments for the server.
+    C(host) is the address of this machine at which it listens.
     """
     program = shutil.which("versitygw")
     if not program:
@@ -33,7 +34,7 @@ def served(root: Path, *more: str, **options: str) -> Iterator[dict[str, str]]:
         (root / "lab").mkdir()
         more = ("posix", str(root))
     with reserve_port() as held:
-        address = f"127.0.0.1:{held.getsockname()[1]}"
+        address = f"{host}:{held.getsockname()[1]}"
         arguments = [program, "--port", address, "--access", "lab", "--secret", "lab-secret", *more]
         with subprocess.Popen(arguments, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
             try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The article's first steps, role by role: volumes, StatefulSet, and three pods that run and are not ready.
+# The first steps, role by role: volumes, StatefulSet, and three pods that run and are not ready.
 ---
 - name: Volumes and StatefulSet
   hosts: all

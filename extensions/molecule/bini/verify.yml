@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: The article's cluster
+- name: A cluster of bini with its Admin UI
   hosts: all
   gather_facts: false
   vars_files: [vars/main.yml]

@@ -1,6 +1,0 @@
-# SPDX-License-Identifier: GPL-3.0-or-later
-# The article's own engine, whose binary is the image's entrypoint and whose HTTP port serves an Admin UI.
----
-kaiwudb_engine: bini
-kaiwudb_security: insecure # as in the article
-kaiwudb_image: bini-standin:release2.0

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The long tests, in parts of at most 20 minutes on two cores. ``make thorough PART=3`` runs one of them."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+
+import stages
+import workspace as ws
+from job import Job
+
+OLDEST, NEWEST = "1.28.15", "1.37.3"  # the oldest Kubernetes that the README names, and the newest available one
+KILL_SHARES = 4
+NETWORK_FAULTS = "409- or 429- or 500- or reset- or slow- or far- or -cut-"
+# Files of tests/integration/kind. The part `connections` runs all that no other part names, so a new one is not missed.
+FILES = {
+    "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
+    "lost-pods": ("replace_node", "highest_pod", "check_mode", "lower_pod", "two_runs", "hopeless_waits"),
+    "manual": ("docs", "awx", "rollout", "adopt", "update"),
+    "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
+}
+ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series")
+COMPILES = "the first run compiles for 10 to 30 minutes"
+PRODUCT = "needs the product's images"
+
+
+@dataclass(frozen=True)
+class Part:
+    """Some of the long tests. If ``not_by_commit`` gives a reason, ``PART=commit`` never chooses them."""
+
+    name: str
+    steps: tuple[Callable[[Job], None], ...]
+    not_by_commit: str = ""
+
+    def __call__(self, job: Job) -> None:
+        for step in self.steps:
+            step(job)
+
+
+def on_cluster(name: str, *steps: Callable[[Job], None], not_by_commit: str = "") -> Part:
+    return Part(name, (stages.lab, *steps), not_by_commit)
+
+
+def kind_tests(*names: str) -> Callable[[Job], None]:
+    return partial(stages.long_behaviour, names=names)
+
+
+def faults(name: str, *arguments: object) -> Part:
+    return on_cluster(f"faults-{name}", partial(stages.fault_matrix, arguments=arguments))
+
+
+def list_other_kind_tests() -> list[str]:
+    named = {*ELSEWHERE, *(name for names in FILES.values() for name in names)}
+    found = (path.stem.removeprefix("test_") for path in stages.KIND_TESTS.glob("test_*.py"))
+    return sorted(name for name in found if name not in named)
+
+
+KILL, MATRIX, MISTAKES = (
+    stages.FAULTS / name for name in ("kill/test_kill.py", "test_faults.py", "test_misoperations.py")
+)
+BY_FAULT = ("-n", "4", "--dist", "loadgroup")
+THREE_AT_ONCE = ("-n", "3", "--dist", "worksteal")
+PARTS = (
+    *(on_cluster(name, kind_tests(*names)) for name, names in FILES.items()),
+    on_cluster("connections", kind_tests(*list_other_kind_tests())),
+    on_cluster("nodes", partial(stages.behaviour_nodes, thorough=True), stages.laptop),
+    on_cluster("installation", kind_tests("installation"), partial(stages.molecule, scenarios=stages.LONG_SCENARIOS)),
+    on_cluster("crowd", stages.crowd),
+    *(
+        faults(f"kill-{start}", KILL, "-n", "4", "--every", KILL_SHARES, "--start", start)
+        for start in range(1, KILL_SHARES + 1)
+    ),
+    faults("network", MATRIX, *BY_FAULT, "-k", NETWORK_FAULTS),
+    faults("pods", MATRIX, *BY_FAULT, "-k", f"not ({NETWORK_FAULTS} or whole-)"),
+    faults("workers", MATRIX, "-k", "whole- and not api-server"),  # these two disturb every other test
+    faults("api-server", MATRIX, "-k", "whole-api-server"),
+    faults("scaling", MISTAKES, *THREE_AT_ONCE, "-k", "scaling/"),
+    faults("upgrading", MISTAKES, *THREE_AT_ONCE, "-k", "upgrading/"),
+    faults("mistakes", MISTAKES, *THREE_AT_ONCE, "-k", "not (scaling/ or upgrading/)"),
+    faults("control", stages.FAULTS, *THREE_AT_ONCE, *(f"--ignore={path}" for path in (KILL, MATRIX, MISTAKES))),
+    Part("modules", (partial(stages.modules, which="newer"),)),
+    Part("local", tuple(partial(stage, marker="thorough") for stage in (stages.units, stages.harness, stages.backup))),
+    Part("ansible-test", stages.SLOW_ANSIBLE_TESTS),
+    on_cluster("automation", stages.rulebook, stages.slices),
+    on_cluster("cert-manager", stages.cert_manager),
+    on_cluster("flux", stages.flux, not_by_commit=COMPILES),
+    *(
+        Part(name, (partial(stages.modules, kubernetes=version), partial(stages.lab_on, version=version)), COMPILES)
+        for name, version in (("oldest-kubernetes", OLDEST), ("newest-kubernetes", NEWEST))
+    ),
+    on_cluster("streams", partial(stages.time_series, words="after_an_operation"), not_by_commit=PRODUCT),
+    on_cluster("time-series", partial(stages.time_series, words="not after_an_operation"), not_by_commit=PRODUCT),
+    on_cluster("devices", stages.devices, not_by_commit=PRODUCT),
+)
+
+
+def select(word: str) -> list[Part]:
+    """Return the parts with this number, this name or this beginning of a name; for ``commit``, that of git's HEAD."""
+    if word == "commit":
+        candidates = [part for part in PARTS if not part.not_by_commit]
+        commit = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=ws.REPO, text=True)
+        return [candidates[int(commit, 16) % len(candidates)]]
+    chosen = [
+        part
+        for number, part in enumerate(PARTS, 1)
+        if word in (str(number), part.name, "all") or part.name.startswith(f"{word}-")
+    ]
+    if not chosen:
+        raise ws.StageError(f"there is no part {word!r}; give a number or a name:\n{format_list()}")
+    return chosen
+
+
+def format_list() -> str:
+    return "\n".join(
+        f"{number:>2}  {part.name:<20}{part.not_by_commit}".rstrip() for number, part in enumerate(PARTS, 1)
+    )

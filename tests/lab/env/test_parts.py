@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The parts of the long tests."""
+
+import parts
+import pytest
+import stages
+import workspace as ws
+
+
+def test_part_is_chosen_by_number_or_name():
+    assert parts.select("3") == parts.select("manual") == [parts.PARTS[2]]
+    assert [part.name for part in parts.select("faults-kill")] == [f"faults-kill-{n}" for n in (1, 2, 3, 4)]
+    assert parts.select("all") == list(parts.PARTS)
+
+
+@pytest.mark.parametrize("word", ["0", "99", "", "volume"])
+def test_unknown_part_is_refused_with_the_list_of_parts(word):
+    with pytest.raises(ws.StageError, match=" 1  volumes\n"):
+        parts.select(word)
+
+
+def test_every_molecule_scenario_is_run():
+    found = {path.parent.name for path in ws.REPO.glob("extensions/molecule/*/molecule.yml")}
+    assert found == {"default", *stages.ROLE_SCENARIOS, *stages.LONG_SCENARIOS}
+
+
+def test_every_test_file_that_a_part_names_exists():
+    names = [*parts.ELSEWHERE, *(name for names in parts.FILES.values() for name in names)]
+    assert [name for name in names if not (stages.KIND_TESTS / f"test_{name}.py").exists()] == []
