@@ -12,7 +12,7 @@ ansible:
       ansible_playbook:
         - --inventory=${MOLECULE_SCENARIO_DIRECTORY}/../inventory.yml
   env:
-    ANSIBLE_COLLECTIONS_PATH: ${ANSIBLE_COLLECTIONS_PATH:-.lab/collections}
+    ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_PROJECT_DIRECTORY}/.lab/collections
     ANSIBLE_FORCE_COLOR: "false"
     ANSIBLE_NOCOLOR: "true"
     PATH: ${PATH}:${MOLECULE_PROJECT_DIRECTORY}/.lab/bin # for kubectl

@@ -165,7 +165,9 @@ def test_node_with_a_lost_disk_gets_a_new_volume(four_nodes, place):
     assert result.data["loss"]["kind"] == "store" and result.data["loss"]["kubernetes_node"] == node
     assert read_claim(place, 2)["spec"]["volumeName"] != name and place.node_id(NAME, 2) > before
     assert store_identity_of(read_claim(place, 2))["node_id"] == place.node_id(NAME, 2)
-    await_deleted_volumes(place, [name])
+    with delete_volumes_afterwards([name]):
+        policy = place.get("persistentvolume", name)["spec"]["persistentVolumeReclaimPolicy"]
+        assert policy == "Retain", "by default the old volume is kept"
     assert place.run(NAME, module=REPLACE, node="2").writes == [] and place.good(NAME).writes == []
     assert_all_rows_exist(place)
 

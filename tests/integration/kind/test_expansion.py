@@ -126,6 +126,9 @@ def test_size_that_the_storage_driver_refuses_fails_at_once(three_nodes, place):
         assert "9Ti (ControllerResizeInfeasible)" in found.msg and NO_ROOM in found.msg
         assert found.seconds < 40
     assert place.uids(NAME) == uids and place.ready(NAME, 3)
+    for name in CLAIMS:  # the driver tries again
+        retry = {"status": {"conditions": [], "allocatedResourceStatuses": None}}
+        place.patch("persistentvolumeclaim", name, retry, "--subresource=status")
     with resizer(place):
         done = place.good(NAME)
     assert read_claim_sizes(place) == [("9Ti", "9Ti")] * 3 and done.steps == [EXPAND]

@@ -7,6 +7,7 @@ The message names the pod and the reason, with events and logs.
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -35,11 +36,16 @@ def parse_timestamp(stamp):
     return datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp()
 
 
+def is_pod_of(cluster, pod):
+    """Return whether a pod runs the cluster's database, or prepares one of its volumes."""
+    return re.fullmatch(rf"{cluster}(\.volume)?-\d+", pod)
+
+
 def first_event_finder(*reasons):
     """Return a function that finds the time of the first event with one of these reasons, for the pods of a cluster."""
 
     def find_first_event(place, name):
-        events = [item for item in place.get("events") if item["involvedObject"]["name"].startswith(f"{name}-")]
+        events = [item for item in place.get("events") if is_pod_of(name, item["involvedObject"]["name"])]
         found = [item for item in events if item["reason"] in reasons]
         assert found, f"no event {reasons}"
         return min(parse_timestamp(item.get("firstTimestamp") or item["eventTime"]) for item in found)
@@ -114,7 +120,7 @@ def test_wait_that_cannot_succeed_fails_within_20_seconds_and_names_the_cause(pl
     waited = time.time() - case.first(place, name)
     assert result.failed and result.data["reason"] == case.reason, result.msg
     assert waited <= LIMIT, f"ended {waited:.0f} s after the first terminal event: {result.msg}"
-    assert result.data["node"].startswith(f"{name}-") and result.data["node"] in result.msg
+    assert is_pod_of(name, result.data["node"]) and result.data["node"] in result.msg
     assert result.data["step"]
     evidence = result.data["evidence"]
     told = result.msg + "\n".join(evidence["events"] + evidence["log"])
@@ -126,6 +132,8 @@ def test_wait_that_cannot_succeed_fails_within_20_seconds_and_names_the_cause(pl
 
 
 def test_deploy_that_failed_on_a_wrong_image_succeeds_with_the_corrected_one(place):
-    """The cluster whose image could not be pulled above is now created with a valid image."""
+    if not place.get("statefulset", "image"):  # the test above leaves it behind
+        place.good("image", module=VOLUMES)
+        place.refused("image", "image_pull", image=NO_IMAGE)
     result = place.good("image", operations=["create", "initialize"])
     assert result.data["cluster"]["nodes_live"] == 3
