@@ -15,7 +15,7 @@ from manual import BLOCK, adapt_to_lab
 from background import output_of
 from local.bucket import served
 
-pytestmark = [pytest.mark.thorough, needs_docker]
+pytestmark = [pytest.mark.thorough, pytest.mark.independent, needs_docker]
 BLOCKS = BLOCK.findall((REPO / "README.md").read_text(encoding="utf-8"))
 INSTALLATION, QUICK_START = (block for language, _title, block in BLOCKS if language == "bash")
 (INVENTORY,) = (block for _language, title, block in BLOCKS if title == "inventory.yml")

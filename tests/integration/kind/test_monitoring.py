@@ -18,7 +18,7 @@ from kindlab import admin_kubeconfig, kubectl, until
 
 from monitoring.prometheus import monitoring, run_prometheus
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.independent]
 NAME = "kw"
 
 

@@ -92,8 +92,8 @@ PARTS = (
         Part(name, (partial(stages.modules, kubernetes=version), partial(stages.lab_on, version=version)), COMPILES)
         for name, version in (("oldest-kubernetes", OLDEST), ("newest-kubernetes", NEWEST))
     ),
-    on_cluster("streams", partial(stages.time_series, words="after_an_operation"), not_by_commit=PRODUCT),
-    on_cluster("time-series", partial(stages.time_series, words="not after_an_operation"), not_by_commit=PRODUCT),
+    on_cluster("streams", partial(stages.on_product, name="time_series"), not_by_commit=PRODUCT),
+    on_cluster("failing-pair", partial(stages.on_product, name="failing_pair"), not_by_commit=PRODUCT),
     on_cluster("devices", stages.devices, not_by_commit=PRODUCT),
 )
 

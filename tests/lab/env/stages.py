@@ -325,10 +325,9 @@ def _load_product(job: Job) -> dict[str, str]:
     return env
 
 
-def time_series(job: Job, words: str) -> None:
-    """Test streams and the write-ahead log, which the stand-in lacks, and the pair of releases that it imitates."""
-    files = [KIND_TESTS / f"test_{name}.py" for name in ("time_series", "failing_pair")]
-    job.pytest(*files, "-k", words, env=_load_product(job), seconds=PART_SECONDS)
+def on_product(job: Job, name: str) -> None:
+    """Run a file of tests on the product instead of the stand-in."""
+    job.pytest(KIND_TESTS / f"test_{name}.py", env=_load_product(job), seconds=PART_SECONDS)
 
 
 def devices(job: Job) -> None:
