@@ -1,7 +1,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The action plugin of most modules: other files in this directory are links to this one."""
+"""The action plugin of module kaiwudb_cluster."""
 
 from __future__ import annotations
 
@@ -10,6 +10,4 @@ from ..plugin_utils.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):
-    """Runs the module with the name of this file, or of the link to it."""
-
-    MODULE = import_module_code(__name__.rpartition(".")[2])
+    MODULE = import_module_code("kaiwudb_cluster")

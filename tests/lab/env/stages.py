@@ -52,7 +52,7 @@ def lint(job: Job) -> None:
     """Check the files of the collection, without running its code."""
     tool, env = ws.first().bin, ws.ansible_env(ws.first(), ws.TREE)
     job.check("ruff", tool / "ruff", "check")
-    job.check("ansible-lint", tool / "ansible-lint", cwd=ws.sync_tree(), env=env)
+    job.check("ansible-lint", tool / "ansible-lint", "--offline", cwd=ws.sync_tree(), env=env)
     job.check("antsibull-changelog", tool / "antsibull-changelog", "lint")
     job.check("nox", tool / "nox", "-R", f"--envdir={ws.LAB / 'nox'}", env=env)
     if "non-fatal error" in ws.tail_of(job.log, 200):  # nox only warns of them
