@@ -29,3 +29,7 @@ minor_changes:
 release_summary: >-
   An upgrade does only what is proven for its two releases. Clusters with time series need ``kaiwudb_upgrade_offline=true``: read ``docs/en/upgrade.md``
   first.
+  - >-
+    scale - after ``kubectl scale`` had added a pod again, the node that once left from it was made a member again. It was dead, and blocked later changes.
+  - >-
+    upgrade - after ``kubectl set image``, a run could succeed although Kubernetes had meanwhile given that image to further pods.

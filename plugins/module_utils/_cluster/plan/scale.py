@@ -12,11 +12,13 @@ from ..spec.names import CLUSTER_ID, annotations_of, ordinal_in_name
 from ..state import volumes
 from ..state.kube_nodes import build_database_pod_template, find_new_pod_obstacle
 from ..state.observed import ordinals_to_add
+from ..state.store_identity import identity_from_annotations
 from .step import NodeStep, ScaleOutStep, Step
 from .volumes import old_stores
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
+    from ..._engine.parse import NodeRow
     from ..spec.spec import Spec
     from ..state.observed import Observed
     from .plan import Changes
@@ -76,7 +78,7 @@ def plan_recommissioning(spec: Spec, observed: Observed) -> list[Step]:
     """Return the steps that cancel the decommissioning of nodes which the cluster should keep.
 
     This includes nodes of which a lost journal no longer says why they leave, but not those that the user has removed
-    with playbook decommission.
+    with playbook decommission, and not those that are gone.
     """
     requested, journal = "replicas" in spec.requested, observed.journal
     is_statefulset_missing = observed.statefulset is None
@@ -90,12 +92,18 @@ def plan_recommissioning(spec: Spec, observed: Observed) -> list[Step]:
             stays = requested or not is_statefulset_missing
         else:
             stays = requested and pod not in journal.replacing and not journal.was_decommissioned(pod)
-        if node is not None and node.is_decommissioning and stays:
+        if node is not None and node.is_decommissioning and stays and (was_scaled_in or _can_run(observed, pod, node)):
             title = f"node {node.id} was leaving and now stays"
             operation = "create" if is_statefulset_missing else "scale_in"
             is_requested = requested and was_scaled_in
             steps.append(NodeStep(f"recommission/{pod}", title, operation, is_requested, pod, node_id=node.id))
     return steps
+
+
+def _can_run(observed: Observed, pod: str, node: NodeRow) -> bool:
+    """Return whether the node is live, or its pod still has its data. A pod that kubectl has added again has none."""
+    identity = identity_from_annotations(observed.claim(ordinal_in_name(pod) or 0))
+    return node.is_live or (identity is not None and identity.node_id == node.id)
 
 
 def plan_scale_in(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:

@@ -34,6 +34,7 @@ from ..spec.spec import resolve_spec
 from ..state import look, sleep
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.releases import find_release_of_image
+from ..state.revisions import is_processed_by_controller
 from ..state.run_progress import RunProgress
 from ..steps import objects
 from ..steps.actions import run_step_parts
@@ -298,16 +299,32 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
     """Return whether the remaining steps must be planned again.
 
     This is so after certificates were issued (now it is known which pods need them), after a pod was removed that a
-    later step adds again (it needs another volume), after several pods restarted together (ranges may have moved), and
-    after an image has told a release that its name does not.
+    later step adds again (it needs another volume), after several pods restarted together (ranges may have moved), after
+    an image has told a release that its name does not, and if pods got another template since the plan was made.
     """
     if isinstance(step, PullImageStep):
         return find_release_of_image(ctx.observed, ctx.spec.image) != parse_release_in_tag(ctx.spec.image)
     if isinstance(step, RestartStep) and len(step.batch) > 1:
         # If a pod stays down, another plan would begin with it again.
         return all(map(ctx.observed.is_serving, step.batch)) and bool(list_outdated_pods(ctx.spec, ctx.observed))
+    if step.kind_properties.restarts_pods and _is_outdated_pod_unplanned(ctx, later_steps):
+        return True
     return step.kind_properties.changes_plan or (
         step.kind_properties.removes_node and any(item.kind_properties.adds_node for item in later_steps)
+    )
+
+
+def _is_outdated_pod_unplanned(ctx: Context, later_steps: t.Sequence[Step]) -> bool:
+    """Return whether the run has no step for a pod that serves with another template.
+
+    After a change by C(kubectl), the StatefulSet controller goes on replacing pods until the run stops it.
+    """
+    observed = ctx.observed
+    if ctx.spec.pause_after or any(step.kind_properties.restarts_pods for step in later_steps):
+        return False
+    restarted = {step_id.partition("/")[2] for step_id in ctx.handover.steps}
+    return is_processed_by_controller(observed.statefulset_or_raise) and any(
+        pod not in restarted and observed.is_serving(pod) for pod in list_outdated_pods(ctx.spec, observed)
     )
 
 

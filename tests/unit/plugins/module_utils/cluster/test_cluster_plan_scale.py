@@ -240,6 +240,12 @@ def test_node_that_leaves_for_an_unknown_reason_is_recommissioned_if_replicas_in
     assert [(step.id, step.operation, step.requested) for step in steps] == expected
 
 
+def test_node_that_left_long_ago_is_not_recommissioned_if_kubectl_adds_its_pod_again():
+    nodes = [*LEAVING_FOUR[:3], replace(LEAVING_FOUR[3], is_live=False)]
+    state = live(4, nodes=nodes, without=["PersistentVolumeClaim/datadir-kw-3"])
+    assert plan_recommissioning(spec_for(state, replicas=4), state) == []
+
+
 def test_leaving_node_is_recommissioned_before_a_lost_statefulset_is_created_again():
     (step,) = plan_recommissioning(spec(replicas=4), live(4, nodes=LEAVING_FOUR, without=["StatefulSet/kw"]))
     assert (step.pod, step.operation) == ("kw-3", "create")

@@ -13,7 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
-from .factories import JOURNAL, OLD, spec
+from .factories import JOURNAL, NEW, OLD, spec
 from .living_world import LivingWorld
 from .runs import killed, run_once
 
@@ -101,3 +101,24 @@ def test_plan_after_an_interrupted_rollout_checks_the_gates_for_the_next_pod(clo
     plan = run_once(world, options={"cache": ".1"}, check=True)["plan"]
     assert [step["id"] for step in plan["steps"]] == ["reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
     assert [gate["name"] for gate in plan["gates"] if not gate["holds"]] == ["ranges_steady", "place_kept"]
+
+
+def test_run_also_restores_pods_that_the_controller_replaces_after_the_plan_was_made(clock):
+    """Somebody has set another image with kubectl. One pod has it, and the next one gets it while the run begins."""
+    world = LivingWorld(clock)
+    record_options(world)
+    statefulset, how = world["StatefulSet/kw"]["spec"], {"image": OLD, "pre_pull": False}
+    statefulset["template"]["spec"]["containers"][0]["image"] = NEW
+    statefulset["updateStrategy"]["rollingUpdate"] = {"partition": 2}
+    world.settle()
+    assert run_once(world, options=how, check=True)["steps"] == ["upgrade/kw-2"]
+
+    def replace_pod_before_the_template_is_written(_counter, write=""):
+        if "StatefulSet" in write:
+            del world._begin_request
+            world["Pod/kw-1"]["spec"]["containers"][0]["image"] = NEW
+            world["Pod/kw-1"]["metadata"]["labels"]["controller-revision-hash"] = "r2"
+
+    world._begin_request = replace_pod_before_the_template_is_written
+    assert run_once(world, options=how)["steps"] == ["upgrade/kw-2", "upgrade/kw-1"]
+    assert world.images() == {OLD}
