@@ -299,8 +299,12 @@ releases:
         scale out, scale in, replacement or maintenance, and catch up.
       - replace_node - while most pods are down, it refuses at once. It waited until
         ``kaiwudb_wait_timeout``.
+      - scale - after ``kubectl scale`` had added a pod again, the node that once
+        left from it was made a member again. It was dead, and blocked later changes.
       - stop - this playbook, offline upgrades and every other stop of all pods keep
         acknowledged rows also if the write-ahead log is turned off.
+      - upgrade - after ``kubectl set image``, a run could succeed although Kubernetes
+        had meanwhile given that image to further pods.
       - upgrade - if the old pods crash in the middle of an upgrade, ``status`` says
         so, and ``upgrade`` completes it.
       - upgrade - the cluster version ``3.2-2`` counts as later than ``20.1-3``.

@@ -18,6 +18,10 @@ bugfixes:
     first made the old nodes crash, and the second lost acknowledged rows. For an unknown pair, waive ``rolling_proven`` or ``series_readable``.
   - >-
     replace_node - while most pods are down, it refuses at once. It waited until ``kaiwudb_wait_timeout``.
+  - >-
+    scale - after ``kubectl scale`` had added a pod again, the node that once left from it was made a member again. It was dead, and blocked later changes.
+  - >-
+    upgrade - after ``kubectl set image``, a run could succeed although Kubernetes had meanwhile given that image to further pods.
 minor_changes:
   - >-
     all modules - they no longer write their arguments to the system log.
@@ -29,7 +33,3 @@ minor_changes:
 release_summary: >-
   An upgrade does only what is proven for its two releases. Clusters with time series need ``kaiwudb_upgrade_offline=true``: read ``docs/en/upgrade.md``
   first.
-  - >-
-    scale - after ``kubectl scale`` had added a pod again, the node that once left from it was made a member again. It was dead, and blocked later changes.
-  - >-
-    upgrade - after ``kubectl set image``, a run could succeed although Kubernetes had meanwhile given that image to further pods.

@@ -320,6 +320,7 @@ def crowd(job: Job) -> None:
 def _load_product(job: Job) -> dict[str, str]:
     """Load the product's images, and return the variables for tests with them. Raise StageError if there are none."""
     env = ws.cluster_env(database.PRODUCT)
+    os.environ.update({name: env[name] for name in database.VARIABLES})  # for the report; such parts come last
     images(job, *(env[name] for name in database.VARIABLES))
     install(job)
     return env
