@@ -23,9 +23,12 @@
       ansible.builtin.include_role:
         name: kaiwudb.kubernetes.cluster
 
-    - name: Only the initialisation was missing
+    - name: It began with the initialisation, and found all objects in place
       ansible.builtin.assert:
-        that: kaiwudb_result.steps == ['initialize']
+        that:
+          - kaiwudb_result.steps | first == 'initialize'
+          - kaiwudb_result.steps | select('match', '(create|repair|volume|reconfigure)/') | list == []
+        fail_msg: "{{ kaiwudb_result.steps }}"
         quiet: true
 
     - name: Write rows

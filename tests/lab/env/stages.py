@@ -126,7 +126,7 @@ def harness(job: Job, marker: str = "not thorough") -> None:
 def backup(job: Job, marker: str = "not thorough") -> None:
     """Back up one cluster of local processes and restore it into another one."""
     job.install_go_program(S3_SERVER)
-    job.pytest(LAB / "backup", "-m", marker, from_source=True)
+    job.pytest(LAB / "backup", "-m", marker, from_source=True, seconds=PART_SECONDS)
 
 
 # ---- with an API server
