@@ -161,7 +161,8 @@ def _unmount_small_disks(place: Place) -> None:
             on_node(node, "umount", "-l", place.directory(NAME, ordinal), check=False)
 
 
-@misoperation("refused: ranges_can_move; 4 nodes of 3.2.90; done; 3 nodes of 3.2.90",
+# Both gates refuse because of the full disks, and either may be the first that fails.
+@misoperation(*(f"refused: {gate}; 4 nodes of 3.2.90; done; 3 nodes of 3.2.90" for gate in ("space", "ranges_can_move")),
               shape=Shape(4, {"local_pv_prepare": "none", "volumes": "wipe"}, rate=15, prepare=_mount_small_disks, undo=_unmount_small_disks))  # fmt: skip
 def too_little_room(stage: Stage) -> None:
     """Ask for three nodes while their disks are nearly full; then free space and ask again."""
