@@ -3,7 +3,7 @@
 #
 #   make test                       the tests of every commit; ends with their counts
 #   make demo                       a cluster's whole life on the kind cluster
-#   make thorough PART=3            one part of the long tests, at most 20 minutes; without PART all of them; `make parts` lists them
+#   make thorough PART=3            one part of the long tests; without PART all of them; `make parts` lists them
 #   make faults                     the parts with kills, misoperations and faults under a workload; ends with their figures
 #   make crowd                      the part that walks make demo beside a webhook that changes pods, a quota, limits and a policy, through a proxy
 #   make devices                    the part in which 3,000 simulated devices write through Telegraf during an upgrade and the loss of a node

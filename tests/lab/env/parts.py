@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The long tests, in parts of at most 20 minutes on two cores. ``make thorough PART=3`` runs one of them."""
+"""The long tests, in parts that should take 20 minutes at most. ``make thorough PART=3`` runs one of them."""
 
 from __future__ import annotations
 
