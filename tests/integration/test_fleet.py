@@ -122,6 +122,7 @@ def fleet(tmp_path_factory):
         yield made
 
 
+@pytest.mark.thorough
 def test_relaunched_awx_job_changes_every_cluster_only_once(fleet, tmp_path):
     inventory = json.loads(fleet.inventory(CLUSTERS).read_text())["all"]
     # This restarts nothing and writes one Service of each cluster.

@@ -4,6 +4,7 @@
 
 import re
 
+import pytest
 from disks import growing_disks
 from kindlab import until
 
@@ -12,6 +13,7 @@ EXPAND = [f"template/{NAME}", f"expand/{NAME}"]
 DATA = "/kaiwudb/deploy/kaiwudb-container"
 
 
+@pytest.mark.thorough
 def test_nearly_full_volume_grows_while_its_pod_runs(place):
     def free_mib():
         return int(place.exec(f"{NAME}-0", "df", "-m", DATA).split()[-3])

@@ -87,6 +87,7 @@ def test_every_hourly_backup_can_be_restored_and_saves_only_changes(live, other,
         ),
     ],
 )
+@pytest.mark.thorough
 def test_scattered_changes_are_saved_for_each_kind_of_primary_key(live, other, place, name, key, value, monkeypatch):
     """After changes to a few scattered rows, a backup saves only these rows and their neighbours."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", ROWS // 2)
@@ -105,6 +106,7 @@ def test_scattered_changes_are_saved_for_each_kind_of_primary_key(live, other, p
 @pytest.mark.parametrize(
     ("key", "value"), [("id INT8 PRIMARY KEY", "i"), ("id STRING PRIMARY KEY", "'k' || i::STRING")]
 )
+@pytest.mark.thorough
 def test_table_with_changes_everywhere_is_read_without_a_comparison(live, place, name, key, value, monkeypatch):
     """A comparison would cost the database more than reading all rows, in vain. When fewer rows change, they are compared again."""
     asked, real = [], table_csv.build_group_checksums_query
@@ -123,6 +125,7 @@ def test_table_with_changes_everywhere_is_read_without_a_comparison(live, place,
 
 
 @pytest.mark.parametrize("families", ["", ", FAMILY one (id, name), FAMILY two (amount)"])
+@pytest.mark.thorough
 def test_changed_row_is_found_in_a_table_that_only_had_new_rows_before(live, other, place, name, families):
     """Setting a NULL value replaces nothing in the engine if the column has a family of its own."""
     table = f"{name}.things"
@@ -174,6 +177,7 @@ def test_rows_whose_joined_columns_look_alike_are_distinguished(live, place, nam
         " INSERT INTO {table} VALUES (1, 'name 1', 7)",
     ],
 )
+@pytest.mark.thorough
 def test_altered_or_recreated_table_is_saved_correctly(live, other, place, name, change):
     table = create_filled_table(live, name)
     live.back_up(place, databases=(name,))

@@ -7,7 +7,6 @@ Closing an exec stream does not end the command in the container. Only its own t
 
 import time
 
-import pytest
 from kindlab import IMAGE, until
 
 from faults.kill.chain import NAME, Chain
@@ -74,11 +73,7 @@ def kill_during_command(chain, operation, words, wanted, **options):
     chain.kill_and_repeat(row, hanging.kill, wanted, mend=await_command_end, **options)
 
 
-# Let the same worker run this and test_whole.py. Together they take as long as each other test.
-@pytest.mark.parametrize(
-    "calls", [pytest.param("init", marks=[pytest.mark.quick, pytest.mark.xdist_group("two")]), "all"]
-)
-def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster, tmp_path, calls):
+def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster, tmp_path):
     """Each kind of command is tested once on the same cluster. Each time the test waits for the command's timeout."""
     chain = Chain("inside", 1, tmp_path)
     out, back = {"replicas": "4"}, {"replicas": "3", "volumes": "wipe"}
@@ -87,9 +82,6 @@ def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster, tmp
         chain.place.kubeconfig = chain.place.account("no-sessions", ("pods/portforward", "get", "create"))
         chain.plain(operations=["create"])
         kill_during_command(chain, "init", "init", Wanted(3, IMAGE), operations=["initialize"])
-        if calls == "init":
-            assert not chain.failures, "\n".join(chain.failures)
-            return
         kill_during_command(chain, "scale_out", "node status", Wanted(4, IMAGE), **out)
         kill_during_command(chain, "scale_in", "sql", Wanted(3, IMAGE), **back)
         chain.plain(**out)

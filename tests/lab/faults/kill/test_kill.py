@@ -61,7 +61,7 @@ def sleep(chain):
         chain.run("start", state="started")  # after a failure, too: the rows can only be read while the database runs
 
 
-# The quick tests have only one chain. Others of them kill the other operations: test_whole.py and test_inside.py.
+# The quick tests have only one chain. test_whole.py kills the other operations.
 @pytest.mark.parametrize("operations", [lifecycle, membership, pytest.param(upgrade, marks=pytest.mark.quick), sleep])
 def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, pytestconfig, kind_cluster, tmp_path):
     """After a failure the remaining points are tested on a new cluster."""

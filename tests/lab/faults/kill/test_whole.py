@@ -12,7 +12,6 @@ from faults.runner import AnsibleRun, Kill
 
 
 @pytest.mark.quick
-@pytest.mark.xdist_group("two")
 def test_killed_play_is_continued_by_the_next_one(kind_cluster, tmp_path):
     """Deploy, upgrade and remove are each killed once, in the middle.
 

@@ -84,7 +84,14 @@ def assert_rolled_back(world, story):
     assert world.images() == {IMAGE}
 
 
-@pytest.mark.parametrize(("release", "objects", "state"), STATES)
+def mark_most_kills_as_thorough(states):
+    """Leave every run that ended and every tenth killed one to the quick tests. Neighbours differ by one write."""
+    for number, item in enumerate(states):
+        is_quick = item.values[2]["ended"] != "killed" or number % 10 == 0
+        yield pytest.param(*item.values, id=item.id, marks=[] if is_quick else [pytest.mark.thorough])
+
+
+@pytest.mark.parametrize(("release", "objects", "state"), list(mark_most_kills_as_thorough(STATES)))
 def test_run_of_an_earlier_release_is_completed(release, objects, state, monkeypatch):
     """A second run writes nothing. Pods restart only if the earlier release had not restarted them."""
     world, story = restore_world(release, objects, state, monkeypatch), STORY_BY_NAME[state["story"]]
