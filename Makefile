@@ -23,7 +23,6 @@
 # lab's own variables (KAIWUDB_LAB_ADOPT, KAIWUDB_LAB_NO_DOCKER, KAIWUDB_LAB_CLUSTER, KAIWUDB_LAB_KUBERNETES, KAIWUDB_LAB_NODE_IMAGE).
 
 PART ?= all
-SCENARIO ?= local_pv statefulset init scale upgrade deploy bini prepare_ssh
 run = tests/lab/env/run
 stages = lint typing units sanity engine conformance modules behaviour behaviour-nodes harness backup
 

@@ -24,10 +24,9 @@ IMAGES = (
 S3_SERVER = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
 ACTIONLINT = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7"
 KIND_TESTS, FAULTS = INTEGRATION / "kind", LAB / "faults"
-ROLE_SCENARIOS, LONG_SCENARIOS = (
-    ("local_pv", "statefulset", "init", "scale", "upgrade"),
-    ("deploy", "bini", "prepare_ssh"),
-)
+SCENARIOS = sorted({path.parent.name for path in ws.REPO.glob("extensions/molecule/*/molecule.yml")} - {"default"})
+ROLE_SCENARIOS = ("local_pv", "statefulset", "init", "scale", "upgrade")  # `make test` runs these, a part all others
+LONG_SCENARIOS = [name for name in SCENARIOS if name not in ROLE_SCENARIOS]
 PART_SECONDS = 1800  # a part takes 20 minutes at most, unless the machine is busy
 QUICK = ("-m", "not thorough")
 FILE_BY_FILE = ("--dist", "loadfile", "--no-loadscope-reorder")
@@ -365,7 +364,7 @@ STAGES: dict[str, Callable[[Job], None]] = {
             *(lab, behaviour, behaviour_nodes, faults, faults_report, demo, pair),
         )
     },
-    **{f"molecule-{name}": partial(molecule, scenarios=[name]) for name in (*ROLE_SCENARIOS, *LONG_SCENARIOS)},
+    **{f"molecule-{name}": partial(molecule, scenarios=[name]) for name in SCENARIOS},
     "install": lambda job: job.checks.append(Check(str(ws.install(ws.first(), job.log)), PASSED)),
     "sanity": partial(ansible_test, arguments="sanity --junit --skip-test=import --skip-test=pylint"),
     "conformance": lambda job: job.pytest(LAB / "conformance", seconds=1500),

@@ -20,11 +20,6 @@ def test_unknown_part_is_refused_with_the_list_of_parts(word):
         parts.select(word)
 
 
-def test_every_molecule_scenario_is_run():
-    found = {path.parent.name for path in ws.REPO.glob("extensions/molecule/*/molecule.yml")}
-    assert found == {"default", *stages.ROLE_SCENARIOS, *stages.LONG_SCENARIOS}
-
-
 def test_every_test_file_that_a_part_names_exists():
     names = [*parts.ELSEWHERE, *(name for names in parts.FILES.values() for name in names)]
     assert [name for name in names if not (stages.KIND_TESTS / f"test_{name}.py").exists()] == []
