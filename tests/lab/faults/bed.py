@@ -273,5 +273,6 @@ def with_wrong_clock(place: Place, offset: str) -> Place:
     libraries = sorted(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))
     assert libraries, "libfaketime is not installed (Debian package: faketime)"
     fake = {"LD_PRELOAD": str(libraries[0]), "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-    shifted.environment = lambda *args, **more: place.environment(*args, **{**fake, **more})  # type: ignore[method-assign]
+    fake["PYTHONPATH"] = f"{place.collections}:{Path(__file__).with_name('under_faketime')}"
+    shifted.environment = lambda *args, **more: place.environment(*args, **{**more, **fake})  # type: ignore[method-assign]
     return shifted

@@ -64,6 +64,7 @@ _HOPELESS = {
     "RunContainerError": ("container_crash", 8.0),
     "CrashLoopBackOff": ("container_crash", 0.0),
 }
+_SHORT_LIFE_SECONDS = 120  # KWDB 3.2.1 beside 3.2.2 crashes about 20 s after each start
 
 
 def _container_status(pod: Object, container_name: str = "") -> Object:
@@ -93,6 +94,19 @@ def is_crashing(pod: Object) -> bool:
     """Return whether the database has ended in this pod, and has not become ready since."""
     has_ended = restart_count_of(pod) or _container_state(pod, "terminated")
     return bool(has_ended) and not is_pod_ready(pod) and not is_being_deleted(pod)
+
+
+def is_in_crash_loop(pod: Object, now: float) -> bool:
+    """Return whether the database is crashing, or has just started again after it crashed soon after its last start.
+
+    Between two crashes a pod can be ready for some seconds.
+    """
+    last, current = _last_termination_state(pod), _container_state(pod, "running")
+    began, ended = to_unix_time(last.get("startedAt")), to_unix_time(last.get("finishedAt"))
+    began_again = to_unix_time(current.get("startedAt"))
+    has_crashed_early = last.get("exitCode") and began and ended and ended - began < _SHORT_LIFE_SECONDS
+    is_young = began_again and abs(now - began_again) < _SHORT_LIFE_SECONDS
+    return is_crashing(pod) or bool(has_crashed_early and is_young and not is_being_deleted(pod))
 
 
 def image_digest_of(pod: Object) -> str:

@@ -8,7 +8,7 @@ import typing as t
 
 from ..._common.wording import format_playbook_command
 from ..._engine.release_pairs import parse_build, parse_release_in_tag
-from .pods import is_crashing, was_database_ever_started
+from .pods import is_in_crash_loop, was_database_ever_started
 from .revisions import requested_image_of
 
 if t.TYPE_CHECKING:
@@ -62,13 +62,15 @@ def list_pods_crashing_beside_new_release(observed: Observed) -> list[str]:
     if not new_pods:
         return []
     is_older = {pod: not (release and target) or release < target for pod, release in others.items()}
-    return [pod for pod in others if is_older[pod] and is_crashing(observed.pods[pod])]
+    return [pod for pod in others if is_older[pod] and is_in_crash_loop(observed.pods[pod], observed.at.timestamp())]
 
 
 def is_upgrade_stuck(observed: Observed) -> bool:
     """Return whether old pods crash in the middle of an upgrade, so that the database is down."""
-    has_majority = observed.nodes is not None and len(observed.ready_pods) * 2 > observed.replicas
-    return not has_majority and bool(list_pods_crashing_beside_new_release(observed))
+    crashing = list_pods_crashing_beside_new_release(observed)
+    steady = [pod for pod in observed.ready_pods if pod not in crashing]
+    has_majority = observed.nodes is not None and len(steady) * 2 > observed.replicas
+    return bool(crashing) and not has_majority
 
 
 def explain_stuck_upgrade(observed: Observed) -> str:

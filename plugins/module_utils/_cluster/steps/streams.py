@@ -17,6 +17,7 @@ from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_identifier
 from ..context.waiting import wait_until_done
 from ..state.observed import are_all_pods_serving
+from ..state.releases import is_upgrade_stuck
 from ..state.streams import StreamState, can_streams_start, read_streams
 from ..state.verdict import DONE, Verdict
 
@@ -45,7 +46,7 @@ def stop_streams(ctx: Context) -> None:
                 _switch(ctx, stream, "off")
                 ctx.report_progress(f"stream {stream.name} is stopped while nodes change")
     except EngineError as error:
-        if are_all_pods_serving(ctx.observed):
+        if are_all_pods_serving(ctx.observed) and not is_upgrade_stuck(ctx.observed):
             raise
         ctx.report_progress(f"could not stop the streams: {error}")
 

@@ -247,8 +247,9 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
             return verdict.Verdict(False, f"pod {pod} differs from the template and is replaced", pod=pod)
     serving = health.check_nodes_live(ctx, [pod]) if readiness.done else readiness
     if not serving.done and releases.is_upgrade_stuck(ctx.observed):  # it cannot serve while the old pods crash
-        crashing = releases.list_pods_crashing_beside_new_release(ctx.observed)[0]
-        return pods.check_pod_ready(ctx.observed.pods[crashing], crashing)
+        crashing = releases.list_pods_crashing_beside_new_release(ctx.observed)
+        verdicts = (pods.check_pod_ready(ctx.observed.pods[name], name) for name in crashing)
+        return next((item for item in verdicts if not item.done), serving)
     if not serving.done:
         return serving
     node, image_version = ctx.observed.database_node_of(pod), profiles.parse_image_version(ctx.spec.image)

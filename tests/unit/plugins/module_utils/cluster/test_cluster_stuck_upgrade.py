@@ -2,9 +2,12 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Old pods crash in the middle of an upgrade: what the status says, and the way forward, also killed at any write."""
 
+import time
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 
 from .living_world import BEFORE_NEW_ROWS as OLD
 from .living_world import NEW_ROWS as NEW
@@ -36,6 +39,49 @@ def test_upgrade_completes_the_work_forwards(clock, replicas, how):
     assert world.images() == {NEW} and world.ranges_whole()
     assert not read_cluster_info(world, KW, ModuleCall("ann"))["cluster"]["upgrade_stuck"]
     assert run_once(world, options={"image": NEW})["steps"] == []
+
+
+class WorldBetweenCrashes(LivingWorld):
+    """Its old pods are ready at the moment. Before, they ran for `life` seconds, until `age` seconds ago."""
+
+    life, age, exit_code = 18, 10, 255
+
+    def _cannot_serve(self, pod, directory):
+        if pod["spec"]["containers"][0]["image"] == OLD and NEW in self.images():
+            ended = time.time() - self.age
+            last = {
+                "exitCode": self.exit_code,
+                "startedAt": format_utc(ended - self.life),
+                "finishedAt": format_utc(ended),
+            }
+            states = {"state": {"running": {"startedAt": format_utc(ended)}}, "lastState": {"terminated": last}}
+            pod["status"]["containerStatuses"] = [{"name": "kaiwudb", "image": OLD, "restartCount": 2, **states}]
+        return super()._cannot_serve(pod, directory)
+
+
+def cluster_between_crashes(clock, **facts):
+    world = WorldBetweenCrashes(clock)
+    vars(world).update(facts)
+    run_once(world, options={"image": NEW, "pause_after": 1})
+    world.series = ["meters"]
+    world.settle()
+    return world
+
+
+def test_way_forward_is_the_same_while_the_old_pods_are_ready_between_two_crashes(clock):
+    world = cluster_between_crashes(clock)
+    assert read_cluster_info(world, KW, ModuleCall("ann"))["cluster"]["upgrade_stuck"]
+    assert "full_stop/kw" in run_once(world, options={"image": NEW})["steps"]
+    assert world.images() == {NEW} and world.ranges_whole()
+
+
+@pytest.mark.parametrize("facts", [{"life": 3600}, {"age": 600}, {"exit_code": 0}], ids=str)
+def test_old_pods_that_were_only_restarted_do_not_cause_a_full_stop(clock, facts):
+    world = cluster_between_crashes(clock, **facts)
+    before = world.uids()
+    with refused("version_path"):
+        run_once(world, options={"image": NEW})
+    assert world.uids() == before
 
 
 def test_old_image_of_the_inventory_does_not_take_it_back(clock):
