@@ -36,11 +36,13 @@ PATCHES = {
     }),
     "retired": Patch("a volume of a node that left is taken as it is", {
         "state/volumes.py:is_retired": "return False",
+        "state/store_identity.py:find_reuse_obstacle": "return '', ''",
         "plan/volumes/old_stores.py:find_decommissioned_owner_of_data": "return None",
         "steps/scale.py:check_pod_joined": "return health.check_pods_serve(ctx)",
     }),
     "confirm": Patch("a removal needs no confirmation", {
         "steps/remove.py:refuse_unconfirmed_removal": "return",
+        "gates/remove.py:check_removal_confirmed": "return Gate('confirmed', '', '', True, '')",
         "steps/remove.py:check_deletion_protection": "return removal.check_deletion_protection([], is_enabled=False)",
     }),
     "whole": Patch("an upgrade does not wait for the ranges", {"steps/rollout/restart.py:_wait_for_pods_and_ranges": "return"}),

@@ -94,7 +94,7 @@ ROWS = (
             ("stopped: timeout", "refused: timeout", "refused: never_initialised"), "3 nodes of 3.2.90", _initialise, _restart_pod_0_alone_and_empty,
             silent=True),
     Control("remove-unconfirmed", "Remove a cluster with tables, its name not typed again.", ("confirm",), ("refused: invalid_option",),
-            "none", _build_request(state="absent")),
+            "none", _build_request(state="absent"), harms=True),
     Control("two-runs-at-once", "A scale-in by two and an upgrade at once.", ("lock", "gates"),
             ("done; stopped: locked", "stopped: locked; done"), "3 nodes of 3.2.91", _start_two_runs, shape=Shape(5), again=True),
     Control("upgrade-without-waiting", "An upgrade.", ("gates", "whole"), ("done",), "3 nodes of 3.2.91", _build_request(image=UPGRADE_IMAGE), again=True),
