@@ -30,7 +30,8 @@ KINDS = (
         "clocks-apart", clocks=("-10m", "+10m"), injectors=(injectors.stall_decommission, injectors.resume_decommission), smooth=True,
         first={"max_runtime": "5"},
     ),
-    Kind("whole-api-server", injectors=(injectors.restart_api_server,), whole=True),
+    # Without an API server a Service keeps sending clients to a pod that stops, so a retry can fail.
+    Kind("whole-api-server", injectors=(injectors.restart_api_server,), whole=True, disturbs=True),
     Kind("whole-kubelet", injectors=(injectors.stop_kubelet,), whole=True, disturbs=True),
     Kind("whole-worker", injectors=(injectors.stop_worker,), whole=True, disturbs=True),
 )  # fmt: skip
