@@ -27,7 +27,7 @@ ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series")
 COMPILES = "the first run compiles for 10 to 30 minutes"
 PRODUCT = "needs the product's images"
 # PART=commit chooses among these. Add a part when it has passed as a whole within its 20 minutes.
-IN_ROTATION = ("crowd", "faults-kill-1", "faults-network")
+IN_ROTATION = ("crowd", "faults-kill-1", "faults-network", "faults-workers", "faults-api-server")
 
 
 @dataclass(frozen=True)
