@@ -8,6 +8,7 @@ import typing as t
 
 from ..._common.wording import format_playbook_command
 from ..._engine.release_pairs import parse_build, parse_release_in_tag
+from .observed import are_all_pods_serving
 from .pods import is_in_crash_loop, was_database_ever_started
 from .revisions import requested_image_of
 
@@ -71,6 +72,11 @@ def is_upgrade_stuck(observed: Observed) -> bool:
     steady = [pod for pod in observed.ready_pods if pod not in crashing]
     has_majority = observed.nodes is not None and len(steady) * 2 > observed.replicas
     return bool(crashing) and not has_majority
+
+
+def should_database_answer(observed: Observed) -> bool:
+    """Return whether all pods serve, and not only for the moment between two crashes."""
+    return are_all_pods_serving(observed) and not is_upgrade_stuck(observed)
 
 
 def explain_stuck_upgrade(observed: Observed) -> str:

@@ -15,8 +15,7 @@ from dataclasses import replace
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_literal
 from ..context.waiting import wait_until_done
-from ..state.observed import are_all_pods_serving
-from ..state.releases import is_upgrade_stuck
+from ..state.releases import should_database_answer
 from ..state.verdict import DONE, Verdict
 
 if t.TYPE_CHECKING:
@@ -47,7 +46,7 @@ def make_rows_durable(ctx: Context) -> None:
             changed = ", ".join(f"{name} is {_DURABLE_VALUES[name][0]}" for name in ctx.observed.journal.hardened)
             ctx.report_progress(f"every node has its rows on disk: {changed} until the nodes have started again")
     except EngineError as error:
-        if are_all_pods_serving(ctx.observed) and not is_upgrade_stuck(ctx.observed):
+        if should_database_answer(ctx.observed):
             raise
         ctx.report_progress(f"could not check whether the write-ahead log is on: {error}")
 

@@ -16,8 +16,7 @@ from ..._common.times import format_utc
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_identifier
 from ..context.waiting import wait_until_done
-from ..state.observed import are_all_pods_serving
-from ..state.releases import is_upgrade_stuck
+from ..state.releases import should_database_answer
 from ..state.streams import StreamState, can_streams_start, read_streams
 from ..state.verdict import DONE, Verdict
 
@@ -46,7 +45,7 @@ def stop_streams(ctx: Context) -> None:
                 _switch(ctx, stream, "off")
                 ctx.report_progress(f"stream {stream.name} is stopped while nodes change")
     except EngineError as error:
-        if are_all_pods_serving(ctx.observed) and not is_upgrade_stuck(ctx.observed):
+        if should_database_answer(ctx.observed):
             raise
         ctx.report_progress(f"could not stop the streams: {error}")
 

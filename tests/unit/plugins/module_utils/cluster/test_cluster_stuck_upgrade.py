@@ -8,6 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 
 from .living_world import BEFORE_NEW_ROWS as OLD
 from .living_world import NEW_ROWS as NEW
@@ -42,9 +43,17 @@ def test_upgrade_completes_the_work_forwards(clock, replicas, how):
 
 
 class WorldBetweenCrashes(LivingWorld):
-    """Its old pods are ready at the moment. Before, they ran for `life` seconds, until `age` seconds ago."""
+    """Its old pods are ready at the moment. Before, they ran for `life` seconds, until `age` seconds ago.
 
-    life, age, exit_code = 18, 10, 255
+    While they exist, statements that contain the text `unanswered` fail.
+    """
+
+    life, age, exit_code, unanswered = 18, 10, 255, None
+
+    def exec(self, namespace, pod, container, argv, *, timeout):
+        if self.unanswered and self.unanswered in " ".join(argv) and OLD in self.images():
+            return ExecResult(1, "", "ERROR: connection lost")
+        return super().exec(namespace, pod, container, argv, timeout=timeout)
 
     def _cannot_serve(self, pod, directory):
         if pod["spec"]["containers"][0]["image"] == OLD and NEW in self.images():
@@ -68,8 +77,10 @@ def cluster_between_crashes(clock, **facts):
     return world
 
 
-def test_way_forward_is_the_same_while_the_old_pods_are_ready_between_two_crashes(clock):
+@pytest.mark.parametrize("unanswered", [None, "kwdb_streams", "ts.wal.wal_level"])
+def test_way_forward_is_the_same_while_the_old_pods_are_ready_between_two_crashes(clock, unanswered):
     world = cluster_between_crashes(clock)
+    world.unanswered = unanswered
     assert read_cluster_info(world, KW, ModuleCall("ann"))["cluster"]["upgrade_stuck"]
     assert "full_stop/kw" in run_once(world, options={"image": NEW})["steps"]
     assert world.images() == {NEW} and world.ranges_whole()
