@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""On the real database, while devices write: a stream's summary has no hole after any operation, and a stop loses no row.
-
-Each test continues where the last one ended.
-"""
+"""On the real database, while devices write: a stream's summary has no hole after any operation, and a stop loses no row."""
 
 import csv
 from datetime import datetime, timedelta, timezone
@@ -22,16 +19,15 @@ TAGS = "TAGS (device INT NOT NULL) PRIMARY TAGS (device)"
 WINDOW = "time_bucket(ts, '10s')"
 QUERY = f"SELECT first(ts) AS ts, last(ts) AS until, count(*) AS n, sum(reading) AS total, device AS device FROM plant.meters GROUP BY device, {WINDOW}"
 OPERATIONS = {
-    "restart": {"restart_id": "1"},
-    "upgrade": {"image": UPGRADE_IMAGE, "upgrade_offline": True},
-    "scale_out": {"replicas": 4},
-    "scale_in": {"replicas": 3, "volumes": "wipe"},
+    "restart": [{"restart_id": "1"}],
+    "upgrade": [{"image": UPGRADE_IMAGE, "upgrade_offline": True}],
+    "node_added_and_removed": [{"replicas": 4}, {"replicas": 3, "volumes": "wipe"}],
 }
 
 
 @pytest.fixture(scope="module")
 def devices(place):
-    """Deploy a cluster, and yield devices that write through all its nodes."""
+    """Deploy a cluster, and yield devices that write through all its nodes. A stream is created right after a restart."""
     place.good(NAME, service_type="NodePort", databases=[{"name": "plant", "engine": "time_series"}])
     place.defaults["image"] = None
     place.sql(NAME, f"CREATE TABLE plant.meters (ts TIMESTAMPTZ NOT NULL, reading FLOAT8) {TAGS}")
@@ -41,6 +37,7 @@ def devices(place):
     place.await_full_replication(NAME)
     writing = Devices(place.addresses(f"{NAME}-public")[0], "plant.meters")
     writing.start()
+    place.good(NAME, restart_id="0", streams=[{"name": "tens", "table": "plant.tens", "query": QUERY}])
     yield writing
     writing.finish()
 
@@ -86,14 +83,14 @@ def test_new_cluster_sends_no_reports(place, devices):
 
 
 def test_stream_that_is_created_right_after_a_restart_has_the_earlier_rows(place, devices):
-    place.good(NAME, restart_id="0", streams=[{"name": "tens", "table": "plant.tens", "query": QUERY}])
     assert_summary_equals_raw_rows(place, devices)
 
 
 @pytest.mark.parametrize("name", OPERATIONS)
 def test_summary_has_no_hole_after_an_operation(place, devices, name):
-    assert place.good(NAME, seconds=900, **OPERATIONS[name]).steps[-1] == "streams"
-    assert_summary_equals_raw_rows(place, devices)
+    for options in OPERATIONS[name]:
+        assert place.good(NAME, seconds=900, **options).steps[-1] == "streams"
+        assert_summary_equals_raw_rows(place, devices)
 
 
 def test_summary_has_no_hole_after_a_lost_node_was_reported_and_replaced(place, devices):

@@ -94,7 +94,12 @@ PARTS = (
         Part(name, (partial(stages.modules, kubernetes=version), partial(stages.lab_on, version=version)), COMPILES)
         for name, version in (("oldest-kubernetes", OLDEST), ("newest-kubernetes", NEWEST))
     ),
-    on_cluster("streams", partial(stages.on_product, name="time_series"), not_by_commit=PRODUCT),
+    *(
+        on_cluster(
+            f"streams-{name}", partial(stages.on_product, name="time_series", words=words), not_by_commit=PRODUCT
+        )
+        for name, words in (("restarts", "not node"), ("nodes", "node"))
+    ),
     on_cluster("failing-pair", partial(stages.on_product, name="failing_pair"), not_by_commit=PRODUCT),
     on_cluster("devices", stages.devices, not_by_commit=PRODUCT),
 )

@@ -325,9 +325,9 @@ def _load_product(job: Job) -> dict[str, str]:
     return env
 
 
-def on_product(job: Job, name: str) -> None:
-    """Run a file of tests on the product instead of the stand-in."""
-    job.pytest(KIND_TESTS / f"test_{name}.py", env=_load_product(job), seconds=PART_SECONDS)
+def on_product(job: Job, name: str, words: str = "") -> None:
+    """Run the tests of a file that match ``words`` on the product instead of the stand-in."""
+    job.pytest(KIND_TESTS / f"test_{name}.py", "-k", words, env=_load_product(job), seconds=PART_SECONDS)
 
 
 def devices(job: Job) -> None:
