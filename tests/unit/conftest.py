@@ -26,3 +26,8 @@ def find_or_link_collection():
 
 os.environ["ANSIBLE_COLLECTIONS_PATH"] = find_or_link_collection()
 sys.path.insert(0, os.environ["ANSIBLE_COLLECTIONS_PATH"])
+
+
+def pytest_configure(config):
+    """Register the marker here too, because ansible-test does not read pyproject.toml."""
+    config.addinivalue_line("markers", "thorough: too long for `make test`")

@@ -12,6 +12,7 @@ from demo.devices import Devices
 
 pytestmark = [
     pytest.mark.thorough,
+    pytest.mark.independent,
     pytest.mark.skipif(STANDIN, reason="the stand-in has no streams, and no write-ahead log"),
 ]
 NAME = "plant"

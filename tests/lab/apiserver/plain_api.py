@@ -182,7 +182,7 @@ class PlainApi:
         return path
 
     def _start(self) -> None:
-        etcd, peer, port = (self._stack.enter_context(reserve_port()).getsockname()[1] for _ in range(3))
+        etcd, peer, port = (self._stack.enter_context(reserve_port()).getsockname()[1] for _port in range(3))
         here = self.directory
         self.url = f"https://127.0.0.1:{port}"
         self.token = secrets.token_hex(16)

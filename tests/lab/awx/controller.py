@@ -99,14 +99,14 @@ class Controller:
 
     def answer(self, method: str, path: str, query: Object, data: Object) -> tuple[int, Any]:
         """Return status and body for a request below /api/v2/."""
-        kind, _, rest = path.strip("/").partition("/")
+        kind, _slash, rest = path.strip("/").partition("/")
         if method in ("POST", "PATCH", "DELETE"):
             self.writes.append(f"{method} {path} {json.dumps(data)}")
         if not rest and method == "POST":
             return 201, self._create(kind, data)
         if not rest:
             return 200, self._build_list_answer(self._find_matching(kind, query))
-        number, _, part = rest.partition("/")
+        number, _slash, part = rest.partition("/")
         found = self.objects[int(number)]
         if not part:
             return 200, self._change(kind, found, data) if method == "PATCH" else self._build_object_answer(found)

@@ -65,7 +65,7 @@ def explain_invalid_answer(question: Question, answers: Mapping[str, Any]) -> st
     value = answers[name]
     if kind == "multiplechoice":
         return "" if value in question["choices"] else f"{name}: {value!r} is none of {question['choices']}"
-    if type(value) is not TYPES[kind]:
+    if isinstance(value, bool) or not isinstance(value, TYPES[kind]):
         return f"{name}: {value!r} is no {TYPES[kind].__name__}"
     size = value if kind == "integer" else len(value)
     if question.get("min") is not None and size < question["min"]:

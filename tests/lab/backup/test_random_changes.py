@@ -152,7 +152,7 @@ def test_backup_after_random_changes_has_exactly_the_current_rows(live, other, p
     for hour in range(HOURS):
         done = changes.done.copy()
         for kind in chance.sample([*_KEYS], chance.randint(0, len(_KEYS))):
-            for _ in range(chance.choice([1, 1, 2, 5])):
+            for _change in range(chance.choice([1, 1, 2, 5])):
                 changes.one(kind)
         backup = live.back_up(place, databases=(name,))
         now, before = read_rows_of_cluster(live, backup), read_rows_of_backup(place, backup)

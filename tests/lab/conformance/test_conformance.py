@@ -26,7 +26,7 @@ def cluster(kwbase, tmp_path_factory):
 
 def run_recorded_command(cluster, command):
     """Run a recorded command at this cluster. Return its exit code, 124 if it hangs, and its output."""
-    words, _, statement = command.removeprefix("$ kwbase ").partition(" -e ")
+    words, _option, statement = command.removeprefix("$ kwbase ").partition(" -e ")
     port = re.search(r"127\.0\.0\.1:263(\d\d)", words)
     number = min(int(port[1]), NOBODY) if port else 1
     arguments = [word for word in shlex.split(words) if not word.startswith(("--host", "--certs-dir"))]
@@ -67,7 +67,7 @@ def normalize(command, code, stdout, stderr):
 def assert_recorded_outputs(cluster, *names):
     """Repeat recorded commands until their output equals the recorded one, for at most 25 seconds each."""
     for name in names:
-        command, _, rest = (FIXTURES / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
+        command, _comment, rest = (FIXTURES / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
         expected = normalize(command, *re.split(r"\n# stdout\n|# stderr\n", rest))
         end = time.monotonic() + 25
         while (found := normalize(command, *run_recorded_command(cluster, command))) != expected:

@@ -148,15 +148,15 @@ class Walk:
 
     def port_forward(self) -> None:
         """Open the HTTP port by a port-forward for some time"""
+        seen: list[str] = []
+
+        def fetch_forwarded_page(line: str) -> None:
+            if address := re.search(r"http://127\.0\.0\.1:\d+(?= leads to)", line):
+                with contextlib.suppress(OSError, Failed):
+                    self.page(address[0])
+                    seen.append(line)
+
         for seconds in (8, 60, 600):  # try a longer time if the machine is too slow
-            seen: list[str] = []
-
-            def fetch_forwarded_page(line: str, seen: list[str] = seen) -> None:
-                if address := re.search(r"http://127\.0\.0\.1:\d+(?= leads to)", line):
-                    with contextlib.suppress(OSError, Failed):
-                        self.page(address[0])
-                        seen.append(line)
-
             self.play("kaiwudb.kubernetes.ui", f"kaiwudb_ui_forward_seconds={seconds}", each_line=fetch_forwarded_page)
             if seen:
                 return

@@ -101,11 +101,10 @@ def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
     shutil.rmtree(output, ignore_errors=True)  # old files would make the next run fail
 
 
-# `make test` leaves out the first two: they take as long as all other sanity tests, and ruff and mypy find much the same.
-SLOW_ANSIBLE_TESTS = (
+# `make test` leaves these out: they take as long as all other sanity tests, and ruff and mypy find much the same.
+SLOW_SANITY_TESTS = (
     partial(ansible_test, arguments="sanity --junit --test=import --test=pylint"),
     partial(ansible_test, arguments="sanity --junit --test=compile --test=import", which="newer"),
-    partial(ansible_test, arguments="units"),
 )
 
 

@@ -249,7 +249,7 @@ def ansible_test_env(environment: Python) -> dict[str, str]:
     listed = subprocess.check_output([pip, "config", "list"], text=True)
     settings = {}
     for line in listed.splitlines():  # such as global.index-url='https://…' or :env:.cert='…'; the last one counts
-        key, _, value = line.partition("=")
+        key, _equals, value = line.partition("=")
         settings[key.rpartition(".")[2]] = value.strip("'\"")
     settings.setdefault("cache-dir", subprocess.check_output([pip, "cache", "dir"], text=True).strip())
     config = home / ".config" / "pip" / "pip.conf"

@@ -140,7 +140,7 @@ class Cluster:
     def declare(self, number: int) -> Node:
         """Return the node with this number. Create it with its own ports if it does not exist."""
         if number not in self.nodes:
-            sql, http, brpc = (self._reserve_address() for _ in range(3))
+            sql, http, brpc = (self._reserve_address() for _port in range(3))
             self.nodes[number] = Node(number, sql, http, brpc, self.root / f"node{number}")
         return self.nodes[number]
 

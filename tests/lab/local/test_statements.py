@@ -28,7 +28,7 @@ PARTS = (
 
 def generate_scripts(seed, count):
     draw = random.Random(seed)
-    return [draw.choice(("", " ", "\n")).join(draw.choices(PARTS, k=draw.randrange(1, 30))) for _ in range(count)]
+    return [draw.choice(("", " ", "\n")).join(draw.choices(PARTS, k=draw.randrange(1, 30))) for _n in range(count)]
 
 
 @pytest.mark.parametrize(("seed", "count"), [(1, 5_000), pytest.param(2, 200_000, marks=pytest.mark.thorough)])

@@ -64,7 +64,7 @@ def schema(tables: int) -> list[str]:
 
 def device_and_time_of(row: Row) -> tuple[str, str]:
     """Return a time series row's device, which is a worker, and its time."""
-    device, _, number = row.key.rpartition("-")
+    device, _dash, number = row.key.rpartition("-")
     moment = datetime(2026, 1, 1, tzinfo=timezone.utc) + timedelta(milliseconds=int(number))
     return device, moment.isoformat(" ")
 

@@ -115,7 +115,7 @@ def test_statement_on_a_server_that_does_not_answer_ends_after_its_timeout():
 
 def accept_and_hang(server):
     """Complete the login like a PostgreSQL server, but answer no statement."""
-    client, _ = server.accept()
+    client, _address = server.accept()
     client.recv(4096)
     client.sendall(b"R\0\0\0\x08\0\0\0\0" + b"Z\0\0\0\x05I")
     client.recv(4096)

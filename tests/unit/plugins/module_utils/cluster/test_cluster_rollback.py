@@ -44,11 +44,11 @@ WAS = spec(cache="1GiB", image_pull_secrets=["a"], pod_labels={"a": "b"})
 ORIGIN = {"image": OLD, "options": WAS.options_to_record()}
 
 
-def journal_during_upgrade(origin=ORIGIN):
-    return journal_during("upgrade", "upgrade/kw-2", origin=origin)
+def journal_during_upgrade(origin=None):
+    return journal_during("upgrade", "upgrade/kw-2", origin=ORIGIN if origin is None else origin)
 
 
-def spec_after_rollback(wanted, origin=ORIGIN):
+def spec_after_rollback(wanted, origin=None):
     return rollback.build_spec_for_rollback(wanted, journal_during_upgrade(origin))
 
 

@@ -69,9 +69,9 @@ def pod_names(world):
     return sorted(name for kind, name in world.objects if kind == "Pod")
 
 
-def assert_runs_with_nothing_to_do(world, options=DEPLOY):
+def assert_runs_with_nothing_to_do(world, options=None):
     assert pod_names(world) == ["kw-0", "kw-1", "kw-2"] and world.ranges_whole()
-    assert run_once(world, options=options)["steps"] == []
+    assert run_once(world, options=options or DEPLOY)["steps"] == []
 
 
 def stop(world):
