@@ -16,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times i
 DEVICES = 20
 WRITERS = 4
 ROUNDS = 20
+LONGEST_PAUSE = 0.2  # seconds between writes. Without pauses, a long round makes the table and the next round longer.
 COPIES = itertools.count()
 
 
@@ -56,6 +57,7 @@ class Devices:
             return dict(self.acknowledged), dict(self.places)
 
     def write(self, run, writer, chance):
+        time.sleep(chance.uniform(0, LONGEST_PAUSE))
         now, device = int(time.time() * 1000), chance.choice(range(writer, DEVICES, WRITERS))
         what = chance.random()
         hot = time.time() // 10 * 0.37 % 1  # corrections within ten seconds concern neighbouring values
