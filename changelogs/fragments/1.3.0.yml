@@ -4,6 +4,8 @@ bugfixes:
   - >-
     all modules - with ansible-core 2.22, SQL arguments, user names and the words of a kubeconfig are no longer blanked out in all later output.
   - >-
+    all modules - with urllib3 1, commands in pods failed if a proxy led to an API server with an IPv6 address and without TLS.
+  - >-
     kaiwudb_cluster - scheduled backups no longer need ``six`` or ``typing_extensions`` if the installed libraries do without them.
   - >-
     kaiwudb_cluster - streams run on all nodes again after a restart, upgrade, scale out, scale in, replacement or maintenance, and catch up.

@@ -70,8 +70,8 @@ class Transport:
         connection = pool._new_conn()  # urllib3 has no public method for this
         connection.timeout = timeout
         if self._uses_proxy_without_tls(pool):
-            target = urlsplit(self.connection.server)
-            connection.set_tunnel(target.hostname, target.port or 80, pool.proxy_headers)
+            target = import_library("urllib3.util").parse_url(self.connection.server)  # IPv6 stays in brackets
+            connection.set_tunnel(target.host, target.port or 80, pool.proxy_headers)
         elif pool.proxy:
             pool._prepare_proxy(connection)
         if connection.sock is None:
