@@ -143,7 +143,8 @@ def modules(job: Job, which: str = "first", kubernetes: str = "") -> None:
     install(job)
     job.install_package("jq", "jq")
     options = ["-n", "2", *FILE_BY_FILE, "-p", "plain_api", *(QUICK if which == "first" else ())]
-    job.pytest(*_list_test_files(INTEGRATION, LONG_MODULES), *options, python=ws.python(which), env=env)
+    without = () if which == "first" else ("fleet",)  # only the first has ansible-runner; `slices` runs the whole file
+    job.pytest(*_list_test_files(INTEGRATION, LONG_MODULES, without), *options, python=ws.python(which), env=env)
 
 
 def slices(job: Job) -> None:
