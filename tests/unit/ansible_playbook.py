@@ -17,7 +17,7 @@ def run_playbook(folder: Path, *arguments: str, pipe: str = "", **environment: s
         pipe: What the shell does with the output, such as C(| head -1).
     """
     command = [str(Path(sys.executable).with_name("ansible-playbook")), *arguments]
-    defaults = {"ANSIBLE_NOCOLOR": "1", "COLUMNS": "1000"}
+    defaults = {"ANSIBLE_NOCOLOR": "1", "COLUMNS": "1000", "ANSIBLE_HOST_PATTERN_MISMATCH": "warning"}
     return subprocess.run(
         ["bash", "-c", f'"$@" {pipe}', "bash", *command],
         cwd=folder, env={**os.environ, **defaults, **environment}, capture_output=True, text=True, timeout=120, check=False,

@@ -20,7 +20,8 @@ NETWORK_FAULTS = "409- or 429- or 500- or reset- or slow- or far- or -cut-"
 FILES = {
     "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
     "lost-pods": ("replace_node", "highest_pod", "check_mode", "lower_pod", "two_runs", "hopeless_waits"),
-    "manual": ("docs", "awx", "rollout", "adopt", "update"),
+    "manual": ("docs",),
+    "fleets": ("awx", "rollout", "adopt", "update"),
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
 }
 ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series")
