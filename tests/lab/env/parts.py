@@ -71,7 +71,8 @@ PARTS = (
     *(on_cluster(name, kind_tests(*names)) for name, names in FILES.items()),
     on_cluster("connections", kind_tests(*list_other_kind_tests())),
     on_cluster("nodes", partial(stages.behaviour_nodes, thorough=True), stages.laptop),
-    on_cluster("installation", kind_tests("installation"), partial(stages.molecule, scenarios=stages.LONG_SCENARIOS)),
+    on_cluster("installation", kind_tests("installation")),
+    on_cluster("scenarios", partial(stages.molecule, scenarios=stages.LONG_SCENARIOS)),
     on_cluster("crowd", stages.crowd),
     *(
         faults(f"kill-{start}", KILL, "-n", "4", "--every", KILL_SHARES, "--start", start)
