@@ -18,11 +18,14 @@ from collections import Counter
 from contextlib import ExitStack
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
+    parse_requested_options,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import CertificateAndKey
 
 REPO = Path(__file__).resolve().parents[3]
@@ -115,10 +118,10 @@ def lab(tmp_path_factory):
 
 def test_alert_about_an_expiring_certificate_renews_it(lab):
     ca = lab.place.secret(f"{NAME}-ca")
-    asked = {"name": NAME, "namespace": lab.place.namespace, "cluster_domain": "cluster.local", "certificate_days": 365}
+    asked = {"name": NAME, "namespace": lab.place.namespace, "image": IMAGE, "security": "generated"}
     made = datetime.now(timezone.utc) - timedelta(days=350)
     authority = CertificateAndKey(ca["ca.crt"], ca["ca.key"])
-    old = certificates.issue_leaf_certificates(SimpleNamespace(**asked), authority, made)
+    old = certificates.issue_leaf_certificates(resolve_spec(parse_requested_options(asked), None), authority, made)
     lab.place.patch("secret", f"{NAME}-certificates", {"stringData": old})
     lab.fire("KaiwuDBCertificateExpires", "orders-0", "orders-1", "orders-2")
     lab.said(r"PLAY RECAP", 240)
