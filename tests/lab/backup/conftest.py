@@ -74,7 +74,8 @@ class ClusterUnderTest:
         return LocalAddress(self.cluster.nodes[int(pod)].sql)
 
     def session(self, number: int, address: str | None = None) -> WireSession:
-        nodes = [each for each, node in self.cluster.nodes.items() if node.sql == address] or sorted(self.cluster.nodes)
+        started = sorted(each for each, node in self.cluster.nodes.items() if node.starts)  # others are only in --join
+        nodes = [each for each in started if self.cluster.nodes[each].sql == address] or started
         target = DatabasePod(str(nodes[number % len(nodes)]), 0, True, True, "kaiwudb", None, None, "")
         return WireSession(self, "", target, Login(database="system"), statement_timeout=60)  # type: ignore[arg-type]
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Backups of time series while devices write: no acknowledged value is lost, even if values are late, replaced or deleted.
 
-These tests require the product: --kwbase=PATH of a build with the time series engine.
+To run them on the product, give --kwbase=PATH of a build with the time series engine.
 """
 
 import itertools
