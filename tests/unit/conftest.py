@@ -29,5 +29,5 @@ sys.path.insert(0, os.environ["ANSIBLE_COLLECTIONS_PATH"])
 
 
 def pytest_configure(config):
-    """Register the marker here too, because ansible-test does not read pyproject.toml."""
+    """Register the marker `thorough`, because ansible-test does not read pyproject.toml."""
     config.addinivalue_line("markers", "thorough: too long for `make test`")

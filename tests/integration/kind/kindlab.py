@@ -348,7 +348,7 @@ class Place:
         self.kubectl("create", "--filename=-", stdin=item)
 
     def patch(self, kind: str, name: str, change: Object, *words: str) -> None:
-        """Merge a change into an object. It is no argument, because a test looks for secrets in all command lines."""
+        """Merge a change into an object. Send it on stdin, because a test looks for secrets in all command lines."""
         self.kubectl("patch", kind, name, "--type=merge", "--patch-file=/dev/stdin", *words, stdin=change)
 
     def get(self, kind: str, name: str = "", *, selector: str = "") -> Any:
