@@ -3,6 +3,7 @@
 """Tests of the program in the pods of scheduled backups, with a real database."""
 
 import json
+import os
 import signal
 import socket
 
@@ -48,6 +49,7 @@ def test_scheduled_backup_ends_if_the_server_stops_answering(cluster, alone, mon
     with scheduled.build_session_opener(cluster)(0, None) as session:
         process.send_signal(signal.SIGSTOP)
         try:
+            os.waitpid(process.pid, os.WUNTRACED)  # its threads run on for a moment after the signal
             with pytest.raises(SqlError, match="no answer in time"):
                 session.run(Statement(1, "SELECT 1"), None)
         finally:

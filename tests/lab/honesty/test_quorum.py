@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The stand-in database keeps acknowledged rows if a majority of nodes survives, and reports an error if not."""
 
+import os
 import shutil
 import signal
 from concurrent.futures import ThreadPoolExecutor
@@ -108,6 +109,7 @@ def test_leader_returns_no_stale_values_after_it_was_suspended(cluster):
     assert paused is not None
     paused.send_signal(signal.SIGSTOP)
     try:
+        os.waitpid(paused.pid, os.WUNTRACED)  # its threads run on for a moment after the signal
         await_query(cluster, at=2)
         cluster.sql("update t set text = 'new' where id = 1", at=2)
     finally:
