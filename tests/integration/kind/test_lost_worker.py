@@ -71,6 +71,7 @@ def test_node_on_a_deleted_kubernetes_node_is_replaced_without_confirmation(plac
     assert_node_was_replaced(place, 2, before)
 
 
+@pytest.mark.thorough
 def test_pod_whose_kubernetes_node_was_renamed_is_replaced(place):
     before, where, pod = place.node_id(NAME, 2), place.kube_node_of_volume(NAME, 2), f"{NAME}-2"
     with renamed_worker(where):

@@ -96,6 +96,7 @@ def test_all_kubernetes_nodes_are_drained_in_turn_without_lost_rows(place):
     assert_maintenance_is_over(place)
 
 
+@pytest.mark.thorough
 def test_second_kubernetes_node_cannot_be_drained_at_the_same_time(place):
     first, second = place.kube_node_of_volume(NAME, 2), place.kube_node_of_volume(NAME, 1)
     drain(place, first)
@@ -129,6 +130,7 @@ def test_drain_waits_for_the_pod_disruption_budget(place):
     assert_maintenance_is_over(place)
 
 
+@pytest.mark.thorough
 def test_kubernetes_node_cordoned_by_somebody_else_is_not_uncordoned(place):
     worker = place.kube_node_of_volume(NAME, 2)
     kubectl("cordon", worker)
@@ -140,6 +142,7 @@ def test_kubernetes_node_cordoned_by_somebody_else_is_not_uncordoned(place):
     assert_maintenance_is_over(place)
 
 
+@pytest.mark.thorough
 def test_time_until_store_dead_is_restored_after_a_killed_drain(place):
     worker = place.kube_node_of_volume(NAME, 2)
     place.kill_when(NAME, "the window is open", lambda: place.journal(NAME).get("window"), **draining(worker))
@@ -147,6 +150,7 @@ def test_time_until_store_dead_is_restored_after_a_killed_drain(place):
     assert_maintenance_is_over(place)
 
 
+@pytest.mark.thorough
 def test_deploy_restores_time_until_store_dead_after_a_manual_uncordon(place):
     """Simulates a run that was killed before it restored the setting: the worker is uncordoned by hand."""
     worker = place.kube_node_of_volume(NAME, 2)

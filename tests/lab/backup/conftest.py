@@ -68,7 +68,7 @@ class ClusterUnderTest:
 
     def require_product(self, feature: str) -> None:
         if self.stand_in:
-            pytest.skip(f"the stand-in has no {feature}: run it on the product, --kwbase=PATH")
+            pytest.skip(f"the stand-in has no {feature}: the part `backups` runs it on the product")
 
     def port_forward(self, _namespace: str, pod: str, _port: int, *, bind: object = None) -> LocalAddress:
         return LocalAddress(self.cluster.nodes[int(pod)].sql)
@@ -147,12 +147,12 @@ def start_cluster(kwbase: Path, root: Path, *nodes: int) -> Iterator[ClusterUnde
         yield ClusterUnderTest(cluster)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")  # the stand-in gets slower with every row that earlier tests have left
 def live(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterUnderTest]:
     yield from start_cluster(kwbase, tmp_path_factory.mktemp("live"), 1, 2, 3)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def other(kwbase: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ClusterUnderTest]:
     yield from start_cluster(kwbase, tmp_path_factory.mktemp("other"), 1, 2, 3)
 

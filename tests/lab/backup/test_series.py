@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Backups of time series while devices write: no acknowledged value is lost, even if values are late, replaced or deleted.
 
-To run them on the product, give --kwbase=PATH of a build with the time series engine.
+The part `backups` runs them on the product, which must be built with the time series engine.
 """
 
 import itertools

@@ -97,6 +97,7 @@ PARTS = (
         Part(name, (partial(stages.modules, kubernetes=version), partial(stages.lab_on, version=version)), COMPILES)
         for name, version in (("oldest-kubernetes", OLDEST), ("newest-kubernetes", NEWEST))
     ),
+    Part("backups", (stages.backup_on_product,), "needs the product's binary: KAIWUDB_KWBASE=PATH"),
     *(
         on_cluster(
             f"streams-{name}", partial(stages.on_product, name="time_series", words=words), not_by_commit=PRODUCT

@@ -127,6 +127,14 @@ def backup(job: Job, marker: str = "not thorough") -> None:
     job.pytest(LAB / "backup", "-m", marker, from_source=True, seconds=PART_SECONDS)
 
 
+def backup_on_product(job: Job) -> None:
+    """Run all tests of backups with the product's binary, also those for which the stand-in lacks a feature."""
+    if not (binary := os.environ.get("KAIWUDB_KWBASE")):
+        raise ws.StageError("name the product's binary with KAIWUDB_KWBASE=PATH")
+    job.install_go_program(S3_SERVER)
+    job.pytest(LAB / "backup", f"--kwbase={binary}", "-n", "2", *FILE_BY_FILE, from_source=True, seconds=PART_SECONDS)
+
+
 # ---- with an API server
 
 

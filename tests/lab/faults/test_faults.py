@@ -35,7 +35,7 @@ KINDS = (
     Kind("whole-kubelet", injectors=(injectors.stop_kubelet,), whole=True, disturbs=True),
     Kind("whole-worker", injectors=(injectors.stop_worker,), whole=True, disturbs=True),
 )  # fmt: skip
-QUICK = {("reset", "deploy"), ("pod-0-deleted", "scale_out"), ("far", "scale_in")}
+QUICK = {("reset", "deploy"), ("pod-0-deleted", "scale_out")}
 
 
 @pytest.fixture(scope="session")
