@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times i
 DEVICES = 20
 WRITERS = 4
 ROUNDS = 20
-LONGEST_PAUSE = 0.2  # seconds between writes. Without pauses, a long round makes the table and the next round longer.
+LONGEST_PAUSE = 0.2  # seconds between two writes of a writer
 COPIES = itertools.count()
 
 
@@ -44,7 +44,7 @@ def format_timestamp(milliseconds):
 class Devices:
     """Devices that write mostly new values, some late ones, some replacements and deletions.
 
-    Each device has only one writer, so its last acknowledged value is the one that the table must contain.
+    Each device has only one writer at a time, so its last acknowledged value is the one that the table must contain.
     """
 
     def __init__(self, table):
@@ -58,7 +58,7 @@ class Devices:
 
     def write(self, run, writer, chance):
         time.sleep(chance.uniform(0, LONGEST_PAUSE))
-        now, device = int(time.time() * 1000), chance.choice(range(writer, DEVICES, WRITERS))
+        now, device = int(time.time() * 1000), chance.choice(range(writer % WRITERS, DEVICES, WRITERS))
         what = chance.random()
         hot = time.time() // 10 * 0.37 % 1  # corrections within ten seconds concern neighbouring values
         known = sorted(key for key in self.now()[0] if key[1] == device)
@@ -105,20 +105,20 @@ def list_wrong_values(before, after, found):
 @pytest.mark.thorough
 def test_backup_of_time_series_has_every_acknowledged_value(alone, place, name):
     devices, chance = Devices(create_time_series(alone, name)), random.Random(5)
-    with alone.writing(devices.write, range(WRITERS)) as failures:
-        for turn in range(ROUNDS):
+    for turn in range(ROUNDS):
+        # Nobody writes during the restore: a slow one would make the table, and so the next restore, longer.
+        with alone.writing(devices.write, range(turn * WRITERS, (turn + 1) * WRITERS)) as failures:
             time.sleep(chance.uniform(0.2, 4))
             before, places = devices.now()
             backup = alone.back_up(place, databases=(name,))
-            after, later = devices.now()
-            copy = f"{name}_copy{turn}"
-            [compared] = alone.restore(place, backup, databases={name: copy})
-            found, where = read_values_and_places(alone, f"{copy}.meters")
-            lost = list_wrong_values(before, after, found)
-            moved = [device for device, its in places.items() if later[device] == its != where.get(device, its)]
-            assert (lost, moved, compared.differences, backup.catalogue.left_out) == ([], [], "", {})
-            alone.run(f"DROP DATABASE {copy} CASCADE")
-    assert not failures
+        after, later = devices.now()
+        copy = f"{name}_copy{turn}"
+        [compared] = alone.restore(place, backup, databases={name: copy})
+        found, where = read_values_and_places(alone, f"{copy}.meters")
+        lost = list_wrong_values(before, after, found)
+        moved = [device for device, its in places.items() if later[device] == its != where.get(device, its)]
+        assert (failures, lost, moved, compared.differences, backup.catalogue.left_out) == ([], [], [], "", {})
+        alone.run(f"DROP DATABASE {copy} CASCADE")
 
 
 def read_saved_rows(place, backup):
