@@ -8,7 +8,8 @@ default both are wanted.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import itertools
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -92,48 +93,53 @@ def plan_grant_changes(desired: Sequence[Grant], run_query: RunQuery) -> list[Ch
             privilege = row["privilege_type"]
             held = current.setdefault(place, {}).setdefault(row["grantee"], set())
             held.update(PRIVILEGES if privilege == "ALL" else [privilege])
-    changes: dict[str, Change] = {}
     for grant in desired:
         for table in (grant.tables or ()) if grant.present and grant.database in existing else ():
             names = {".".join(known[1:]) for known in _list_tables_of_database(current, grant.database)}
             refuse_unknown_name("table", ".".join(table), names, f"grant on database {grant.database}")
-        for role in grant.roles:
-            changes |= {change.id: change for change in _plan_role_changes(grant, role, current)}
-    return list(changes.values())
+    return _plan_differences(_merge_grants(desired, current), current)
 
 
 def _list_tables_of_database(current: Privileges, database: str) -> list[Place]:
     return sorted(place for place in current if place[0] == database and len(place) > 1)
 
 
-def _plan_role_changes(grant: Grant, role: str, current: Privileges) -> list[Change]:
-    """Return the GRANT and REVOKE changes for one role. Update C(current), so that later grants build on them."""
-    places: list[Place] = [(grant.database,)] if grant.on_database else []
+def _list_places(grant: Grant, current: Privileges) -> list[Place]:
+    database: list[Place] = [(grant.database,)] if grant.on_database else []
     if grant.tables is None:
-        places += _list_tables_of_database(current, grant.database)
-    else:
-        places += [(grant.database, *table) for table in grant.tables]
-    places_by_change: dict[tuple[bool, str, tuple[str, ...]], list[Place]] = {}
-    for place in places:
-        for verb, privileges in _diff_and_update_privileges(
-            grant, current.setdefault(place, {}).setdefault(role, set())
-        ):
-            places_by_change.setdefault((len(place) > 1, verb, privileges), []).append(place)
+        return database + _list_tables_of_database(current, grant.database)
+    return database + [(grant.database, *table) for table in grant.tables]
+
+
+def _merge_grants(desired: Sequence[Grant], current: Privileges) -> dict[tuple[str, Place], set[str]]:
+    """Return the final privileges of each role in each place that a grant names. A later grant overrides earlier ones."""
+    wanted: dict[tuple[str, Place], set[str]] = {}
+    for grant in desired:
+        for role, place in itertools.product(grant.roles, _list_places(grant, current)):
+            held = wanted.setdefault((role, place), set(current.get(place, {}).get(role, ())))
+            if grant.present and grant.exclusive:
+                held.clear()
+            if grant.present:
+                held |= grant.privileges
+            else:
+                held -= grant.privileges
+    return wanted
+
+
+def _plan_differences(wanted: Mapping[tuple[str, Place], set[str]], current: Privileges) -> list[Change]:
+    """Return the GRANT and REVOKE changes. Tables of one database that need the same change share a statement."""
+    places_by_change: dict[tuple[str, tuple[str, ...], str, str, bool], list[Place]] = {}
+    for (role, place), privileges in wanted.items():
+        held = current.get(place, {}).get(role, set())
+        for verb, words in (("GRANT", privileges - held), ("REVOKE", held - privileges)):
+            if words:
+                ordered = tuple(word for word in PRIVILEGES if word in words)
+                places_by_change.setdefault((verb, ordered, role, place[0], len(place) > 1), []).append(place)
     return [
-        _build_grant_or_revoke(verb, privileges, role, members[first : first + _MAX_TABLES])
-        for (_is_table, verb, privileges), members in places_by_change.items()
-        for first in range(0, len(members), _MAX_TABLES)
+        _build_grant_or_revoke(verb, words, role, places[first : first + _MAX_TABLES])
+        for (verb, words, role, _database, _is_table), places in places_by_change.items()
+        for first in range(0, len(places), _MAX_TABLES)
     ]
-
-
-def _diff_and_update_privileges(grant: Grant, current: set[str]) -> list[tuple[str, tuple[str, ...]]]:
-    """Return pairs of GRANT or REVOKE and the privileges that need it. Change C(current) as if they were applied."""
-    others = set() if grant.present and grant.exclusive else current - grant.privileges
-    wanted = others | grant.privileges if grant.present else others
-    missing, excess = wanted - current, current - wanted
-    current ^= missing | excess
-    changes = (("GRANT", missing), ("REVOKE", excess))
-    return [(verb, tuple(word for word in PRIVILEGES if word in words)) for verb, words in changes if words]
 
 
 def _build_grant_or_revoke(verb: str, privileges: tuple[str, ...], role: str, places: Sequence[Place]) -> Change:

@@ -32,8 +32,21 @@ def test_grants_on_a_database_that_will_be_created_are_planned():
 def test_grant_keeps_existing_privileges_and_those_of_earlier_grants():
     on_database = {**GRANT, "type": "database"}
     grants = [{**on_database, "privs": "INSERT"}, {**on_database, "privs": "INSERT, DELETE"}]
-    diffs = [{f"grant/app {privilege} on database shop": (None, "granted")} for privilege in ("INSERT", "DELETE")]
-    assert [change.diff for change in plan_changes(grants=grants)] == diffs
+    diff = {"grant/app INSERT, DELETE on database shop": (None, "granted")}
+    assert [change.diff for change in plan_changes(grants=grants)] == [diff]
+
+
+def test_table_that_a_later_entry_excepts_is_never_granted():
+    everywhere = {**GRANT, "privs": "INSERT", "type": "table"}
+    grants = [everywhere, {**everywhere, "objs": ["orders"], "state": "absent"}]
+    assert plan_statements(grants=grants) == ['GRANT INSERT ON TABLE "shop"."public"."wares" TO "app"']
+
+
+def test_exclusive_grant_does_not_revoke_what_a_later_entry_grants():
+    """The user has SELECT on the database already."""
+    on_database = {**GRANT, "type": "database"}
+    grants = [{**on_database, "privs": "INSERT", "exclusive": True}, {**on_database, "privs": "SELECT"}]
+    assert plan_statements(grants=grants) == ['GRANT INSERT ON DATABASE "shop" TO "app"']
 
 
 def test_tables_are_read_only_for_databases_with_grants_on_tables():
