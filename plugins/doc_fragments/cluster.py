@@ -97,7 +97,7 @@ options:
   replicas:
     description:
       - Number of database nodes. Each has one pod.
-      - Three or more; V(1) only together with C(single_node=true).
+      - From 3 to 500; V(1) only together with C(single_node=true).
       - 'Default for a new cluster: V(3).'
     type: str
   single_node:
@@ -187,13 +187,13 @@ options:
     type: raw
   cache:
     description:
-      - 'C(--cache) of the database: bytes, or a share of the memory such as V(.25).'
+      - 'C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).'
       - A change restarts the nodes, one by one.
       - 'Default for a new cluster: V(.25).'
     type: str
   max_sql_memory:
     description:
-      - C(--max-sql-memory) of the database.
+      - C(--max-sql-memory) of the database, written like O(cache).
       - A change restarts the nodes, one by one.
       - 'Default for a new cluster: V(.25).'
     type: str
@@ -685,7 +685,7 @@ options:
   replicas:
     description:
       - Number of database nodes. Each has one pod.
-      - Three or more; V(1) only together with C(single_node=true).
+      - From 3 to 500; V(1) only together with C(single_node=true).
       - 'Default for a new cluster: V(3).'
     type: str
   single_node:

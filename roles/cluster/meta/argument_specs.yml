@@ -128,7 +128,7 @@ argument_specs:
       kaiwudb_replicas:
         description:
           - Number of database nodes. Each has one pod.
-          - Three or more; V(1) only together with C(kaiwudb_single_node=true).
+          - From 3 to 500; V(1) only together with C(kaiwudb_single_node=true).
           - 'Default for a new cluster: V(3).'
         type: str
       kaiwudb_single_node:
@@ -233,13 +233,13 @@ argument_specs:
         type: raw
       kaiwudb_cache:
         description:
-          - 'C(--cache) of the database: bytes, or a share of the memory such as V(.25).'
+          - 'C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).'
           - A change restarts the nodes, one by one.
           - 'Default for a new cluster: V(.25).'
         type: str
       kaiwudb_max_sql_memory:
         description:
-          - C(--max-sql-memory) of the database.
+          - C(--max-sql-memory) of the database, written like O(kaiwudb_cache).
           - A change restarts the nodes, one by one.
           - 'Default for a new cluster: V(.25).'
         type: str

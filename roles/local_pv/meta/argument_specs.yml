@@ -67,7 +67,7 @@ argument_specs:
       kaiwudb_replicas:
         description:
           - Number of database nodes. Each has one pod.
-          - Three or more; V(1) only together with C(kaiwudb_single_node=true).
+          - From 3 to 500; V(1) only together with C(kaiwudb_single_node=true).
           - 'Default for a new cluster: V(3).'
         type: str
       kaiwudb_single_node:

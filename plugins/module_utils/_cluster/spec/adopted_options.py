@@ -114,12 +114,13 @@ def _find_port_in_flags(flags: t.Mapping[str, str], address_flag: str, *port_fla
 def _derive_command_options(flags: t.Sequence[start_command.Flag], profile: Profile) -> Options:
     """Derive the ports, memory sizes and extra arguments from the start command."""
     values = dict(flags)
+    literals = {name: value for name, value in values.items() if "$" not in value}
     return {
         "sql_port": _find_port_in_flags(values, "listen-addr", "port", "p"),
         "http_port": _find_port_in_flags(values, "http-addr", "http-port"),
         "brpc_port": _find_port_in_flags(values, "brpc-addr") if profile.has_brpc else None,
-        "cache": values.get("cache"),
-        "max_sql_memory": values.get("max-sql-memory"),
+        "cache": literals.get("cache"),
+        "max_sql_memory": literals.get("max-sql-memory"),
         "extra_args": [
             f"--{name}={value}" if value else f"--{name}"
             for name, value in _find_flags_without_option(flags)
@@ -270,7 +271,8 @@ def _derive_service_options(found_cluster: ForeignCluster, port: int) -> Options
 
 def _find_unsupported_settings(found_cluster: ForeignCluster, flags: t.Sequence[start_command.Flag]) -> t.Iterator[str]:
     """Yield the settings that no option covers, one sentence each."""
-    for name, value in _find_flags_without_option(flags):
+    sizes = [flag for flag in flags if flag.name in ("cache", "max-sql-memory")]
+    for name, value in (*sizes, *_find_flags_without_option(flags)):
         if "$" in value:
             yield f"--{name}={value} of the start command, because it contains a shell variable"
     if found_cluster.statefulset["spec"].get("volumeClaimTemplates") and found_cluster.volumes is None:

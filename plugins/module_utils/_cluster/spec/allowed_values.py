@@ -17,7 +17,7 @@ from ..._common.wording import user_option_name
 from ..._sql.objects import declared
 from . import cron
 from .gate_catalog import WAIVABLE
-from .options import FORGETTABLE, OPERATIONS, OPTIONS, Option, Options
+from .options import FORGETTABLE, MAX_REPLICAS, OPERATIONS, OPTIONS, Option, Options
 
 _LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 # The grammar of github.com/distribution/reference. Only the registry's host can have upper-case letters. The first part
@@ -27,6 +27,9 @@ _IMAGE = re.compile(
     r"(?:(?:localhost|[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+|[A-Za-z0-9-]+(?=:)|\[[0-9A-Fa-f:]+\])(?::[0-9]+)?/)?"
     rf"(?P<name>{_PART}(?:/{_PART})*)(?P<tag>:[A-Za-z0-9_][-A-Za-z0-9._]{{0,127}})?(?P<digest>@[a-z0-9]+:[0-9a-f]{{32,}})?"
 )
+_SHARE = re.compile(r"0?\.[0-9]+|(?P<percent>[0-9]*\.?[0-9]+)%")
+_SIZE = re.compile(r"[0-9][0-9,]*(\.[0-9]*)? *([kmgtpe]i?)?b? *|\.[0-9]+ *[kmgtpe]i?b? *", re.IGNORECASE)
+_POD_VARIABLE = re.compile(r"\$\([A-Za-z_]\w*\)")  # Kubernetes replaces it by the value of an environment variable
 
 
 # These functions check and convert a value. They raise ValueError with what is wrong and what is allowed.
@@ -116,6 +119,8 @@ def _parse_replicas(_option: Option, value: t.Any) -> int:
         raise ValueError(f"{value!r} is not a whole number. {remedy}")
     if number < 1 or number == 2:
         raise ValueError(f"{number} is not allowed: only clusters of 3 and more survive a failed node. {remedy}")
+    if number > MAX_REPLICAS:
+        raise ValueError(f"{number} is too large. Use {MAX_REPLICAS} or fewer")
     return number
 
 
@@ -136,6 +141,18 @@ def _parse_quantity(_option: Option, value: t.Any) -> str:
             return quantity
     remedy = "Write a positive number, alone or with one of the units m k M G T P E Ki Mi Gi Ti Pi Ei, such as 500Gi"
     raise ValueError(f"{quantity!r} is not a quantity. {remedy}")
+
+
+def _parse_memory_share(option: Option, value: t.Any) -> str:
+    """Check a size or a share of the memory as the database does at its start, and return it as it was typed."""
+    text = _parse_text_or_choice(option, value)
+    if share := _SHARE.fullmatch(text):
+        percent = float(share["percent"]) if share["percent"] else float(text) * 100
+        if not 1 <= percent < 100:
+            raise ValueError(f"{text!r} is not allowed. Use a share from 1% to 99%")
+    elif not (_SIZE.fullmatch(text) or _POD_VARIABLE.search(text)):
+        raise ValueError(f"{text!r} is neither a size nor a share of the memory. Write it like 2GiB, .25 or 25%")
+    return text
 
 
 def _parse_image(_option: Option, value: t.Any) -> str:
@@ -235,6 +252,7 @@ OPTION_PARSERS: dict[str, t.Callable[[Option, t.Any], t.Any]] = {
     "replicas": _parse_replicas,
     "together": _parse_restart_together,
     "quantity": _parse_quantity,
+    "memory_share": _parse_memory_share,
     "image": _parse_image,
     "time": lambda _option, value: parse_time(value).strftime(UTC_FORMAT),  # the format of times in the journal
     "path": lambda option, value: values.parse_host_directory(option.name, value),

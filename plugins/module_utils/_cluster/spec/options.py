@@ -15,6 +15,7 @@ from dataclasses import dataclass
 
 SECURITY = ("generated", "provided", "cert_manager", "insecure")
 OPERATIONS = ("create", "initialize", "reconfigure", "scale_out", "scale_in", "upgrade", "finalize", "remove")
+MAX_REPLICAS = 500
 
 
 Options = t.Mapping[str, t.Any]  # values of options by their names
@@ -176,7 +177,7 @@ OPTIONS: tuple[Option, ...] = (
         "replicas",
         "replicas",
         "Number of database nodes. Each has one pod.",
-        "Three or more; V(1) only together with C(single_node=true).",
+        f"From 3 to {MAX_REPLICAS}; V(1) only together with C(single_node=true).",
         default=3,
         scope="object",
         minimum=1,
@@ -287,14 +288,19 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _build_option(
         "cache",
-        "str",
-        "C(--cache) of the database: bytes, or a share of the memory such as V(.25).",
+        "memory_share",
+        "C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).",
         default=".25",
         trial="128MiB",
         scope="template",
     ),
     _build_option(
-        "max_sql_memory", "str", "C(--max-sql-memory) of the database.", default=".25", trial="128MiB", scope="template"
+        "max_sql_memory",
+        "memory_share",
+        "C(--max-sql-memory) of the database, written like O(cache).",
+        default=".25",
+        trial="128MiB",
+        scope="template",
     ),
     _build_option(
         "extra_args", "arguments", "More arguments for the database's start command.", default=(), scope="template"

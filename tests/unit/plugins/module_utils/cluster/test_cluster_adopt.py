@@ -149,6 +149,14 @@ def test_adoption_derives_start_mode_binary_and_ports_from_the_command(world, ol
     assert {name: options.get(name) for name in expected} == expected
 
 
+@pytest.mark.parametrize("flag", ["cache", "max-sql-memory"])
+def test_size_that_a_shell_computes_is_listed_as_not_kept(world, flag):
+    edit_command(world, f"--{flag} 25%", f"--{flag} $(expr $MIB / 4)MiB")
+    adoption = derive_adoption(world)
+    assert flag.replace("-", "_") not in adoption.options
+    assert adoption.unsupported[0].startswith(f"--{flag}=$(expr $MIB / 4)MiB ")
+
+
 def test_adoption_keeps_the_users_metadata_and_pod_fields_but_not_those_of_helm(world):
     template = world["StatefulSet/kw"]["spec"]["template"]
     template["metadata"]["labels"] |= {"helm.sh/chart": "kw-1", "app.kubernetes.io/name": "kaiwudb"}

@@ -20,7 +20,7 @@ GOOD = {
     "port": 26257, "replicas": 5, "quantity": "64Gi", "image": "kwdb/kwdb:3.2.1", "time": "2026-12-21T06:30:00Z", "path": "/data/kaiwudb",
     "schedule": "0 3 * * *", "str": "x", "arguments": ["--a=1,2", "--b"], "names": ["w1", "w2"], "operations": ["create", "upgrade"],
     "gates": ["nodes_live", "space"], "forgettable": ["cache", "env"], "dict": {"a": "b"}, "texts": {"a": "b"}, "list": [], "named": [{"name": "a"}],
-    "seconds": 300, "together": 2, "hosts": ["db.example.com", "203.0.113.7"],
+    "memory_share": "25%", "seconds": 300, "together": 2, "hosts": ["db.example.com", "203.0.113.7"],
     "settings": {"audit.enabled": "true"},
 }  # fmt: skip
 
@@ -39,7 +39,7 @@ def equivalent_forms(option, value):
             yield from (["a"], '["a"]')
         elif value and isinstance(value, list):
             yield from (",".join(value), ", ".join(value) + " ,", f"[{', '.join(value)}]", tuple(value))
-    elif option.choices or option.kind not in ("str", "pem"):
+    elif option.choices or option.kind not in ("str", "pem", "memory_share"):
         yield from (f"{value}\n", f" {value} ")
 
 
@@ -68,3 +68,21 @@ def test_random_option_value_is_either_refused_or_survives_saving_and_loading(se
         # Every later run reads the remembered values, and must get the same options.
         known = json.loads(json.dumps(spec.options_to_record()))
         assert resolve_spec(requested, known).options_to_record() == spec.options_to_record(), (seed, given)
+
+
+@pytest.mark.parametrize("size", [".25", "0.5", "25%", "99.5%", "128MiB", "1.5 gb", "2Gi", "1,024", "0", "$(CACHE)MiB"])
+def test_memory_size_that_the_database_accepts_stays_as_it_is(size):
+    assert allowed_values.parse_requested_options({"cache": size})["cache"] == size
+
+
+@pytest.mark.parametrize(
+    ("option", "value"),
+    [
+        *(("cache", size) for size in ("$(expr $MIB / 4)MiB", "$MIB", "auto", "2GiBs", "100%", ".001", " 2GiB", "２G")),
+        ("max_sql_memory", "half"),
+        ("replicas", 1_000_000),
+    ],
+)
+def test_value_with_which_no_cluster_could_start_is_refused(option, value):
+    with pytest.raises(InputError, match=f"^{option}: "):
+        allowed_values.parse_requested_options({option: value})
