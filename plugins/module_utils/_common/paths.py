@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 import re
+from pathlib import Path
 
 from .errors import InputError
 
@@ -37,6 +38,15 @@ def refuse_unwritable_path(option: str, path: str) -> None:
         raise InputError(option, f"there is no directory {directory}; create it, or choose another path")
     if not os.access(directory, os.W_OK):
         raise InputError(option, f"directory {directory} cannot be written to; choose another path")
+
+
+def refuse_path_in_installed_collection(option: str, path: str) -> None:
+    """Raise InputError if this absolute path is inside an installed collection, whose next update would delete it."""
+    for directory in (Path(path), *Path(path).parents):
+        if directory.parent.parent.name == "ansible_collections" and (directory / "MANIFEST.json").exists():
+            problem = f"{path} is inside the installed collection, and its next update would delete it"
+            remedy = "Choose another directory; playbook_dir is the collection's own in its playbooks"
+            raise InputError(option, f"{problem}. {remedy}")
 
 
 def parse_file_path(option: str, value: object, default_name: str) -> str:

@@ -23,6 +23,7 @@ from .._cluster.spec.names import Names
 from .._cluster.state import backups
 from .._common.call import ModuleCall
 from .._common.errors import Refusal
+from .._common.paths import refuse_path_in_installed_collection
 from .._common.quantities import format_bytes
 from .._common.times import format_duration
 from .._common.wording import pluralize
@@ -52,6 +53,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if note := explain_assumed_time_zone(params["as_of"]):
         module.warn(note)  # before the work, because this often explains why it fails
     location = open_destination(params)
+    refuse_path_in_installed_collection("location", location.url)
     client = Client(read_connection_options(module))
     if not (params["tables"] or params["as_of"]):  # these are for recovering a table, which must not wait
         refuse_during_scheduled_backup(client, Names(params["name"], params["namespace"]))

@@ -4,7 +4,11 @@
 import os
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.paths import parse_file_path, parse_local_path
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.paths import (
+    parse_file_path,
+    parse_local_path,
+    refuse_path_in_installed_collection,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 
@@ -50,3 +54,13 @@ def test_local_path_of_a_directory_gets_the_default_file_name(tmp_path):
 def test_url_or_empty_text_is_refused_as_a_path(typed):
     with refuses_option("dest"):
         parse_local_path("dest", typed)
+
+
+def test_path_is_refused_in_an_installed_collection_but_not_in_a_clone(tmp_path):
+    collection = tmp_path / "ansible_collections" / "kaiwudb" / "kubernetes"
+    collection.mkdir(parents=True)
+    refuse_path_in_installed_collection("location", f"{collection}/playbooks/backups")
+    (collection / "MANIFEST.json").touch()
+    refuse_path_in_installed_collection("location", f"{tmp_path}/backups")
+    with refuses_option("location"):
+        refuse_path_in_installed_collection("location", f"{collection}/playbooks/backups")
