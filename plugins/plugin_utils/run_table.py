@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import typing as t
+from shlex import quote
 
 from ..module_utils._common.tables import format_table
+from ..module_utils._common.wording import pluralize
 from . import unsaved_extra_vars
 
 Result = t.Mapping[str, t.Any]
@@ -20,17 +22,40 @@ def format_run_summary(results: t.Mapping[str, Result], asked: str) -> list[str]
     """Return the table at the end of a run, with the hints below it.
 
     Args:
-        results: by host. An empty result means that the host was not reached; it gets no line.
+        results: by host. An empty result means that the host was not reached.
         asked: name of the playbook.
     """
     reached = {host: result for host, result in results.items() if result}
     return [
         *format_table(HEAD, [[host, asked, *format_result_cells(result)] for host, result in reached.items()]),
+        *name_clusters_not_begun(results),
         *_repeat_error_messages(reached),
+        *_name_new_backups(reached),
         *_explain_how_to_connect(reached),
         *_explain_how_to_continue_rollout(reached),
         *format_inventory_advice(reached),
     ]
+
+
+def name_clusters_not_begun(results: t.Mapping[str, Result]) -> list[str]:
+    """Return lines that name the hosts without a result, so that the user can run the playbook for them."""
+    hosts = [host for host, result in results.items() if not result]
+    if not hosts:
+        return []
+    return [
+        "",
+        f"The run ended before {pluralize(len(hosts), 'cluster')}. Go on with --limit {quote(','.join(hosts))}",
+    ]
+
+
+def _name_new_backups(results: t.Mapping[str, Result]) -> list[str]:
+    """Return the location of each backup that the run has written."""
+    lines = [f"{host}: {result['location']}" for host, result in results.items() if _has_written_backup(result)]
+    return ["", "The backups are in:", *lines] if lines else []
+
+
+def _has_written_backup(result: Result) -> bool:
+    return "continued" in result and bool(result.get("did"))
 
 
 def _repeat_error_messages(results: t.Mapping[str, Result]) -> list[str]:

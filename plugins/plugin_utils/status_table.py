@@ -19,6 +19,7 @@ from ..module_utils._common.tables import format_table
 from ..module_utils._common.times import format_utc, to_unix_time
 from ..module_utils._common.values import parse_boolean
 from ..module_utils._common.wording import pluralize
+from .run_table import name_clusters_not_begun
 
 if t.TYPE_CHECKING:
     from ..module_utils._cluster.page.model import ClusterData
@@ -32,14 +33,14 @@ def format_status(results: t.Mapping[str, Result], details: t.Any, now: datetime
     """Return the state of the clusters as lines to read: one cluster in full, several in a table.
 
     Args:
-        results: by host. An empty result means that the host was not reached; it gets no line.
+        results: by host. An empty result means that the host was not reached.
         details: whether to show several clusters in full, too.
         now: the current time in UTC.
     """
     reached = {host: result for host, result in results.items() if result}
     if parse_boolean("kaiwudb_details", details or False) or len(results) == 1:
         lines = [line for host, result in reached.items() for line in ("", *_format_cluster_in_full(host, result))]
-        return lines[1:]
+        return [*lines[1:], *name_clusters_not_begun(results)]
     time = format_utc(now.timestamp())
     language = Translator("en", time)
     clusters = {host: _build_page_cluster_data(host, result, time) for host, result in reached.items()}
@@ -55,8 +56,9 @@ def format_status(results: t.Mapping[str, Result], details: t.Any, now: datetime
     healthy = sum(state in health.CALM_STATES for state in states.values())
     return [
         *format_table(HEAD, rows),
-        f"{healthy} of {pluralize(len(results), 'cluster')} {'has' if healthy == 1 else 'have'} no problems. One "
+        f"{healthy} of {pluralize(len(reached), 'cluster')} {'has' if 1 in (healthy, len(reached)) else 'have'} no problems. One "
         "in full: --limit NAME; all in full: -e kaiwudb_details=true",
+        *name_clusters_not_begun(results),
     ]
 
 

@@ -125,7 +125,8 @@ def test_missing_cluster_is_shown_with_the_names_of_existing_ones():
     assert format_status({"a": missing, "b": cluster_info()}, "", NOW)[1].endswith(f"  {message}")
 
 
-def test_table_of_clusters_omits_hosts_that_were_not_reached():
+def test_table_of_clusters_names_hosts_that_were_not_reached():
     lines = format_status({"north": {"msg": "no way"}, "later": {}}, "", NOW)
     assert lines[1] == "north    unknown  cannot be read: no way"
-    assert lines[2].startswith("0 of 2 clusters have ") and len(lines) == 3
+    assert lines[2].startswith("0 of 1 cluster has ")
+    assert lines[3:] == ["", "The run ended before 1 cluster. Go on with --limit later"]
