@@ -5,6 +5,7 @@
   hosts: localhost
   connection: local
   gather_facts: false
+  strategy: linear
   vars:
     ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
     ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
@@ -14,6 +15,7 @@
         lines: "{{ __kaiwudb_size.lines }}"
         failure: "{{ __kaiwudb_size.failure }}"
       vars:
+        __kaiwudb_reads: [size_*]
         __kaiwudb_size: >-
           {{ kaiwudb_size_devices | default('') | kaiwudb.kubernetes.sizing(kaiwudb_size_every | default('1s', true), kaiwudb_size_values | default(1, true),
           kaiwudb_size_retention | default('365d', true)) }}

@@ -10,7 +10,8 @@ import typing as t
 from ansible.errors import AnsibleAction
 from ansible.plugins.action import ActionBase
 
-from ..plugin_utils import screen
+from ..module_utils._common.errors import Refusal
+from ..plugin_utils import option_variables, screen, variable_checks
 
 OPTIONS = {
     "lines": {"type": "list", "elements": "str", "default": []},
@@ -36,6 +37,10 @@ class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible ships no types
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         _checked, wanted = self.validate_argument_spec(OPTIONS)
+        try:
+            self._check_variables(task_vars or {})
+        except Refusal as refusal:
+            wanted = {"lines": [], "msg": None, "failure": refusal.result()["msg"]}
         lines = wanted["lines"]
         if lines and not self._task.no_log:
             screen.print_immediately("\n".join(lines))
@@ -46,3 +51,10 @@ class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                 raise Failure(wanted["failure"], result=result)
             result["failed"] = True
         return result
+
+    def _check_variables(self, variables: option_variables.Values) -> None:
+        """Check the variables as other tasks do, if the playbook names some because it runs no other task."""
+        if patterns := self._task.vars.get(option_variables.READS):
+            reader = option_variables.VariableReader(variables, self._templar)
+            for line in variable_checks.check_variables(variables, option_variables.select_variables(patterns), reader):
+                self._display.warning(line)

@@ -62,13 +62,27 @@ def explain_misspelt_prefixes(variables: t.Collection[str]) -> list[str]:
     There is no message if the correct variable is set, too.
     """
     messages = []
-    for name in sorted(name for name in variables if name[:1] in ("k", "K") and not name.startswith(PREFIX)):
-        typed = name.lower().replace("-", "_")
-        # Compare only the prefix first, which is faster: an inventory for Kubernetes itself may have hundreds of
-        # variables that begin with kube_.
-        if not difflib.get_close_matches(typed[: len(PREFIX)], [PREFIX], 1, 0.6):
-            continue
-        near = difflib.get_close_matches(typed, KNOWN, 1, 0.85)
+    for name, typed in _find_names_like_ours(variables).items():
+        near = [] if name.startswith(PREFIX) else difflib.get_close_matches(typed, KNOWN, 1, 0.85)
         if near and near[0] not in variables:
             messages.append(f"{name} has no effect; did you mean {near[0]}?")
     return messages
+
+
+def explain_misspellings_of(wanted: t.Collection[str], variables: t.Collection[str]) -> list[str]:
+    """Return a message for each unknown variable that is almost one of the wanted ones, if that one is not set."""
+    messages, names = [], {name.removeprefix(PREFIX): name for name in KNOWN}
+    for name, typed in _find_names_like_ours(variables).items():
+        for near in difflib.get_close_matches(typed.partition("_")[2], names, 1, 0.85):
+            if names[near] in wanted and names[near] not in variables:
+                messages.append(f"{name} has no effect; did you mean {names[near]}?")
+    return messages
+
+
+def _find_names_like_ours(variables: t.Collection[str]) -> dict[str, str]:
+    """Return the unknown variables that begin like the collection's, each with its name in lower case and with _."""
+    unknown = sorted(name for name in variables if name[:1] in ("k", "K") and name not in KNOWN)
+    typed = {name: name.lower().replace("-", "_") for name in unknown}
+    # Compare only the prefix, which is fast: an inventory for Kubernetes itself may have hundreds of variables that
+    # begin with kube_.
+    return {name: text for name, text in typed.items() if difflib.get_close_matches(text[: len(PREFIX)], [PREFIX])}

@@ -28,7 +28,7 @@ from ansible.utils.vars import load_extra_vars
 from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Refusal
 from ..module_utils._common.paths import parse_local_path
-from . import in_process, mistyped_variables, option_variables, screen, typed_arguments
+from . import in_process, mistyped_variables, option_variables, screen, typed_arguments, variable_checks
 
 if t.TYPE_CHECKING:
     from ..module_utils._modules.module import Module
@@ -88,9 +88,11 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         reads = self._task.vars.get(option_variables.READS, ())
         read = option_variables.find_variables_to_read(self.MODULE.arguments, reads, written)
         self._variable_names = option_variables.map_options_to_variables(written, read)
+        self._used_variables = option_variables.list_used_variables(written, reads)
+        self._reader = option_variables.VariableReader(self._variables, self._templar)
         # These options ignore module_defaults, which are for the tasks of users.
         given = {name: value for name, value in self._task.args.items() if name not in read}
-        return given | option_variables.read_options_from_variables(read, self._variables, self._templar)
+        return given | option_variables.read_options_from_variables(read, self._reader)
 
     def _find_extra_vars_to_save(self) -> Result:
         """Return the variables given by C(-e) that have another value in the inventory; {} if it is not known."""
@@ -120,7 +122,10 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         return " ".join(filter(None, (inventory and f"-i {inventory}", self._host and f"--limit {quote(self._host)}")))
 
     def _refuse_or_warn_of_bad_variables(self) -> None:
-        """Raise Refusal for invalid values. Warn of unknown variables, or refuse them with C(kaiwudb_strict)."""
+        """Raise Refusal for invalid values. Warn of variables without effect, or refuse them."""
+        if self._variable_names:  # otherwise it is a user's own task
+            for line in variable_checks.check_variables(self._variables, self._used_variables, self._reader):
+                self._display.warning(line)
         problems = mistyped_variables.explain_values_cut_at_a_space(context.CLIARGS.get("extra_vars") or ())
         problems += typed_arguments.explain_invalid_values(self.MODULE.arguments, self._task.args, self._variable_names)
         name = self._variable_names.get("paused") if "paused" in self.MODULE.arguments else None
@@ -135,15 +140,6 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                     problems.append(error.msg)
         if problems:
             raise Refusal("; ".join(problems), "invalid_option", resumable=False)
-        if not self._variable_names:  # a user's own task
-            return
-        unknown = mistyped_variables.explain_unknown_variables(self._variables)
-        strict = self._templar.template(self._variables.get("kaiwudb_strict") or False) if unknown else False
-        if values.parse_boolean("kaiwudb_strict", strict):
-            remedy = "Correct the name, or remove the variable: kaiwudb_strict=true allows only known variables."
-            raise Refusal("; ".join(unknown), "unknown_variable", remedy)
-        for line in [*unknown, *mistyped_variables.explain_misspelt_prefixes(self._variables)]:
-            self._display.warning(line)
 
     def _run_module(self) -> Result:
         """Run the module in this process if possible, else in a process of its own, and return its result."""

@@ -4,15 +4,16 @@
 """Finds and reads the variables C(kaiwudb_…) that set the options of a task.
 
 Tasks of the collection's roles and playbooks name in C(__kaiwudb_reads) the options that they take from
-C(kaiwudb_OPTION): names, patterns such as C(s3_*), and C(connection) for all options of the connection. Other tasks,
-such as those of users, take no option from a variable unless their arguments use it.
+C(kaiwudb_OPTION): names, patterns such as C(s3_*), and C(connection) for all options of the connection. A variable
+that is no option of the module is only checked. Other tasks, such as those of users, take no option from a variable
+unless their arguments use it.
 """
 
 from __future__ import annotations
 
+import fnmatch
 import re
 import typing as t
-from fnmatch import fnmatchcase
 
 from ansible import errors
 from ansible.executor import task_executor
@@ -31,7 +32,10 @@ READS = "__kaiwudb_reads"
 BACKUP = {name: f"{PREFIX}backup_{name}" for name in backup_schedule.OPTIONS} | {
     name: PREFIX + name for name in S3_ARGS
 }
+_NAMES = [name.removeprefix(PREFIX) for name in KNOWN]
 _VARIABLE = re.compile(rf"(?<!\w){PREFIX}\w+")
+# Only this part of Ansible's message is repeated. The rest can quote the values of variables, with their passwords.
+_UNDEFINED = re.compile(r"'[\w.]+' is undefined|has no attribute '[\w.-]+'")
 
 
 def find_written_arguments(task_yaml: t.Any, action: str) -> Values:
@@ -54,7 +58,7 @@ def find_variables_to_read(
     """
     patterns = [*reads, *(AUTH_ARGS if "connection" in reads else ())]
     names = [name for option, kind in arguments.items() for name in (option, *kind.get("aliases", ()))]
-    found = {name: PREFIX + name for name in names if any(fnmatchcase(name, pattern) for pattern in patterns)}
+    found = {name: PREFIX + name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)}
     if "backup_options" in found:
         found["backup_options"] = BACKUP["location"]  # the most important one
     return {name: variable for name, variable in found.items() if variable in KNOWN and name not in written}
@@ -74,12 +78,63 @@ def map_options_to_variables(written: Values, read: t.Mapping[str, str]) -> dict
     return {option: name for option, name in others.items() if option not in written} | used
 
 
-def read_options_from_variables(read: t.Mapping[str, str], variables: Values, templar: t.Any) -> dict[str, t.Any]:
+def select_variables(patterns: t.Collection[str]) -> frozenset[str]:
+    """Return the collection's variables whose names match one of the patterns after the prefix."""
+    return frozenset(PREFIX + name for pattern in patterns for name in fnmatch.filter(_NAMES, pattern))
+
+
+def list_used_variables(written: Values, reads: t.Collection[str]) -> frozenset[str]:
+    """Return the variables in the templates of a task's arguments, and those that C(__kaiwudb_reads) names."""
+    templates = " ".join(value for value in written.values() if isinstance(value, str))
+    return KNOWN.intersection(_VARIABLE.findall(templates)) | select_variables(set(reads) - {"*"})
+
+
+class VariableReader:
+    """Renders each variable once, and records in C(undefined) why a variable's template has no value."""
+
+    def __init__(self, variables: Values, templar: t.Any) -> None:
+        self._variables, self._templar = variables, templar
+        self.rendered: dict[str, Values] = {}  # the answers of read so far
+        self.undefined: dict[str, str] = {}
+
+    def read(self, name: str) -> Values:
+        """Return C({name: value}); {} if the variable is not set, is omitted, or has an undefined template."""
+        if name not in self.rendered:
+            self.rendered[name] = self._render(name) if name in self._variables else {}
+        return self.rendered[name]
+
+    def read_options(self, variable_by_option: t.Mapping[str, str]) -> dict[str, t.Any]:
+        """Return the values of the options whose variables have one."""
+        return {option: value for option, name in variable_by_option.items() for value in self.read(name).values()}
+
+    def _render(self, name: str) -> Values:
+        try:
+            rendered = self._templar.template({name: self._variables[name]})
+        except errors.AnsibleUndefinedVariable as error:
+            self.undefined[name] = _explain_undefined(str(error))
+            if isinstance(self._variables[name], str):
+                return {}
+            # Do not go on without a whole list or dictionary because of one entry.
+            raise errors.AnsibleError(f"{name}: {self.undefined[name]}") from None
+        except Exception as error:
+            raise errors.AnsibleError(f"{name}: {error}") from error
+        if hasattr(task_executor, "remove_omit"):  # in ansible-core 2.19 and later, the templar does it
+            rendered = task_executor.remove_omit(rendered, self._variables.get("omit"))
+        return {key: to_json_types(value) for key, value in rendered.items()}
+
+
+def _explain_undefined(message: str) -> str:
+    causes = _UNDEFINED.findall(message)
+    if not causes:
+        return "its template uses something that is undefined"
+    return f"a value in its template {causes[-1]}" if causes[-1].startswith("has") else str(causes[-1])
+
+
+def read_options_from_variables(read: t.Mapping[str, str], reader: VariableReader) -> dict[str, t.Any]:
     """Return the values of the options whose variables are set. C(read) names the variable of each option."""
-    plain_options = {option: name for option, name in read.items() if option != "backup_options"}
-    values = _render_defined_variables(plain_options, variables, templar)
+    values = reader.read_options({option: name for option, name in read.items() if option != "backup_options"})
     if "backup_options" in read and "backup_schedule" in values:
-        values["backup_options"] = _render_defined_variables(BACKUP, variables, templar)
+        values["backup_options"] = reader.read_options(BACKUP)
     return {option: value for option, value in values.items() if _counts_as_given(option, value)}
 
 
@@ -88,21 +143,3 @@ def _counts_as_given(option: str, value: t.Any) -> bool:
     if AUTH_ARGS.get(option, {}).get("type") == "bool":
         return value not in ("", None)
     return bool(value) or option in BY_NAME
-
-
-def _render_defined_variables(
-    variable_by_option: t.Mapping[str, str], variables: Values, templar: t.Any
-) -> dict[str, t.Any]:
-    """Render the variable of each option, and return the values by option. Undefined variables are left out."""
-    values: dict[str, t.Any] = {}
-    for option, name in variable_by_option.items():
-        if name in variables:
-            try:
-                values |= templar.template({option: variables[name]})
-            except Exception as error:
-                # As with default(omit), a variable whose template is undefined is not set.
-                if not isinstance(error, errors.AnsibleUndefinedVariable) or not isinstance(variables[name], str):
-                    raise errors.AnsibleError(f"{name}: {error}") from error
-    if hasattr(task_executor, "remove_omit"):  # in ansible-core 2.19 and later, the templar does it
-        values = task_executor.remove_omit(values, variables.get("omit"))
-    return {option: to_json_types(value) for option, value in values.items()}

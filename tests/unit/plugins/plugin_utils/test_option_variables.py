@@ -16,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import KNOWN
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.option_variables import (
+    VariableReader,
     find_variables_to_read,
     find_written_arguments,
     map_options_to_variables,
@@ -55,7 +56,7 @@ def read(variables, reads=("*",), written=()):
     """Return the options of kaiwudb_cluster that a task reads from these variables."""
     known = trusted(variables) | OMIT
     templar = Templar(loader=DataLoader(), variables=known)
-    return read_options_from_variables(find_variables_to_read(CLUSTER, reads, written), known, templar)
+    return read_options_from_variables(find_variables_to_read(CLUSTER, reads, written), VariableReader(known, templar))
 
 
 def test_variable_in_the_template_of_an_argument_is_found():
@@ -95,8 +96,8 @@ def test_values_keep_their_type_and_templates_are_evaluated():
     assert read(known, written=("image", "env")) == {"replicas": 3}
 
 
-def test_omitted_and_undefined_variables_set_no_option():
-    variables = {"kaiwudb_image": "{{ omit }}", "kaiwudb_cpu": "{{ nowhere }}", "kaiwudb_memory": "1Gi"}
+def test_omitted_variables_set_no_option():
+    variables = {"kaiwudb_image": "{{ omit }}", "kaiwudb_cpu": "{{ nowhere | default(omit) }}", "kaiwudb_memory": "1Gi"}
     assert read(variables) == {"memory": "1Gi"}
     assert read({"kaiwudb_env": {"A": "{{ omit }}", "B": "b"}}) == {"env": {"B": "b"}}
 

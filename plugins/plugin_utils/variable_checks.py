@@ -1,0 +1,53 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Decides what happens if a variable would have no effect, because it is misspelt or its template is undefined."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..module_utils._common.errors import Refusal
+from ..module_utils._common.values import parse_boolean
+from ..module_utils._kube.connection_options import AUTH_ARGS
+from . import mistyped_variables
+from .option_variables import Values, VariableReader, select_variables
+
+_TARGET = (*AUTH_ARGS, "name", "namespace")
+_SECURITY = (
+    "*security*", "ca_*", "certificate*", "issuer", "network_policy", "*_clients", "outside*", "run_as",
+    "deletion_protection",
+)  # fmt: skip
+_BACKUPS = ("backup_*", "restore_*", "s3_*", "verify_*")
+_SQL = ("database*", "users", "grants", "zones", "settings", "streams", "sql_unless")
+_ROLLOUTS = ("waves", "wave_*", "freeze")
+# All plays use these outside their tasks, so every task checks them.
+_OF_PLAYS = select_variables(("hosts", "serial", "max_fail_percentage", "strict"))
+# Without the value of one of these, a run could change the wrong cluster, or leave one unprotected.
+ESSENTIAL = _OF_PLAYS | select_variables((*_TARGET, *_SECURITY, *_BACKUPS, *_SQL, *_ROLLOUTS))
+
+
+def check_variables(variables: Values, used: t.Collection[str], reader: VariableReader) -> list[str]:
+    """Return a warning for each variable without effect. Raise Refusal for essential ones, or with C(kaiwudb_strict).
+
+    Args:
+        variables: all variables of the task.
+        used: the names of those that the task uses, besides those that the reader has read already.
+        reader: the reader of their values.
+    """
+    for name in (*used, *_OF_PLAYS):
+        reader.read(name)
+    is_strict = parse_boolean("kaiwudb_strict", reader.read("kaiwudb_strict").get("kaiwudb_strict") or False)
+    undefined = {name: f"{name} has no value, because {why}" for name, why in sorted(reader.undefined.items())}
+    if fatal := [line for name, line in undefined.items() if is_strict or name in ESSENTIAL]:
+        remedy = "Define what is missing, or add | default(omit) to the template to leave the option out."
+        raise Refusal("; ".join(fatal), "undefined_variable", remedy)
+    if misspelt := mistyped_variables.explain_misspellings_of(ESSENTIAL.intersection(reader.rendered), variables):
+        remedy = "Correct the name. If it is a variable of your own, give it another prefix."
+        raise Refusal("; ".join(misspelt), "unknown_variable", remedy)
+    unknown = mistyped_variables.explain_unknown_variables(variables)
+    if unknown and is_strict:
+        remedy = "Correct the name, or remove the variable: kaiwudb_strict=true allows only known variables."
+        raise Refusal("; ".join(unknown), "unknown_variable", remedy)
+    ignored = [f"{line}; it is ignored" for line in undefined.values()]
+    return [*ignored, *unknown, *mistyped_variables.explain_misspelt_prefixes(variables)]
