@@ -295,6 +295,21 @@ releases:
         of a kubeconfig are no longer blanked out in all later output.
       - all modules - with urllib3 1, commands in pods failed if a proxy led to an
         API server with an IPv6 address and without TLS.
+      - all playbooks - ``strategy = free`` no longer lets ``rollout`` go on after
+        a failed wave. A run that ends early names the clusters that are left.
+      - all playbooks and roles - a variable whose template is undefined no longer
+        counts as "not given" in silence, which could send a run to the wrong Kubernetes.
+        If it, or a misspelt variable, concerns the target, security, backups, SQL
+        objects or waves, the run stops; otherwise it warns. Write ``default(omit)``
+        to leave an option out, and give variables of your own, such as ``kaiwudb_user``,
+        another prefix.
+      - backup - it shows where it wrote, and refuses a location inside an installed
+        collection, whose update would delete the backup.
+      - kaiwudb_cluster - it refuses more than 500 ``replicas``, and a ``cache`` or
+        ``max_sql_memory`` with which the database would not start. ``adopt`` no longer
+        copies shell expressions into these two.
+      - kaiwudb_cluster - overlapping ``grants`` are merged first. An excepted table
+        was granted and revoked again in every run.
       - kaiwudb_cluster - scheduled backups no longer need ``six`` or ``typing_extensions``
         if the installed libraries do without them.
       - kaiwudb_cluster - streams run on all nodes again after a restart, upgrade,
@@ -326,4 +341,4 @@ releases:
         first.'
     fragments:
     - 1.3.0.yml
-    release_date: '2026-12-26'
+    release_date: '2026-12-27'

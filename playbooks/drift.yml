@@ -5,6 +5,7 @@
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"
   connection: local
   gather_facts: false
+  strategy: linear
   vars:
     ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
     ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"

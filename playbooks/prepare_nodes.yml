@@ -8,6 +8,7 @@
        else 'all:!' ~ (kaiwudb_nodes | default('kaiwudb_kubernetes_nodes', true)) }}
   connection: local
   gather_facts: false
+  strategy: linear
   any_errors_fatal: true # half of the directories would look like all of them
   vars:
     ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
@@ -25,6 +26,7 @@
 - name: Prepare Kubernetes nodes
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_nodes) if kaiwudb_nodes | default('') else 'kaiwudb_kubernetes_nodes' }}"
   gather_facts: false
+  strategy: linear
   become: true
   serial: "{{ kaiwudb_serial | default('100%', true) }}"
   max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"

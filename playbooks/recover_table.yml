@@ -5,6 +5,7 @@
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"
   connection: local
   gather_facts: false
+  strategy: linear
   serial: "{{ kaiwudb_serial | default('100%', true) }}"
   max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
   vars:

@@ -6,6 +6,7 @@
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"
   connection: local
   gather_facts: false
+  strategy: linear
   serial: "{{ query('kaiwudb.kubernetes.waves') and ['100%'] }}" # whatever is wrong with the waves is said first
   max_fail_percentage: "{{ kaiwudb_max_fail_percentage | default(0, true) }}"
   vars:
@@ -38,6 +39,7 @@
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) + (['!kaiwudb_left_out'] if groups.kaiwudb_left_out is defined else []) }}"
   connection: local
   gather_facts: false
+  strategy: linear
   serial: "{{ query('kaiwudb.kubernetes.waves') }}"
   max_fail_percentage: 0
   vars:

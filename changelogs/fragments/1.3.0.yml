@@ -24,6 +24,19 @@ bugfixes:
     scale - after ``kubectl scale`` had added a pod again, the node that once left from it was made a member again. It was dead, and blocked later changes.
   - >-
     upgrade - after ``kubectl set image``, a run could succeed although Kubernetes had meanwhile given that image to further pods.
+  - >-
+    all playbooks and roles - a variable whose template is undefined no longer counts as "not given" in silence, which could send a run to the wrong Kubernetes.
+    If it, or a misspelt variable, concerns the target, security, backups, SQL objects or waves, the run stops; otherwise it warns. Write ``default(omit)`` to
+    leave an option out, and give variables of your own, such as ``kaiwudb_user``, another prefix.
+  - >-
+    all playbooks - ``strategy = free`` no longer lets ``rollout`` go on after a failed wave. A run that ends early names the clusters that are left.
+  - >-
+    backup - it shows where it wrote, and refuses a location inside an installed collection, whose update would delete the backup.
+  - >-
+    kaiwudb_cluster - overlapping ``grants`` are merged first. An excepted table was granted and revoked again in every run.
+  - >-
+    kaiwudb_cluster - it refuses more than 500 ``replicas``, and a ``cache`` or ``max_sql_memory`` with which the database would not start. ``adopt`` no
+    longer copies shell expressions into these two.
 minor_changes:
   - >-
     all modules - they no longer write their arguments to the system log.

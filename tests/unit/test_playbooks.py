@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""What all playbooks do on the machine where they run: they ignore ansible_become, and work without PWD."""
+"""All playbooks work the same with every ansible_become and strategy of their users, and without PWD."""
 
 import re
 from pathlib import Path
@@ -16,6 +16,12 @@ def test_local_plays_ignore_ansible_become_of_the_inventory():
     plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
     local = [play["vars"] for play in plays if play.get("connection") == "local"]
     assert len(local) > 20 and all(play["ansible_become"].startswith("{{ ansible_connection") for play in local)
+
+
+def test_plays_keep_their_brakes_whatever_strategy_the_user_has_configured():
+    """The strategy C(free) ignores C(max_fail_percentage) and C(run_once)."""
+    plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
+    assert {play.get("strategy") for play in plays} == {"linear"}
 
 
 def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
