@@ -68,7 +68,7 @@ class ClusterUnderTest:
 
     def require_product(self, feature: str) -> None:
         if self.stand_in:
-            pytest.skip(f"the stand-in has no {feature}: the part `backups` runs it on the product")
+            pytest.skip(f"the stand-in has no {feature}: `make thorough PART=backups` runs it on the product")
 
     def port_forward(self, _namespace: str, pod: str, _port: int, *, bind: object = None) -> LocalAddress:
         return LocalAddress(self.cluster.nodes[int(pod)].sql)

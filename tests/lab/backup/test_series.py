@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Backups of time series while devices write: no acknowledged value is lost, even if values are late, replaced or deleted.
 
-The part `backups` runs them on the product, which must be built with the time series engine.
+`make thorough PART=backups` runs them on the product, which must be built with the time series engine.
 """
 
 import itertools

@@ -16,6 +16,7 @@ from job import Job
 OLDEST, NEWEST = "1.28.15", "1.37.3"  # the oldest Kubernetes that the README names, and the newest available one
 KILL_SHARES = 4
 NETWORK_FAULTS = "409- or 429- or 500- or reset- or slow- or far- or -cut-"
+HOURLY, RESTORES = "test_hourly.py", "test_restore.py or test_released.py or test_series"  # in tests/lab/backup
 # Files of tests/integration/kind. The part `connections` runs all that no other part names, so a new one is not missed.
 FILES = {
     "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
@@ -27,6 +28,7 @@ FILES = {
 ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series")
 COMPILES = "the first run compiles for 10 to 30 minutes"
 PRODUCT = "needs the product's images"
+BINARY = "needs the product's binary: KAIWUDB_KWBASE=PATH"
 # PART=commit chooses among these. Add a part when it has passed as a whole within its 20 minutes.
 IN_ROTATION = ("crowd", "faults-kill-1", "faults-network", "faults-workers", "faults-api-server")
 
@@ -97,7 +99,10 @@ PARTS = (
         Part(name, (partial(stages.modules, kubernetes=version), partial(stages.lab_on, version=version)), COMPILES)
         for name, version in (("oldest-kubernetes", OLDEST), ("newest-kubernetes", NEWEST))
     ),
-    Part("backups", (stages.backup_on_product,), "needs the product's binary: KAIWUDB_KWBASE=PATH"),
+    *(
+        Part(f"backups-{name}", (partial(stages.backup_on_product, words=words),), BINARY)
+        for name, words in (("hourly", HOURLY), ("restores", RESTORES), ("others", f"not ({HOURLY} or {RESTORES})"))
+    ),
     *(
         on_cluster(
             f"streams-{name}", partial(stages.on_product, name="time_series", words=words), not_by_commit=PRODUCT

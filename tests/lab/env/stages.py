@@ -127,12 +127,12 @@ def backup(job: Job, marker: str = "not thorough") -> None:
     job.pytest(LAB / "backup", "-m", marker, from_source=True, seconds=PART_SECONDS)
 
 
-def backup_on_product(job: Job) -> None:
-    """Run all tests of backups with the product's binary, also those for which the stand-in lacks a feature."""
+def backup_on_product(job: Job, words: str) -> None:
+    """Run the tests of backups that match ``words`` on the product, also those that the stand-in has to skip."""
     if not (binary := os.environ.get("KAIWUDB_KWBASE")):
         raise ws.StageError("name the product's binary with KAIWUDB_KWBASE=PATH")
     job.install_go_program(S3_SERVER)
-    job.pytest(LAB / "backup", f"--kwbase={binary}", "-n", "2", *FILE_BY_FILE, from_source=True, seconds=PART_SECONDS)
+    job.pytest(LAB / "backup", f"--kwbase={binary}", "-k", words, from_source=True, seconds=PART_SECONDS)
 
 
 # ---- with an API server
