@@ -38,6 +38,7 @@ COMPATIBLE = {
     ("list", "named"),  # also accepts names instead of dictionaries
     ("strings", "arguments"),  # only the name has changed
     ("dict", "texts"),  # for labels and annotations, Kubernetes accepts only texts
+    ("str", "memory_share"),  # with any other text the database does not start
 }
 # Facts that may change, with the condition for it. No other fact may change.
 ALLOWED_CHANGES: dict[str, Callable[[Any, Any], bool]] = {
@@ -248,7 +249,7 @@ def _reasons_in(tree: ast.AST) -> set[str]:
 
 def find_reasons(root: Path) -> set[str]:
     """Return all reasons that a failure may have, except those that begin with engine_."""
-    sources = [path for path in (root / "plugins/module_utils").rglob("*.py") if "_engine" not in path.parts]
+    sources = [path for path in root.glob("plugins/*_utils/**/*.py") if "_engine" not in path.parts]
     return {"invalid_option", "sql"} | {word for path in sources for word in _reasons_in(_parse(path))}
 
 
