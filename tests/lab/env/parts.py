@@ -29,13 +29,11 @@ ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series")
 COMPILES = "the first run compiles for 10 to 30 minutes"
 PRODUCT = "needs the product's images"
 BINARY = "needs the product's binary: KAIWUDB_KWBASE=PATH"
-# PART=commit chooses among these. Add a part when it has passed as a whole within its 20 minutes.
-IN_ROTATION = ("crowd", "faults-kill-1", "faults-network", "faults-workers", "faults-api-server")
 
 
 @dataclass(frozen=True)
 class Part:
-    """Some of the long tests. ``not_by_commit`` is a reason why they can never be in the rotation."""
+    """Some of the long tests. ``not_by_commit`` is a reason why ``PART=commit`` never chooses them."""
 
     name: str
     steps: tuple[Callable[[Job], None], ...]
@@ -117,7 +115,7 @@ PARTS = (
 def select(word: str) -> list[Part]:
     """Return the parts with this number, this name or this beginning of a name; for ``commit``, that of git's HEAD."""
     if word == "commit":
-        candidates = [part for part in PARTS if part.name in IN_ROTATION]
+        candidates = [part for part in PARTS if not part.not_by_commit]
         commit = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=ws.REPO, text=True)
         return [candidates[int(commit, 16) % len(candidates)]]
     chosen = [
@@ -131,7 +129,5 @@ def select(word: str) -> list[Part]:
 
 
 def format_list() -> str:
-    return "\n".join(
-        f"{number:>2}  {part.name:<20}{'in the rotation' if part.name in IN_ROTATION else part.not_by_commit}".rstrip()
-        for number, part in enumerate(PARTS, 1)
-    )
+    lines = (f"{number:>2}  {part.name:<20}{part.not_by_commit}" for number, part in enumerate(PARTS, 1))
+    return "\n".join(line.rstrip() for line in lines)

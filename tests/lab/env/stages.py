@@ -132,7 +132,8 @@ def backup_on_product(job: Job, words: str) -> None:
     if not (binary := os.environ.get("KAIWUDB_KWBASE")):
         raise ws.StageError("name the product's binary with KAIWUDB_KWBASE=PATH")
     job.install_go_program(S3_SERVER)
-    job.pytest(LAB / "backup", f"--kwbase={binary}", "-k", words, from_source=True, seconds=PART_SECONDS)
+    options = [f"--kwbase={binary}", "-k", words, "-o", "tmp_path_retention_policy=failed"]  # the stores take 9 GB
+    job.pytest(LAB / "backup", *options, from_source=True, seconds=PART_SECONDS)
 
 
 # ---- with an API server

@@ -14,6 +14,15 @@ def test_part_is_chosen_by_number_or_name():
     assert parts.select("all") == list(parts.PARTS)
 
 
+def test_commits_choose_every_part_that_a_new_machine_can_run(monkeypatch):
+    commits = iter(range(100))
+    monkeypatch.setattr(parts.subprocess, "check_output", lambda *_args, **_options: f"{next(commits):040x}\n")
+    chosen = {part.name for _commit in range(100) for part in parts.select("commit")}
+    assert chosen == {part.name for part in parts.PARTS if not part.not_by_commit}
+    assert {"volumes", "faults-kill-4"} <= chosen
+    assert not {"flux", "devices"} & chosen
+
+
 @pytest.mark.parametrize("word", ["0", "99", "", "volume"])
 def test_unknown_part_is_refused_with_the_list_of_parts(word):
     with pytest.raises(ws.StageError, match=" 1  volumes\n"):
