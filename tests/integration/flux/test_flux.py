@@ -56,7 +56,7 @@ class Repository:
         self.edit("kustomization.yml", "namespace: orders", f"namespace: {namespace}")
         self.edit("job.yml", "registry.example.com/kaiwudb-ee:1.3.0", ANSIBLE_IMAGE)
         self.edit("inventory.yml", "kaiwudb_namespace: orders", f"kaiwudb_namespace: {namespace}")
-        self.edit("inventory.yml", "kwdb/kwdb:3.2.1", f"{IMAGE}\n    kaiwudb_resources: {{}}")
+        self.edit("inventory.yml", "kwdb/kwdb:3.2.2", f"{IMAGE}\n    kaiwudb_resources: {{}}")
         self.edit("inventory.yml", "100Gi", "1Gi\n    kaiwudb_run_as: image")  # only root can write into kind's volumes
         output_of(*GIT, "init", "--initial-branch=main", path)
 
