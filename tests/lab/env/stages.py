@@ -264,6 +264,7 @@ def lab_on(job: Job, version: str) -> None:
         job.require(f"create Kubernetes {version}", ws.KIND / "up", env=env, seconds=4800)
         if (found := ws.kubernetes_version()) != f"v{version}":
             raise ws.StageError(f"the cluster has Kubernetes {found}")
+        images(job)
         demo(job, env)
         job.pytest(KIND_TESTS / "test_lower_pod.py", env=ws.cluster_env())
     finally:
