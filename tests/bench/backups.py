@@ -244,7 +244,7 @@ def series(bench: Bench) -> list[Figure]:
 def back_up_in_subprocess(address: str, folder: str) -> None:
     """Make one backup. The benchmark starts this file as a program to call it."""
     cluster = Cluster(Path("/bin/true"), Path(folder))
-    cluster.nodes[1] = Node(1, address, "", "", Path(folder))
+    cluster.nodes[1] = Node(1, address, "", "", Path(folder), starts=1)
     back_up(connect(cluster), Path(folder))
 
 
