@@ -45,7 +45,7 @@ def connect(cluster: Cluster) -> Any:
     """Return the backup tests' shortcuts for a cluster. They can be imported only after `require_product`."""
     from backup.conftest import ClusterUnderTest
 
-    return ClusterUnderTest(cluster)
+    return ClusterUnderTest(cluster, statement_timeout=1800)  # as long as the collection waits
 
 
 def back_up(side: Any, folder: Path) -> int:

@@ -62,8 +62,8 @@ class LocalAddress(contextlib.AbstractContextManager):
 class ClusterUnderTest:
     """One cluster, with shortcuts for SQL, backups and restores."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster = cluster
+    def __init__(self, cluster: Cluster, statement_timeout: int = 60) -> None:
+        self.cluster, self.statement_timeout = cluster, statement_timeout
         self.stand_in = "stand-in" in cluster.cli("sql", "-e", "SHOW BACKUP 'x'").stderr  # it says so in this error
 
     def require_product(self, feature: str) -> None:
@@ -77,7 +77,7 @@ class ClusterUnderTest:
         started = sorted(each for each, node in self.cluster.nodes.items() if node.starts)  # others are only in --join
         nodes = [each for each in started if self.cluster.nodes[each].sql == address] or started
         target = DatabasePod(str(nodes[number % len(nodes)]), 0, True, True, "kaiwudb", None, None, "")
-        return WireSession(self, "", target, Login(database="system"), statement_timeout=60)  # type: ignore[arg-type]
+        return WireSession(self, "", target, Login(database="system"), statement_timeout=self.statement_timeout)  # type: ignore[arg-type]
 
     def open_retrying_session(self) -> RetryingSession:
         return RetryingSession(self.session)
