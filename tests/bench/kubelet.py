@@ -60,7 +60,9 @@ class Kubelet:
                 while b"\r\n\r\n" not in head:
                     head += stream.recv(4096) or _raise_eof()
                 first, *lines = head.split(b"\r\n\r\n")[0].decode().split("\r\n")
-                headers = {name.lower(): value.strip() for name, _colon, value in (line.partition(":") for line in lines)}
+                headers = {
+                    name.lower(): value.strip() for name, _colon, value in (line.partition(":") for line in lines)
+                }
                 accept = base64.b64encode(hashlib.sha1(headers["sec-websocket-key"].encode() + _MAGIC).digest())
                 stream.sendall(
                     b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
