@@ -11,6 +11,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler
 
 import pytest
+import yaml
 from controller_image import build_ansible_image
 from kindlab import IMAGE, KUBECONFIG, LAB, REPO, kubectl, until
 
@@ -56,7 +57,8 @@ class Repository:
         self.edit("kustomization.yml", "namespace: orders", f"namespace: {namespace}")
         self.edit("job.yml", "registry.example.com/kaiwudb-ee:1.3.0", ANSIBLE_IMAGE)
         self.edit("inventory.yml", "kaiwudb_namespace: orders", f"kaiwudb_namespace: {namespace}")
-        self.edit("inventory.yml", "kwdb/kwdb:3.2.2", f"{IMAGE}\n    kaiwudb_resources: {{}}")
+        image = yaml.safe_load((path / "inventory.yml").read_text())["kaiwudb"]["vars"]["kaiwudb_image"]
+        self.edit("inventory.yml", image, f"{IMAGE}\n    kaiwudb_resources: {{}}")
         self.edit("inventory.yml", "100Gi", "1Gi\n    kaiwudb_run_as: image")  # only root can write into kind's volumes
         output_of(*GIT, "init", "--initial-branch=main", path)
 
