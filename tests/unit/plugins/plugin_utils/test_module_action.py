@@ -295,7 +295,9 @@ def test_task_with_no_log_shows_nothing(remote, local, lines):
     assert lines == []
 
 
-@pytest.mark.parametrize(("path", "is_hidden"), [(f"{PLUGINS.parent}/roles/x.yml:3", True), ("/mine.yml:3", False)])
+@pytest.mark.parametrize(
+    ("path", "is_hidden"), [(f"{PLUGINS.parent}/roles/x.yml:3", True), ("/mine.yml:3", False)], ids=["ours", "theirs"]
+)
 @pytest.mark.parametrize("failed", [True, False])
 def test_action_hides_the_yaml_only_of_a_failed_task_of_the_collection(remote, path, is_hidden, failed):
     action = remote({"failed": failed}, get_path=lambda: path, _ds="yaml")
