@@ -43,9 +43,13 @@ def require_product() -> Path:
 
 def connect(cluster: Cluster) -> Any:
     """Return the backup tests' shortcuts for a cluster. They can be imported only after `require_product`."""
+    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
+        STATEMENT_TIMEOUT,
+    )
+
     from backup.conftest import ClusterUnderTest
 
-    return ClusterUnderTest(cluster, statement_timeout=1800)  # as long as the collection waits
+    return ClusterUnderTest(cluster, statement_timeout=STATEMENT_TIMEOUT)
 
 
 def back_up(side: Any, folder: Path) -> int:

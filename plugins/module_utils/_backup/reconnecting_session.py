@@ -24,6 +24,7 @@ TextRows = t.Iterator[tuple[str | None, ...]]  # pylint: disable=unsupported-bin
 # Opens a session. The number spreads sessions over the pods; the address, if any, selects a node if it is reachable.
 OpenSession = t.Callable[[int, "str | None"], AbstractContextManager[WireSession]]
 
+STATEMENT_TIMEOUT = 1800  # seconds; checking a foreign key of a large table takes long
 MOST_SECONDS_OF_RETRIES = 300.0  # seconds without success before giving up; a replaced pod returns sooner
 _RETRY_PAUSE_SECONDS = 1.0
 _TEMPORARY_REASONS = (

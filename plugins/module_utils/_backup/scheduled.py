@@ -29,7 +29,7 @@ from .._sql.session import Login
 from . import run
 from .destination import open_destination
 from .packing import VARIABLES_FILE
-from .reconnecting_session import OpenSession
+from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 
 if t.TYPE_CHECKING:
     from .._kube.client import Client
@@ -38,7 +38,6 @@ SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 CERTIFICATES = Path("/certificates")
 CLAIM = Path("/backups")
 TERMINATION_LOG = Path("/dev/termination-log")
-_STATEMENT_TIMEOUT = 1800  # seconds
 _MAX_AGE_OF_CONTINUED = 3600  # seconds; after completing an interrupted backup of an older moment, make another one
 _MAX_MESSAGE_BYTES = 4000  # Kubernetes truncates longer termination messages
 # Ports and paths that stop the proxies of Istio and Linkerd, which would keep the pod running after the backup.
@@ -91,7 +90,7 @@ def build_session_opener(settings: t.Mapping[str, t.Any]) -> OpenSession:
         host, _colon, port = (address or f"{service_host}:{settings['port']}").rpartition(":")
         target = DatabasePod(host, int(port), not settings["secure"], True, "", None, None, host)
         return open_logged_in_session(
-            t.cast("Client", client), client, target, Login(database="system"), statement_timeout=_STATEMENT_TIMEOUT
+            t.cast("Client", client), client, target, Login(database="system"), statement_timeout=STATEMENT_TIMEOUT
         )
 
     return open_session

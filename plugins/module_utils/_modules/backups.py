@@ -16,7 +16,7 @@ from .._backup.backup_files import Backup
 from .._backup.bucket import S3_ARGS
 from .._backup.destination import Destination, open_destination
 from .._backup.items import join_first_few
-from .._backup.reconnecting_session import OpenSession
+from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 from .._backup.run import parse_duration_option
 from .._backup.summary import Summary
 from .._cluster.spec import backup_schedule
@@ -36,7 +36,6 @@ from .kaiwudb_sql import list_running_pods_or_fail
 LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required": True}, **S3_ARGS}
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
 _MAX_PARALLEL = 32
-_STATEMENT_TIMEOUT = 1800  # seconds; checking a foreign key of a large table takes long
 
 
 def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenSession:
@@ -61,7 +60,7 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
         if address:  # it begins with the pod's name
             candidates = [target for target in candidates if target.pod == address.partition(".")[0]] or candidates
         return open_logged_in_session(
-            client, names, candidates[number % len(candidates)], login, statement_timeout=_STATEMENT_TIMEOUT
+            client, names, candidates[number % len(candidates)], login, statement_timeout=STATEMENT_TIMEOUT
         )
 
     import_psycopg()
