@@ -44,6 +44,7 @@ options:
     description:
       - Options of C(CREATE STREAM), such as C(sync_time) (how long to wait for late rows) and C(enable).
       - C(process_history) is V(on) and C(ignore_expired) is V(off) by default. Otherwise the stream would skip rows while nodes restart.
+        A relational O(table) allows only the opposite values, and gets those.
     type: dict
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection

@@ -4,7 +4,8 @@
 
 Seen on KWDB 3.2.1: only with C(process_history) on does a stream catch up after a restart, and only with C(ignore_expired) off do late values count.
 The first can only be given to a new stream if its table is empty, but to a stopped one at any time. The windows that it computes again replace the old
-ones. A running stream cannot be changed, and takes minutes to stop, but can be dropped at once.
+ones. A running stream cannot be changed, and takes minutes to stop, but can be dropped at once. A stopped stream can be created in a transaction
+that is rolled back; so the engine itself checks a query and its options, before anything is dropped.
 """
 
 from __future__ import annotations
@@ -13,9 +14,11 @@ import json
 import re
 import typing as t
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ..._common.errors import InputError, Refusal
+from ..._engine.errors import EngineError
+from ..errors import SqlError
 from ..table_names import TableName, list_table_names
 from .change import Change, Diff, Row, RunQuery, quote_identifier, quote_literal
 from .entry import OptionReader, add_default_schema
@@ -23,6 +26,9 @@ from .entry import OptionReader, add_default_schema
 OPTIONS = ("name", "state", "table", "query", "options")
 _HISTORY = "process_history"
 _DEFAULTS = {_HISTORY: "on", "ignore_expired": "off"}
+_RELATIONAL_DEFAULTS = {_HISTORY: "off", "ignore_expired": "on"}  # the only values that such a target table allows
+_TRIAL_NAME = "kaiwudb_kubernetes_trial"
+_TEMPORARY_STATES = ("08", "40", "57")  # classes of SQLSTATE: connection, conflict of transactions, shutdown or timeout
 # Of KWDB/KWDB sql/sqlutil/stream_utils.go.
 STREAM_OPTIONS = (
     "enable", "max_delay", "sync_time", _HISTORY, "ignore_expired", "ignore_update", "max_retries",
@@ -68,7 +74,7 @@ def parse_stream(given: t.Any, location: str = "", name_option: str = "name") ->
     sources = list_table_names(query)
     if len(sources) != 1 or len(sources[0]) < 2:
         raise entry.build_input_error("query", "must read from exactly one table; write FROM DATABASE.TABLE")
-    return Stream(stream, True, entry.get_table_name(), query, {**_DEFAULTS, **_parse_stream_options(entry)})
+    return Stream(stream, True, entry.get_table_name(), query, _parse_stream_options(entry))
 
 
 def _parse_stream_options(entry: OptionReader) -> dict[str, str]:
@@ -94,7 +100,7 @@ def find_missing_tables_by_stream(desired: Sequence[Stream], run_query: RunQuery
 def plan_stream_changes(desired: Sequence[Stream], run_query: RunQuery) -> list[Change]:
     """Return the changes that these streams need. The rows that a dropped stream has written stay.
 
-    Raise Refusal if a table does not exist, InputError if a query has an error.
+    Raise Refusal if a table does not exist, InputError if the engine refuses a query or an option.
     """
     if not desired:
         return []
@@ -106,11 +112,41 @@ def plan_stream_changes(desired: Sequence[Stream], run_query: RunQuery) -> list[
     for stream in desired:
         row = existing.get(stream.name)
         if stream.present:
-            query = _normalize_stream_query(stream, run_query)
-            changes += _plan_alteration(stream, query, row) if row else _plan_creation(stream, {"": (None, query)})
+            changes += _plan_present_stream(_add_default_options(stream, run_query), row, run_query)
         elif row:
             changes.append(_build_drop(stream, "", {"": ("present", None)}))
     return changes
+
+
+def _add_default_options(stream: Stream, run_query: RunQuery) -> Stream:
+    engines = {row["database_name"]: row.get("engine_type") for row in run_query("SHOW DATABASES")}
+    if engines.get(stream.table[0]) != "RELATIONAL":
+        return replace(stream, options={**_DEFAULTS, **stream.options})
+    if stream.options.get(_HISTORY) == "on":
+        problem = f"stream {stream.name} writes into a relational table, which does not allow {_HISTORY}"
+        raise InputError("options", f"{problem}. Leave it out, or write into a time-series table")
+    return replace(stream, options={**_RELATIONAL_DEFAULTS, **stream.options})
+
+
+def _plan_present_stream(stream: Stream, row: Row | None, run_query: RunQuery) -> list[Change]:
+    query = _normalize_stream_query(stream, run_query)
+    changes = _plan_alteration(stream, query, row) if row else _plan_creation(stream, {"": (None, query)})
+    if any(not change.id.endswith("/enable") for change in changes):
+        _refuse_if_trial_fails(replace(stream, query=query), run_query)
+    return changes
+
+
+def _refuse_if_trial_fails(stream: Stream, run_query: RunQuery) -> None:
+    # One text, so that the creation can never run in another session than its rollback.
+    trial = f"BEGIN; {_format_creation(replace(stream, name=_TRIAL_NAME))}; ROLLBACK"
+    try:
+        run_query(trial)
+    except (EngineError, SqlError) as error:
+        if not error.sqlstate or error.sqlstate.startswith(_TEMPORARY_STATES):
+            raise
+        message = error.text if isinstance(error, EngineError) else error.message
+        cause = f"the database refuses stream {stream.name}: {message.strip()}"
+        raise Refusal(cause, "invalid_option", "Correct its query or options.", resumable=False) from error
 
 
 def _plan_alteration(stream: Stream, query: str, row: Row) -> list[Change]:
@@ -134,15 +170,19 @@ def _plan_alteration(stream: Stream, query: str, row: Row) -> list[Change]:
 
 def _plan_creation(stream: Stream, differences: Diff) -> list[Change]:
     """Return the changes that create a stopped stream, set it to process existing rows, and start it."""
-    initial_options = {**stream.options, "enable": "off", _HISTORY: "off"}
-    options = ", ".join(f"{name} = {quote_literal(value)}" for name, value in initial_options.items())
-    table, title = quote_identifier(*stream.table), f"create stream {stream.name} into {'.'.join(stream.table)}"
-    sql = f"CREATE STREAM {stream.quoted_name} INTO {table} WITH OPTIONS ({options}) AS {stream.query}"
+    title = f"create stream {stream.name} into {'.'.join(stream.table)}"
     later_options = {_HISTORY: stream.options[_HISTORY], "enable": stream.enable_option}
     return [
-        _build_stream_change(stream, "", title, sql, differences),
+        _build_stream_change(stream, "", title, _format_creation(stream), differences),
         *(_build_option_change(stream, name, value, {}) for name, value in later_options.items() if value == "on"),
     ]
+
+
+def _format_creation(stream: Stream) -> str:
+    initial_options = {**stream.options, "enable": "off", _HISTORY: "off"}
+    options = ", ".join(f"{name} = {quote_literal(value)}" for name, value in initial_options.items())
+    table = quote_identifier(*stream.table)
+    return f"CREATE STREAM {stream.quoted_name} INTO {table} WITH OPTIONS ({options}) AS {stream.query}"
 
 
 def _build_drop(stream: Stream, explanation: str, differences: Diff) -> Change:

@@ -5,6 +5,7 @@
 import json
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import declared, streams
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
@@ -22,12 +23,16 @@ def build_stream_row(query=STORED, table="history.public.hourly", status="Enable
     return {"name": "hourly", "target_table_name": table, "options": stored, "query": query, "status": status}
 
 
-def plan_statements(given=None, *live, tables=TABLES, syntax=SYNTAX, error=""):
+def plan_statements(given=None, *live, tables=TABLES, syntax=SYNTAX, error="", engine="TIME SERIES", refusal=None):
     """Return the statements that change the existing streams to the declared one."""
 
     def run_query(statement):
         if "kwdb_streams" in statement:
             return list(live)
+        if statement == "SHOW DATABASES":
+            return [{"database_name": "history", "engine_type": engine}]
+        if refusal and statement.startswith("BEGIN; CREATE STREAM") and statement.endswith("; ROLLBACK"):
+            raise refusal
         if statement.startswith("SHOW SYNTAX"):
             return [{"field": "error", "message": error}] if error else [{"field": "sql", "message": syntax}]
         return [{"database_name": database, "schema_name": "public", "name": name} for database, name in tables]
@@ -98,3 +103,22 @@ def test_invalid_stream_option_is_refused(given, option):
 def test_syntax_error_in_a_stream_query_is_found_before_any_change():
     with refuses_option("query", "syntax error"):
         plan_statements(error='at or near "from": syntax error')
+
+
+@pytest.mark.parametrize("live", [[], [build_stream_row()]])
+def test_stream_that_the_database_refuses_in_a_trial_is_refused_before_the_old_one_is_dropped(live):
+    refusal = SqlError("syntax", "no other columns can follow grouped window function", sqlstate="42601")
+    with fails_with("invalid_option", "hourly: no other columns", resumable=False):
+        plan_statements({"options": {"sync_time": "5m"}}, *live, refusal=refusal)
+
+
+def test_lost_connection_in_the_trial_of_a_stream_is_not_blamed_on_its_query():
+    with pytest.raises(SqlError):
+        plan_statements(refusal=SqlError("connection", "lost", sqlstate="08006"))
+
+
+def test_stream_into_a_relational_table_gets_the_only_options_that_it_allows():
+    create, start = plan_statements(engine="RELATIONAL")
+    assert "ignore_expired = 'on'" in create and start == START
+    with refuses_option("options", "relational"):
+        plan_statements({"options": {"process_history": True}}, engine="RELATIONAL")
