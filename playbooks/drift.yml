@@ -18,7 +18,6 @@
         __kaiwudb_operations: [create, initialize, reconfigure, scale_out, scale_in, upgrade]
         __kaiwudb_shows_plans: false # the table has what differs
         kaiwudb_confirm: "{{ kaiwudb_name | default(inventory_hostname, true) }}" # nothing goes: this only looks
-        kaiwudb_state: present
 
     - name: Show the differences
       kaiwudb.kubernetes.kaiwudb_show:

@@ -61,7 +61,6 @@
           vars:
             __kaiwudb_operations: >-
               {{ kaiwudb_operations | default(['create', 'initialize', 'reconfigure', 'scale_out', 'scale_in', 'upgrade'], true) }}
-            kaiwudb_state: present
           when: ansible_check_mode or __kaiwudb_frozen == '' # asked of each cluster as its turn comes: a wave may take hours
 
         - name: Check that the run is complete

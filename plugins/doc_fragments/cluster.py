@@ -358,7 +358,8 @@ options:
   outside_hosts:
     description:
       - Names and IP addresses under which clients outside Kubernetes reach the cluster. On a secure cluster, the
-        nodes' certificates get these names without a restart, so that clients can check the server.
+        nodes' certificates get these names without a restart, so that clients can check the server. A name may
+        begin with C(*.).
     type: list
     elements: str
   outside_port:
@@ -529,6 +530,14 @@ options:
       - 'Default: V(create, initialize, reconfigure, scale_out, scale_in, upgrade).'
     type: list
     elements: str
+  defer:
+    description:
+      - Return changes that O(operations) does not allow as RV(ignore:remaining), instead of refusing the run. In
+        check mode, a missing cluster or namespace is then only a warning, because an earlier task may create it.
+      - The roles C(statefulset), C(init), C(scale) and C(upgrade) set it, so that they can follow each other in
+        one play.
+      - 'Default: V(false).'
+    type: str
   confirm:
     description:
       - The cluster's name, to confirm a run that removes nodes, stops all nodes, removes the cluster, or shortens

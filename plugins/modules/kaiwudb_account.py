@@ -32,6 +32,14 @@ options:
       - Whether the account also gets cluster-wide rights. Local volumes, the maintenance of Kubernetes nodes and new namespaces need them.
       - By default an existing account keeps what it has.
     type: bool
+  login_secrets:
+    description:
+      - Secrets of declared users, as V(NAMESPACE/NAME). For those in other namespaces, the account gets a Role there that names exactly these Secrets.
+      - The playbook C(account) takes them from C(kaiwudb_users). Rights that the account has already stay, until O(state=absent).
+    type: list
+    elements: str
+    default: []
+    version_added: 1.3.0
   dest:
     description:
       - Path of a kubeconfig for the account, on the machine that runs the module. Only its owner can read the file.

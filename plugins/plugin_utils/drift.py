@@ -112,6 +112,8 @@ def _summarize_cluster_drift(result: Result) -> dict[str, t.Any]:
         pass
     elif "plan" not in result or reason or result.get("failed"):
         unknown = str(result.get("msg") or "it was not reached")
+    elif any(step["id"] == "sql/declared" for step in result["plan"]["steps"]):
+        unknown = "its database does not answer, so users and other SQL objects are not known"
     else:
         rows = [{"kind": _find_drift_kind_of_difference(row), **row} for row in result.get("differences") or ()]
         subjects = {row["kind"] for row in rows} | {row["what"] for row in rows}

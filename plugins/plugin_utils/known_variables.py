@@ -60,6 +60,7 @@ KNOWN = frozenset(
         "kaiwudb_create_namespace",
         "kaiwudb_database",
         "kaiwudb_databases",
+        "kaiwudb_defer",
         "kaiwudb_deletion_protection",
         "kaiwudb_details",
         "kaiwudb_directly_below",

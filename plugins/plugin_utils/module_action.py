@@ -124,7 +124,10 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
     def _refuse_or_warn_of_bad_variables(self) -> None:
         """Raise Refusal for invalid values. Warn of variables without effect, or refuse them."""
         if self._variable_names:  # otherwise it is a user's own task
-            for line in variable_checks.check_variables(self._variables, self._used_variables, self._reader):
+            extra_vars = load_extra_vars(self._loader) if "kaiwudb_state" in self._variables else {}
+            for line in variable_checks.check_variables(
+                self._variables, self._used_variables, self._reader, extra_vars
+            ):
                 self._display.warning(line)
         problems = mistyped_variables.explain_values_cut_at_a_space(context.CLIARGS.get("extra_vars") or ())
         problems += typed_arguments.explain_invalid_values(self.MODULE.arguments, self._task.args, self._variable_names)

@@ -13,6 +13,7 @@ from ..module_utils._kube.connection_options import AUTH_ARGS
 from . import mistyped_variables
 from .option_variables import Values, VariableReader, select_variables
 
+_STATE = "kaiwudb_state"
 _TARGET = (*AUTH_ARGS, "name", "namespace")
 _SECURITY = (
     "*security*", "ca_*", "certificate*", "issuer", "network_policy", "*_clients", "outside*", "run_as",
@@ -27,13 +28,16 @@ _OF_PLAYS = select_variables(("hosts", "serial", "max_fail_percentage", "strict"
 ESSENTIAL = _OF_PLAYS | select_variables((*_TARGET, *_SECURITY, *_BACKUPS, *_SQL, *_ROLLOUTS))
 
 
-def check_variables(variables: Values, used: t.Collection[str], reader: VariableReader) -> list[str]:
+def check_variables(
+    variables: Values, used: t.Collection[str], reader: VariableReader, extra_vars: t.Container[str] = ()
+) -> list[str]:
     """Return a warning for each variable without effect. Raise Refusal for essential ones, or with C(kaiwudb_strict).
 
     Args:
         variables: all variables of the task.
         used: the names of those that the task uses, besides those that the reader has read already.
         reader: the reader of their values.
+        extra_vars: the names of the variables that were given by C(-e).
     """
     for name in (*used, *_OF_PLAYS):
         reader.read(name)
@@ -50,4 +54,17 @@ def check_variables(variables: Values, used: t.Collection[str], reader: Variable
         remedy = "Correct the name, or remove the variable: kaiwudb_strict=true allows only known variables."
         raise Refusal("; ".join(unknown), "unknown_variable", remedy)
     ignored = [f"{line}; it is ignored" for line in undefined.values()]
+    ignored += _check_state(variables, reader, must_stop=is_strict or _STATE in extra_vars)
     return [*ignored, *unknown, *mistyped_variables.explain_misspelt_prefixes(variables)]
+
+
+def _check_state(variables: Values, reader: VariableReader, *, must_stop: bool) -> list[str]:
+    """Warn of a C(kaiwudb_state) that a role or playbook with its own operations does not follow, or raise Refusal."""
+    state = reader.rendered.get(_STATE, {}).get(_STATE)
+    if "__kaiwudb_operations" not in variables or state in (None, "", "present"):
+        return []
+    problem = f"{_STATE} is {state!r}, but only the role cluster follows it"
+    remedy = "To stop, start or remove a cluster, use that role, or the playbooks stop, start and remove."
+    if must_stop:
+        raise Refusal(problem, "invalid_option", remedy, option="state", resumable=False)
+    return [f"{problem}; it is ignored. {remedy}"]

@@ -53,6 +53,26 @@ def test_account_is_created_used_and_removed(plain_api, admin, call, tmp_path):
     assert not run_account_module(state="absent")["changed"] and check_deploy_with_account()["failed"]
 
 
+def test_playbook_grants_exactly_the_login_secrets_in_other_namespaces(plain_api, admin, play, fleet, tmp_path):
+    apps, file = plain_api.namespace("account-apps"), tmp_path / "ansible.kubeconfig"
+    users = ["plain", {"name": "a", "secret": f"{apps}/login"}, {"name": "b", "secret": "missing/login"}]
+
+    def run_account_playbook(users, **options):
+        inventory = fleet("kw", users=users, account_kubeconfig=str(file), **options)
+        done = play("-i", inventory, "kaiwudb.kubernetes.account")
+        assert done.returncode == 0 and "DEPRECATION" not in done.stdout, done.stdout
+        return done.stdout
+
+    assert "login Secrets in namespace missing" in run_account_playbook(users)
+    run_account_playbook(json.dumps([{"name": "c", "secret": f"{apps}/second"}]))  # as a survey gives it
+    account = Client({"kubeconfig": str(file)})
+    allowed = {name: account.can_i("delete", "secrets", "", apps, name) for name in ("login", "second", "other")}
+    assert allowed == {"login": True, "second": True, "other": False}
+    assert account.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "login", "namespace": apps}})
+    run_account_playbook(users, account_state="absent")
+    assert admin.list("Role", apps)[0] == []
+
+
 # ---- one kubeconfig for all clusters
 
 

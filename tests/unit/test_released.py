@@ -43,7 +43,7 @@ SECRET = {
     "api_key", "backup_options", "ca_key", "connection", "env", "kubeconfig", "login_password", "named_args", "password",
     "positional_args", "s3_secret_key", "s3_session_token", "settings", "users",
 }  # fmt: skip
-HARMLESS = {"certificates_secret", "client_key", "image_pull_secrets", "s3_access_key", "s3_kms_key"}
+HARMLESS = {"certificates_secret", "client_key", "image_pull_secrets", "login_secrets", "s3_access_key", "s3_kms_key"}
 
 
 def flatten(arguments, prefix=""):

@@ -149,11 +149,11 @@ class Client:
         items, _version = self.list("Event", namespace, fields={"involvedObject.name": name})
         return sorted(items, key=answers.get_last_event_time)
 
-    def can_i(self, verb: str, resource: str, group: str = "", namespace: str | None = None) -> bool:
+    def can_i(self, verb: str, resource: str, group: str = "", namespace: str | None = None, name: str = "") -> bool:
         """Return whether the current user has a permission. ``resource`` is in the plural, such as ``pods/exec``."""
         plural, _slash, subresource = resource.partition("/")
         action = {"verb": verb, "group": group, "resource": plural, "subresource": subresource, "namespace": namespace}
-        spec = {"resourceAttributes": {key: value for key, value in action.items() if value}}
+        spec = {"resourceAttributes": {key: value for key, value in {**action, "name": name}.items() if value}}
         kind = "SelfSubjectAccessReview"
         body = {"apiVersion": KINDS[kind].api_version, "kind": kind, "spec": spec}
         answer = self._send_and_parse_json("create", kind, None, None, body=body)  # a read, because it stores nothing

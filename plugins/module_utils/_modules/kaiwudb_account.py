@@ -17,6 +17,7 @@ from contextlib import suppress
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.run import account_file, account_roles, account_tokens
+from .._cluster.spec.login_secrets import split_address
 from .._common import times
 from .._common.call import ModuleCall
 from .._common.errors import InputError
@@ -26,6 +27,7 @@ from .._kube import kubeconfig
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError, fallback_if_forbidden
+from .._sql.objects.users import SECRET_ADDRESS
 from .module import ArgumentSpec, Module, Result
 
 Object = dict[str, t.Any]
@@ -34,6 +36,7 @@ ARGUMENTS: ArgumentSpec = {
     "namespace": {"type": "str", "required": True},
     "account": {"type": "str", "default": "kaiwudb-ansible"},
     "cluster_wide": {"type": "bool"},
+    "login_secrets": {"type": "list", "elements": "str", "default": [], "no_log": False},
     "dest": {"type": "path"},
     "lasting": {"type": "bool", "default": False},
     "hours": {"type": "int", "default": 24},
@@ -90,13 +93,30 @@ class AccountUpdater:
         """Create or change these Kubernetes objects, or delete them if C(state) is C(absent)."""
         for obj, live in _find_objects_to_change(self.client, desired, state):
             meta = obj["metadata"]
-            self.changes.append(f"{'-' if state == 'absent' else ''}{obj['kind']}/{meta['name']}")
-            if self.check:
-                continue
-            if state == "present":
+            if not self.check and state == "present":
                 self.client.apply(obj)
-            elif live:
+            elif not self.check and live:
                 self.client.delete(obj["kind"], meta["name"], meta.get("namespace"), uid=live["metadata"]["uid"])
+            self.changes.append(f"{'-' if state == 'absent' else ''}{obj['kind']}/{meta['name']}")
+
+    def grant_login_secrets(self, addresses: t.Sequence[str], account_namespace: str, state: str) -> None:
+        """Give the account the rights for these Secrets in other namespaces, or take them away.
+
+        It keeps those that it has, because another cluster of its namespace may need them.
+        """
+        subject = {"kind": "ServiceAccount", "name": self.name, "namespace": account_namespace}
+        places = [split_address(address) for address in addresses if "/" in address]
+        for namespace in sorted({namespace for namespace, _name in places} - {self.namespace}):
+            metadata = {"name": f"{self.namespace}.{self.name}", "namespace": namespace}
+            try:
+                live = self.client.get("Role", metadata["name"], namespace) or {}
+                names = {name for rule in live.get("rules") or () for name in rule.get("resourceNames") or ()}
+                names.update(name for place, name in places if place == namespace)
+                self.apply_or_delete_objects(account_roles.build_role_for_secrets(subject, metadata, names), state)
+            except KubeError as error:
+                if error.status not in (403, 404):
+                    raise
+                self.warnings.append(f"the rights for login Secrets in namespace {namespace} stay as they are: {error}")
 
     def warn_of_rights_in_other_namespaces(self) -> None:
         """Warn if the account that will be deleted also has rights in other namespaces."""
@@ -244,6 +264,9 @@ def _parse_options(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     for option in ("namespace", "account"):
         if not re.fullmatch(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", name := params[option]):
             raise InputError(option, f"{name[:80]!r} is not allowed. Use up to 63 of the characters a-z, 0-9 and -")
+    for address in params["login_secrets"]:
+        if not SECRET_ADDRESS.fullmatch(address):
+            raise InputError("login_secrets", f"{address[:80]!r} is not a Secret's name. Write NAME or NAMESPACE/NAME")
     if params["hours"] < 1:
         raise InputError("hours", f"{params['hours']} is too small. Use 1 or more")
     dest = params["dest"] and parse_local_path("dest", params["dest"])
@@ -274,6 +297,7 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         namespaced, cluster_wide = account_roles.build_account_with_roles(name, namespace, account_namespace)
         remaining = [obj for obj in namespaced if f"{obj['kind']}/{name}" not in account.changes]
         account.apply_or_delete_objects(remaining, state)
+        account.grant_login_secrets(params["login_secrets"], account_namespace, state)
         if params["cluster_wide"] is not None or state == "absent":
             account.apply_or_delete_objects(cluster_wide, state if params["cluster_wide"] else "absent")
         verb = "would change" if check else "changed"

@@ -9,8 +9,9 @@ from datetime import datetime
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.plan.sleep import plan_cluster_start, plan_cluster_stop
-from .._cluster.run import planning
+from .._cluster.plan.deferred import defer_image_and_replicas
+from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
+from .._cluster.run import dry_run, planning
 from .._cluster.run.task import Task
 from .._cluster.spec import cron
 from .._cluster.spec.allowed_values import parse_requested_options
@@ -40,15 +41,22 @@ class ClusterTask(Task):
         self.volumes_only = volumes_only
         self.may_create = volumes_only or "create" in requested.get("operations", BY_NAME["operations"].default)
         self.writes_journal = self.continues_rollback = self.returns_differences = self.grows_volumes = not volumes_only
+        self.accepts_stopped = not volumes_only and not self.is_removal
         if volumes_only:  # only the pods that create the volumes' directories need an image
             self.required_options = ("image",) if requested.get("local_pv_prepare", "pod") == "pod" else ()
 
     def fill_in_automatic_options(self, client: Client, spec: Spec, observed: Observed) -> Spec:
         if self.is_removal:
             return spec
+        if self.volumes_only or spec.defer:
+            spec = defer_image_and_replicas(spec, observed, ("scale_out",) if self.volumes_only else spec.operations)
+        if observed.stopped_since:
+            return limit_spec_to_stopped_cluster(spec, observed)
         return planning.fill_in_automatic_options(client, spec, observed, volumes_only=self.volumes_only)
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
+        if ctx.observed.stopped_since:
+            return planning.plan_while_stopped(ctx, is_first=is_first)
         return planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
 
 
@@ -92,6 +100,8 @@ class SleepTask(Task):
         else:
             plan = plan_cluster_start(ctx.spec, ctx.observed, ctx.profile)
             plan = planning.plan_follow_up(ctx, plan, repairs_streams=True)
+            if is_first:
+                dry_run.refuse_full_quota(ctx, plan)
         return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
 
 

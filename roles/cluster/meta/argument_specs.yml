@@ -6,7 +6,8 @@ argument_specs:
     short_description: Create, change or remove one cluster
     description:
       - Brings one cluster to the state that its variables describe.
-      - The roles C(statefulset), C(init), C(scale) and C(upgrade) are the same role with fewer permissions.
+      - The roles C(statefulset), C(init), C(scale) and C(upgrade) are the same role with fewer permissions, and
+        can follow each other in one play.
     options:
       kaiwudb_name:
         description:
@@ -404,7 +405,8 @@ argument_specs:
       kaiwudb_outside_hosts:
         description:
           - Names and IP addresses under which clients outside Kubernetes reach the cluster. On a secure cluster,
-            the nodes' certificates get these names without a restart, so that clients can check the server.
+            the nodes' certificates get these names without a restart, so that clients can check the server. A name
+            may begin with C(*.).
         type: list
         elements: str
       kaiwudb_outside_port:
@@ -525,6 +527,15 @@ argument_specs:
           - 'Default: V(create, initialize, reconfigure, scale_out, scale_in, upgrade).'
         type: list
         elements: str
+      kaiwudb_defer:
+        description:
+          - Return changes that O(kaiwudb_operations) does not allow as RV(ignore:remaining), instead of refusing
+            the run. In check mode, a missing cluster or namespace is then only a warning, because an earlier task
+            may create it.
+          - The roles C(statefulset), C(init), C(scale) and C(upgrade) set it, so that they can follow each other
+            in one play.
+          - 'Default: V(false).'
+        type: str
       kaiwudb_confirm:
         description:
           - The cluster's name, to confirm a run that removes nodes, stops all nodes, removes the cluster, or shortens
@@ -619,6 +630,7 @@ argument_specs:
       kaiwudb_state:
         description:
           - V(present) creates or changes the cluster. V(absent) removes it, and needs O(kaiwudb_confirm).
+          - V(stopped) ends its pods and keeps the data, V(started) brings them back.
         type: str
       kaiwudb_kubeconfig:
         description:

@@ -5,4 +5,4 @@
     name: kaiwudb.kubernetes.cluster
   vars:
     __kaiwudb_operations: [upgrade]
-    kaiwudb_state: present
+    kaiwudb_defer: true

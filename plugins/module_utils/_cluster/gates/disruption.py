@@ -143,6 +143,26 @@ def check_before_stopping_cluster(observed: Observed, health: EngineHealth | Non
     return [*check_before_pod_restart(observed, health), check_rollout_finished(observed)]
 
 
+def fold_gates_of_down_nodes(observed: Observed, gates: t.Sequence[Gate]) -> list[Gate]:
+    """Return the gates before a stop of all nodes. If a node is down, C(nodes_live) stands for all that follows from it.
+
+    So the user has to waive only this gate, and C(ranges_unavailable) still holds.
+    """
+    if all(gate.holds for gate in gates if gate.name == "nodes_live"):
+        return list(gates)
+    members = observed.member_nodes()
+    down = "; ".join(_explain_dead_node(observed, node) for node in members if not node.is_up)
+    explanation = (
+        f"{down}. Its data is out of date, so after a stop the cluster needs all other nodes to serve again. Bring it "
+        f"back first, or stop anyway with {user_option_name('waive')}=nodes_live."
+    )
+    implied = {"ranges_underreplicated", "ranges_steady"}
+    if not any(node.is_decommissioning for node in members):
+        implied.add("nodes_settled")
+    kept = [gate for gate in gates if gate.name not in implied]
+    return [replace(gate, sentence=explanation) if gate.name == "nodes_live" else gate for gate in kept]
+
+
 def check_before_single_replica_restart(observed: Observed, health: EngineHealth | None) -> list[Gate]:
     """Return the gates before a cluster with a single copy of its data restarts: no running jobs, and no lost claims.
 

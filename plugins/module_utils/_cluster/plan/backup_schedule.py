@@ -4,9 +4,12 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
 
 from ..._common.errors import InputError
+from ..._common.stored_format import parse_json_dict
+from ..._kube.secrets import encode_secret
 from ..spec import backup_schedule
 from ..spec.names import STOPPED, annotations_of
 from .step import ObjectStep, ScheduleStep, plan_deletions
@@ -100,6 +103,17 @@ def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: str, change
         return []
     objects, requested = list_schedule_objects_to_delete(observed), "backup_schedule" in spec.requested
     return plan_deletions(objects, "there is no schedule any more", operation, requested=requested, changes=changes)
+
+
+def plan_repair_of_kept_settings(spec: Spec, observed: Observed, operation: str) -> list[Step]:
+    """Return the step that tells backups of another C(security), if this run does not write their settings anyway."""
+    name = observed.names.scheduled_backups
+    settings = parse_json_dict(observed.decoded_secret_data(name).get(backup_schedule.SETTINGS))
+    if not spec.backup_schedule or spec.backup_options is not None or settings.get("secure") in (None, spec.is_secure):
+        return []
+    text = json.dumps({**settings, "secure": spec.is_secure}, sort_keys=True)
+    patch = {"data": encode_secret({backup_schedule.SETTINGS: text})}
+    return [ObjectStep(f"repair/Secret/{name}", "backups connect as the cluster now requires", operation, patch=patch)]
 
 
 def plan_schedule_suspension(observed: Observed) -> list[Step]:

@@ -175,6 +175,8 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
         new_ca = Phase("authority", "a new CA, which signs nothing yet")
         return [new_ca, certificates.TRUST, certificates.REPLACE, DISTRUST]
     cause = urgent_cause or expiry.explain_why_renewal_is_due(current_files, observed.at)
+    if not cause and (surplus := certificates.list_surplus_outside_hosts(spec, current_files["node.crt"])):
+        cause = f"no longer for {', '.join(surplus)}"
     if not cause or certificates.REPLACE in phases:
         return phases
     if spec.ca_key or ca_secret.get("ca.key"):

@@ -29,6 +29,7 @@ from . import (
     security,
     single_replica,
 )
+from .deferred import list_deferred_steps
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
@@ -44,6 +45,7 @@ if t.TYPE_CHECKING:
     from ..state.engine_health import EngineHealth
     from ..state.observed import Observed
     from .plan import Changes
+    from .step import LoginStep
 
 
 def plan_cluster(
@@ -55,6 +57,7 @@ def plan_cluster(
     can_expand_volumes: bool = True,
     volumes_only: bool = False,
     sql_changes: t.Sequence[Change] = (),
+    login_steps: t.Sequence[LoginStep] = (),
     program_version: str = "",
     health: EngineHealth | None = None,
 ) -> Plan:
@@ -69,7 +72,7 @@ def plan_cluster(
     5. Switch between insecure and secure.
     6. Enlarge claims, remove nodes, restart pods with a new image or new options, and add nodes.
     7. Wait until every pod is ready, and complete what earlier runs left open.
-    8. Create users, databases and other SQL objects. Then update the program of scheduled backups.
+    8. Create users, databases and other SQL objects, and the Secrets of users. Then update the program of scheduled backups.
 
     Raise TaskError if a requested change is not possible or not allowed.
 
@@ -78,6 +81,7 @@ def plan_cluster(
         can_expand_volumes: whether the storage class of the claims can expand volumes.
         volumes_only: whether only volumes are to be created. The plan then does not wait for pods.
         sql_changes: the SQL objects that differ from what the options declare.
+        login_steps: the steps for the Secrets of declared users.
         program_version: the version that the pods of scheduled backups should run.
         health: the ranges, if pods may restart together.
     """
@@ -85,7 +89,7 @@ def plan_cluster(
     _refuse_impossible_changes(spec, observed)
     exists = observed.statefulset is not None
     repairs = [
-        *resize.plan_larger_claim_template(spec, observed, changes),
+        *resize.plan_claim_template(spec, observed, changes),
         *scale.plan_recommissioning(spec, observed),
         *objects.plan_objects(spec, observed, profile, changes),
         *certificates.plan_certificates(spec, observed, changes),
@@ -126,12 +130,14 @@ def plan_cluster(
     for change in sql_changes:
         changes.update(change.diff)
         steps.append(Step(f"sql/{change.id}", change.title, "reconfigure" if observed.initialized else "initialize"))
+    steps += login_steps
+    changes.update({f"Secret/{step.subject}": step.diff for step in login_steps if not observed.is_silent})
     steps += backup_schedule.plan_backup_program_update(spec, observed, program_version, steps)
     steps, paused_steps = _postpone_steps_if_paused(spec, observed, steps, changes)
     plan = Plan(
         "",
         tuple(steps),
-        (*paused_steps, *held_steps),
+        (*paused_steps, *held_steps, *list_deferred_steps(spec)),
         changes=changes,
         held=bool(held_steps) and not paused_steps,
         placement=tuple(volume_rows) if any(isinstance(step, VolumeStep) for step in new_volumes) else (),
@@ -141,6 +147,7 @@ def plan_cluster(
         warnings=(
             *cert_manager.warn_of_failed_renewals(observed),
             *objects.warn_of_unreadable_app_secret(spec, observed),
+            *objects.warn_of_unusual_node_ports(spec, steps),
             *objects.warn_of_open_http_port(spec, profile),
             *(() if volumes_only else single_replica.warn_of_missing_backup_schedule(spec)),
             *describe_pods_that_lost_their_data(observed).values(),
@@ -341,8 +348,14 @@ def _refuse_impossible_changes(spec: Spec, observed: Observed) -> None:
     """Raise TaskError if the user asks for a change that is impossible on an existing cluster."""
     if observed.statefulset is None:
         return
-    size = volumes.claim_template_size(observed.statefulset)
-    if size and "storage_size" in spec.requested and volumes.is_smaller(spec.storage_size, size):
+    size = resize.find_smallest_claim_size(observed)
+    is_smaller = size is not None and volumes.is_smaller(spec.storage_size, size)
+    # Claims of an adopted cluster may be larger than its template.
+    if (
+        is_smaller
+        and "storage_size" in spec.requested
+        and resize.needs_other_claim_template(spec, observed.statefulset)
+    ):
         problem = f"{spec.storage_size} would shrink the volumes from {size}; allowed are {size} and more"
         raise InputError("storage_size", problem)
     if spec.single_replica and spec.replicas < observed.replicas:

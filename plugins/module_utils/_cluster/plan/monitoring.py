@@ -8,9 +8,8 @@ import typing as t
 
 from ..._common.errors import Refusal
 from ..._common.wording import user_option_name
-from ..spec.monitoring import ANNOTATIONS, MONITORS
-from ..spec.names import annotations_of
-from .step import ObjectStep, plan_deletions
+from ..spec.monitoring import MONITORS
+from .step import plan_deletions
 
 if t.TYPE_CHECKING:
     from ..spec.spec import Spec
@@ -41,18 +40,10 @@ def list_prometheus_objects_to_delete(observed: Observed) -> list[str]:
 
 
 def plan_monitoring_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
-    """Return the steps that remove the monitoring objects and annotations that option C(monitoring) no longer wants."""
+    """Return the steps that remove the monitoring objects that option C(monitoring) no longer wants."""
     names, requested = observed.names, "monitoring" in spec.requested
     unused_objects = []
     if spec.monitoring != "pod_monitor":
         dashboard = [f"ConfigMap/{names.dashboard}"] if names.dashboard in observed.objects["ConfigMap"] else []
         unused_objects = [*list_prometheus_objects_to_delete(observed), *dashboard]
-    steps = plan_deletions(unused_objects, "monitoring is off", operation, requested=requested, changes=changes)
-    annotations = annotations_of(observed.objects["Service"].get(names.name))
-    unused = [key for key in ANNOTATIONS if key in annotations]
-    # Only if this run sets the option. Otherwise somebody may have added the annotations by hand.
-    if spec.monitoring != "annotations" and requested and unused:
-        service, patch = f"Service/{names.name}", {"metadata": {"annotations": dict.fromkeys(unused)}}
-        steps.append(ObjectStep(f"repair/{service}", "no annotations for Prometheus", operation, patch=patch))
-        changes.update({f"{service} metadata.annotations.{key}": (annotations[key], None) for key in unused})
-    return steps
+    return plan_deletions(unused_objects, "monitoring is off", operation, requested=requested, changes=changes)

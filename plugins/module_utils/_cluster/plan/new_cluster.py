@@ -17,13 +17,16 @@ from ..._common.quantities import parse_quantity
 from ..._common.wording import pluralize, user_option_name
 from ..._engine import start_command
 from ..._engine.profiles import START_SINGLE_REPLICA
+from ..spec.allowed_values import parse_option
 from ..spec.names import annotations_of
+from ..spec.options import BY_NAME
 from ..spec.spec import LOCAL_CLASS
+from ..spec.volume_manifests import read_options_of_local_volume
 from ..state import scheduling
 from ..state.dns import parse_corefile_domains
 from ..state.kube_nodes import localities_by_kube_node, obstacles_by_kube_node
 from ..state.pods import find_database_container
-from ..state.volumes import is_smaller
+from ..state.volumes import is_retired, is_smaller
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -91,6 +94,17 @@ def choose_local_or_dynamic_storage(
     if requested_class:
         _refuse_mistyped_storage_class(requested_class, [str(item["metadata"]["name"]) for item in storage_classes])
     return use_local_volumes(f"no storage class {requested_class or 'is the default and'} provisions volumes")
+
+
+def take_options_from_local_volumes(spec: Spec, observed: Observed) -> Spec:
+    """Return the spec with the options of the existing local volumes, as far as the user has not given others."""
+    volumes = [volume for _name, volume in sorted(observed.volumes.items()) if not is_retired(volume)]
+    if spec.storage != "local" or not volumes:
+        return spec
+    for name, value in read_options_of_local_volume(volumes[0]).items():
+        if name not in spec.requested and (parsed := parse_option(BY_NAME[name], value)) != spec.values[name]:
+            spec = spec.with_derived_option(name, parsed, "as the existing volumes")
+    return spec
 
 
 def _refuse_mistyped_storage_class(requested_name: str, existing_names: t.Sequence[str]) -> None:

@@ -17,8 +17,7 @@ from ..spec import diff, manifests
 from ..spec.cert_manager import KINDS as CERT_MANAGER_KINDS
 from ..spec.monitoring import MONITORS
 from ..spec.names import OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
-from ..spec.options import default_options
-from ..state import volumes
+from ..spec.options import BY_NAME, default_options
 from ..state.pods import claim_names_of, find_database_container
 from . import backup_schedule, cert_manager, monitoring, rollout
 from .step import ObjectStep, Step, plan_deletions
@@ -46,21 +45,37 @@ def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Chan
     all_objects = manifests.build_cluster_objects(spec, profile)
     desired_objects = [item for item in all_objects if item["kind"] not in skipped_kinds]
     steps = _plan_namespace_creation(spec, observed, changes)
+    earlier_objects = _build_objects_with_earlier_options(spec, observed, profile)
     for desired in desired_objects:
         if observed.secret_denied and desired["metadata"]["name"] == observed.names.app:
             continue  # an account that may not read this Secret cannot compare it; C(warn_of_unreadable_app_secret) says so
-        steps += _plan_creation_or_repair(desired, observed, operation, changes)
+        earlier = earlier_objects.get((desired["kind"], desired["metadata"]["name"]))
+        steps += _plan_creation_or_repair(desired, earlier, observed, operation, changes)
     steps += [_plan_pod_relabeling(observed, name, pod, operation) for name, pod in sorted(observed.strays.items())]
     steps += _plan_recreation_of_edited_pods(observed, operation)
     steps += monitoring.plan_monitoring_cleanup(spec, observed, operation, changes)
     steps += cert_manager.plan_certificate_retries(observed, desired_objects, operation)
     steps += cert_manager.plan_cert_manager_cleanup(spec, observed, operation, changes)
+    steps += backup_schedule.plan_repair_of_kept_settings(spec, observed, operation)
     steps += backup_schedule.plan_schedule_cleanup(spec, observed, operation, changes)
     steps += [] if observed.stopped_since else backup_schedule.plan_schedule_resumption(spec, observed, operation)
     if observed.statefulset is not None:
-        steps += _plan_saving_of_options(spec, observed, operation)
-        steps += _plan_outside_service_cleanup(spec, observed, operation, changes)
+        steps += _plan_deletion_of_unused_objects(spec, observed, operation, changes)
+        steps += _plan_saving_of_options(spec, observed, operation)  # last, because then they have come true
     return steps
+
+
+def _build_objects_with_earlier_options(
+    spec: Spec, observed: Observed, profile: Profile
+) -> dict[tuple[str, str], Object]:
+    """Return the objects that the options in force describe, by kind and name; {} if no option changes."""
+    if "security" not in observed.stored_options or observed.stored_options == spec.options_to_record():
+        return {}
+    recorded = [name for name, option in BY_NAME.items() if option.scope not in ("run", "identity")]
+    earlier = spec.with_options_in_force(recorded, observed.options_in_force or {})
+    return {
+        (item["kind"], item["metadata"]["name"]): item for item in manifests.build_cluster_objects(earlier, profile)
+    }
 
 
 def warn_of_open_http_port(spec: Spec, profile: Profile) -> tuple[str, ...]:
@@ -118,8 +133,13 @@ def _plan_namespace_creation(spec: Spec, observed: Observed, changes: Changes) -
     return [Step(f"create/Namespace/{spec.namespace}", "it does not exist", "create", requested=True)]
 
 
-def _plan_creation_or_repair(desired: Object, observed: Observed, operation: str, changes: Changes) -> list[Step]:
-    """Return the step that creates a missing object or corrects a changed one; [] if there is nothing to do."""
+def _plan_creation_or_repair(
+    desired: Object, earlier: Object | None, observed: Observed, operation: str, changes: Changes
+) -> list[Step]:
+    """Return the step that creates a missing object or corrects a changed one; [] if there is nothing to do.
+
+    Fields that only the C(earlier) options have set are removed. Those that somebody else has added stay.
+    """
     kind, name = desired["kind"], desired["metadata"]["name"]
     existing = observed.objects[kind].get(name)
     if existing is None:
@@ -127,7 +147,7 @@ def _plan_creation_or_repair(desired: Object, observed: Observed, operation: str
         return [ObjectStep(f"create/{kind}/{name}", "it does not exist", operation, desired=desired)]
     if kind == "Service":
         desired = _keep_existing_port_names(desired, existing, observed)
-    desired = without_argo_annotations(desired)
+    desired = without_argo_annotations(diff.mark_removed_fields(desired, earlier))
     compared_fields = {key: value for key, value in desired.items() if key not in ("apiVersion", "kind")}
     differences = diff.find_differences(compared_fields, existing)
     if not differences:
@@ -157,7 +177,7 @@ def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> l
     Return [] if the annotation is up to date, or if pods restart, because the restart saves the options itself.
     """
     recorded = annotations_of(observed.statefulset).get(OPTIONS)
-    if volumes.is_smaller(volumes.claim_template_size(observed.statefulset), spec.storage_size):
+    if resize.needs_other_claim_template(spec, observed.statefulset):
         # An earlier step of this plan writes it.
         recorded = resize.build_options_annotation_with_size(observed, spec.storage_size)
     desired = manifests.format_options_annotation(spec)
@@ -175,15 +195,34 @@ def _has_same_options(recorded: str | None, desired: str) -> bool:
     )
 
 
-def _plan_outside_service_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
-    """Return the steps that delete Services for clients outside Kubernetes, if this run switches them off."""
-    services = {"ui": observed.names.ui, "outside": observed.names.outside}
-    unused_services = [
-        f"Service/{name}"
-        for option, name in services.items()
-        if option in spec.requested and spec.values[option] == "none" and name in observed.objects["Service"]
+def _plan_deletion_of_unused_objects(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
+    """Return the steps that delete the Services and the NetworkPolicy that this run switches off."""
+    names = observed.names
+    objects = {
+        "ui": ("Service", names.ui),
+        "outside": ("Service", names.outside),
+        "network_policy": ("NetworkPolicy", names.name),
+    }
+    unused = [
+        f"{kind}/{name}"
+        for option, (kind, name) in objects.items()
+        if option in spec.requested and spec.values[option] in ("none", False) and name in observed.objects[kind]
     ]
-    return plan_deletions(unused_services, "it is no longer needed", operation, requested=True, changes=changes)
+    return plan_deletions(unused, "it is no longer needed", operation, requested=True, changes=changes)
+
+
+def warn_of_unusual_node_ports(spec: Spec, steps: t.Sequence[Step]) -> tuple[str, ...]:
+    """Return a warning for each new node port outside the usual range. The API server does not tell its own range."""
+    names, changed = spec.names, {step.subject for step in steps}
+    services = {"sql_node_port": names.public, "ui_node_port": names.ui, "outside_port": names.outside}
+    if spec.outside != "nodeport":
+        del services["outside_port"]
+    return tuple(
+        f"{user_option_name(option)}: {port} is outside the usual range of node ports, 30000 to 32767. Unless this "
+        "Kubernetes has another range, it will refuse the Service."
+        for option, service in services.items()
+        if f"Service/{service}" in changed and (port := spec.values[option]) and not 30000 <= port <= 32767
+    )
 
 
 def plan_wait_for_node_port(observed: Observed, steps: t.Sequence[Step]) -> list[Step]:

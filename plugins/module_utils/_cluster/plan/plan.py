@@ -114,12 +114,14 @@ _PLAYBOOKS = {"scale_in": "scale", "upgrade": "upgrade", "finalize": "finalize",
 def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
     """Return the plan without the steps that option C(operations) does not allow. These are listed as remaining steps.
 
-    Raise Refusal if the user asked for one of them in this run, or for a step that depends on one.
+    Raise Refusal if the user asked for one of them in this run, or for a step that depends on one. With the option
+    C(defer), nothing counts as asked for.
     """
     disallowed_steps = [step for step in plan.steps if step.operation and step.operation not in spec.operations]
     if not disallowed_steps:
         return plan
-    if requested_step := next((step for step in disallowed_steps if step.requested), None):
+    requested_steps = [] if spec.defer else [step for step in plan.steps if step.requested]
+    if requested_step := next((step for step in disallowed_steps if step in requested_steps), None):
         raise _build_disallowed_step_refusal(spec, requested_step)
     for step in plan.steps:
         # An example is the end of an interrupted scale in: without it, the new pod would use the old node's data.
@@ -129,7 +131,9 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
     # All steps after the initialisation need it. Other steps do not depend on each other.
     initialization = next((step for step in disallowed_steps if step.id == "initialize"), None)
     end = plan.steps.index(initialization) if initialization else len(plan.steps)
-    if initialization and (requested_step := next((step for step in plan.steps[end:] if step.requested), None)):
+    if initialization and (
+        requested_step := next((step for step in plan.steps[end:] if step in requested_steps), None)
+    ):
         raise _build_prerequisite_refusal(spec, requested_step, initialization)
     allowed = tuple(step for step in plan.steps[:end] if step not in disallowed_steps)
     excluded = [step for step in plan.steps if step not in allowed]
@@ -141,7 +145,7 @@ def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
     explanation = f"{step_id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
     remedy = (
         f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "
-        f"play, add {step.operation} to {user_option_name('operations')}."
+        f"play, use the role cluster, with {step.operation} in {user_option_name('operations')}."
     )
     return Refusal(explanation, "operation_not_allowed", remedy, step=step_id, resumable=False)
 

@@ -36,6 +36,7 @@ def plan_removal(
     volumes_only: bool = False,
     has_lock: bool = False,
     erased_claims: t.Collection[str] = (),
+    logins: t.Collection[str] = (),
 ) -> Plan:
     """Return the plan that deletes all objects of the cluster in a safe order.
 
@@ -43,6 +44,7 @@ def plan_removal(
         volumes_only: whether to delete only the volumes of a cluster that no longer exists.
         has_lock: whether the cluster's lock exists. An interrupted removal may have left nothing else.
         erased_claims: names of the claims whose storage class erases the data when they are deleted.
+        logins: the login Secrets of declared users, as NAMESPACE/NAME.
     """
     if volumes_only:
         observed = _reduce_to_unused_volumes(spec, observed)
@@ -58,6 +60,8 @@ def plan_removal(
             steps.append(_build_removal_step(f"remove/{part}", ", ".join(sorted(objects))))
     if observed.claims and not are_claims_kept:
         steps.append(_plan_claim_removal(spec, observed, erased_claims))
+    if logins:
+        steps.append(_build_removal_step("remove/logins", ", ".join(f"Secret/{address}" for address in logins)))
     # cert-manager would create a missing Secret again, so its objects go before the Secrets.
     steps += _plan_object_deletions(cert_manager.list_cert_manager_objects_to_delete(observed))
     others = [
@@ -85,7 +89,7 @@ def plan_removal(
         for kind, items in observed.objects.items()
         for name in items
         if not is_kind_kept.get(kind) and f"{kind}/{name}" not in kept_passwords
-    }
+    } | {f"Secret/{address}": ("present", None) for address in logins}
     headline = f"{spec.name}: remove, volumes {spec.volumes}" if steps else f"{spec.name}: nothing to remove"
     return exclude_disallowed_steps(Plan(headline, tuple(steps), changes=changes), spec)
 

@@ -181,7 +181,7 @@ def plan_rollout(
     for pod in pods:
         node, summary = observed.database_node_of(pod), ", ".join(options) or "new template"
         if upgrade or pod in edited:
-            summary = f"{image_by_pod.get(pod, 'no pod')} → {new_image}"
+            summary = f"{image_by_pod.get(pod, 'no pod')} → {new_image}" + "".join(f", {name}" for name in options)
         title = f"node {node.id if node else 'unknown'}: {summary}"
         step = RestartStep(f"{operation}/{pod}", title, operation, requested, pod)
         steps.append(replace(step, options=tuple(options), pre_pull=nodes_to_pull))

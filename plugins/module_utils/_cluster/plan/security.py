@@ -62,7 +62,7 @@ def refuse_unsafe_security_switch(
         "image": spec.image != observed.image,
         "replicas": spec.replicas != observed.replicas,
         "storage_size": resize.ordinals_with_too_small_claims(spec, observed)
-        or resize.plan_larger_claim_template(spec, observed, {}),
+        or resize.plan_claim_template(spec, observed, {}),
     }
     other_changes = [
         *rollout.changed_template_options(spec, observed),

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans how to stop a cluster that keeps its data, and how to start it again. Pure. PRIVATE to the collection."""
+"""Plans how to stop a cluster that keeps its data, to change it meanwhile, and to start it again. Pure. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -9,9 +9,13 @@ from dataclasses import replace
 
 from ..._common.errors import Refusal
 from ..._common.wording import pluralize
+from ..._engine.release_pairs import parse_release_in_tag
+from ..._kube.masking import mask_diff
+from ..spec.options import OPTIONS
 from ..state.observed import are_all_pods_serving
-from . import backup_schedule, certificates, objects
-from .plan import Plan
+from ..state.sleep import build_stopped_refusal
+from . import backup_schedule, certificates, objects, rollout
+from .plan import Plan, exclude_disallowed_steps
 from .step import RestartStep, Step
 from .volumes import lost_volumes, make
 
@@ -64,6 +68,42 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
         *backup_schedule.plan_schedule_resumption(spec, observed, "start"),
     ]
     return Plan(f"{spec.name}: {'start' if steps else 'runs already'}", tuple(steps), changes=changes)
+
+
+def limit_spec_to_stopped_cluster(spec: Spec, observed: Observed) -> Spec:
+    """Return the spec with only those changes that a stopped cluster can take: those of its pod template.
+
+    The image can only move to another name with the same release. Anything else needs the gates of an upgrade.
+    """
+    release = parse_release_in_tag(spec.image)
+    is_same_release = release is not None and release == parse_release_in_tag(observed.image or "")
+    waiting = [option.name for option in OPTIONS if option.scope in ("object", "volume")]
+    waiting += ["restart_id", "locality", *(() if is_same_release else ["image"])]
+    return spec.with_options_in_force(waiting, observed.options_in_force or {})
+
+
+def plan_change_of_stopped_cluster(spec: Spec, observed: Observed, profile: Profile) -> Plan:
+    """Return the plan that gives a stopped cluster another pod template. Raise Refusal if it needs none."""
+    options = rollout.changed_template_options(spec, observed)
+    changed = [*options, *(["image"] if spec.image != observed.image else ())]
+    if not changed or observed.pods:
+        raise build_stopped_refusal(observed)
+    in_force = observed.options_in_force or {}
+    changes: Changes = {
+        f"StatefulSet/{spec.name} {name}": mask_diff(in_force.get(name), spec.values[name], name) for name in changed
+    }
+    # The pods of backups have the same placement.
+    steps = [
+        step for step in objects.plan_objects(spec, observed, profile, {}) if step.id.startswith("repair/CronJob/")
+    ]
+    operation = "upgrade" if "image" in changed else "reconfigure"
+    title = f"{', '.join(changed)}: for the next start"
+    steps.append(RestartStep(f"amend/{spec.name}", title, operation, requested=True, options=tuple(options)))
+    warning = (
+        f"{spec.name} stays stopped, and only the options of its pods change. Run playbook start, then this again."
+    )
+    plan = Plan(f"{spec.name}: change the stopped cluster", tuple(steps), changes=changes, warnings=(warning,))
+    return exclude_disallowed_steps(plan, spec)
 
 
 def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:

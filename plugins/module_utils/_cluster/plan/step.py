@@ -89,6 +89,21 @@ def plan_deletions(
     return steps
 
 
+@dataclass(frozen=True, kw_only=True)
+class LoginStep(Step):
+    """A step that creates, changes or deletes a Secret of declared users. Its subject is NAMESPACE/NAME."""
+
+    live: Object | None = field(repr=False)
+    desired: Object | None = field(repr=False)
+
+    @property
+    def diff(self) -> tuple[str | None, str | None]:
+        """The texts for the diff, before and after."""
+        if self.live and self.desired:
+            return "(not shown)", "(hidden, changed)"
+        return ("present", None) if self.live else (None, "created")
+
+
 @dataclass(frozen=True)
 class AdoptionPatch:
     """An existing object, and the merge patch that makes it part of the cluster."""

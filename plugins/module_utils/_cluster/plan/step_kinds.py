@@ -95,10 +95,12 @@ class StepKind:
     stops_streams: bool = False  # its last part changes the nodes that run, so streams stop before that part
     volumes: bool = False  # also needed if only volumes are to be created
     adds_node: bool = False  # adds a pod with a new database node
+    wakes_pods: bool = False  # lets the missing pods of a stopped cluster start
     removes_node: bool = False  # moves the data of a node away, and removes its pod
     keeps_node: bool = False  # cancels the decommissioning of a node
     discards_volume: bool = False  # gives an existing pod a new, empty volume
     replaces_claim: bool = False  # gives the pod's volume another claim
+    enlarges_claims: bool = False  # gives claims the size of option C(storage_size)
     unblocks_ranges: bool = False  # corrects what may prevent ranges from moving
     changes_plan: bool = False  # only its result shows which steps have to follow
     only_records: bool = False  # only ends an earlier operation in the journal
@@ -148,7 +150,11 @@ _KINDS = (
     StepKind(
         "start", "bring back all pods with their data", "启动所有 Pod，数据不变",
         lambda do: [Part(do.sleep.start_cluster, gates=do.sleep.gates_before_start)],
-        (_EXEC, _PATCH_SET), refreshes_state=True, waits=True),
+        (_EXEC, _PATCH_SET), refreshes_state=True, waits=True, wakes_pods=True),
+    StepKind(
+        "amend", "give the stopped cluster new options for its pods", "为已停止的集群写入新的 Pod 选项",
+        lambda do: [Part(do.sleep.write_template, gates=do.restart_gates.check_no_unrequested_template_changes)],
+        (_PATCH_SET,), corrected_drift="template"),
     # Certificates, and the secrets that go with them.
     StepKind(
         "certificates", "certificates: {on}", "证书：{on}",
@@ -171,6 +177,10 @@ _KINDS = (
     StepKind(
         "sql", "set up in the database: {on}", "在数据库中配置：{on}",
         lambda do: [Part(do.sql_objects.apply_sql_changes)], (_FORWARD,), harmless=True, all_at_once=True),
+    StepKind(
+        "login", "write or delete Secret {on}", "写入或删除 Secret {on}",
+        lambda do: [Part(do.login_secrets.update_login_secrets)], harmless=True, all_at_once=True,
+        corrected_drift="account"),
     StepKind(
         "streams", "start the streams again, on all nodes", "在所有节点上重新启动流计算",
         lambda do: [Part(do.streams.start_streams)], (_EXEC,), harmless=True, corrected_drift="streams"),
@@ -214,13 +224,14 @@ _KINDS = (
         (_EXEC, _PATCH_CLAIM), harmless=True, included_in="scale_out"),
     # Larger volumes.
     StepKind(
-        "template", "let new volumes be larger", "调大新卷的容量",
-        lambda do: [Part(do.resize.enlarge_claim_template)],
+        "template", "set the size of new volumes", "设置新卷的容量",
+        lambda do: [Part(do.resize.resize_claim_template)],
         (_DELETE_SET, _PATCH_SET), harmless=True, refreshes_state=True, corrected_drift="volumes"),
     StepKind(
         "expand", "enlarge the volumes", "扩大现有的卷",
         lambda do: [Part(do.resize.expand_claims)],
-        (_PATCH_CLAIM,), harmless=True, refreshes_state=True, resumes="cluster", corrected_drift="volumes"),
+        (_PATCH_CLAIM,), harmless=True, refreshes_state=True, enlarges_claims=True, resumes="cluster",
+        corrected_drift="volumes"),
     StepKind(
         "rebind", "restart {on} with a larger claim", "{on} 换用更大的 PVC 后重启",
         lambda do: [
@@ -228,7 +239,8 @@ _KINDS = (
             Part(do.claims.give_volume_to_new_claim, gates=do.claims.gates_before_claim_replacement),
         ],
         (_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM, _PATCH_VOLUME), disruptive=True, refreshes_state=True, waits=True,
-        stops_streams=True, replaces_claim=True, without_copies="outage", resumes="stays", corrected_drift="volumes"),
+        stops_streams=True, replaces_claim=True, enlarges_claims=True, without_copies="outage", resumes="stays",
+        corrected_drift="volumes"),
     StepKind(
         "renew", "restart {on} with a larger, empty volume", "{on} 换用更大的空卷后重启",
         lambda do: [
@@ -236,7 +248,8 @@ _KINDS = (
             Part(do.resize.replace_small_volume, gates=do.resize.gates_before_small_volume_replacement),
         ],
         (_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM), disruptive=True, refreshes_state=True, waits=True,
-        stops_streams=True, discards_volume=True, without_copies="loss", resumes="stays", corrected_drift="volumes"),
+        stops_streams=True, discards_volume=True, enlarges_claims=True, without_copies="loss", resumes="stays",
+        corrected_drift="volumes"),
     # Initialisation, and database nodes that join or leave.
     StepKind(
         "initialize", "initialise the database", "初始化数据库",

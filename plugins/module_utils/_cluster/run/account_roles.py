@@ -133,19 +133,28 @@ def build_account_with_roles(
     rights. If the ServiceAccount is in another namespace (C(account_namespace)), it is left out.
     """
     subject = {"kind": "ServiceAccount", "name": name, "namespace": account_namespace or namespace}
-
-    def build_role_and_binding(
-        kind: str, required: t.Sequence[RequiredRights], metadata: dict[str, str]
-    ) -> list[Object]:
-        common_fields = {"apiVersion": API, "metadata": metadata}
-        reference = {"apiGroup": API.partition("/")[0], "kind": kind, "name": metadata["name"]}
-        return [
-            {**common_fields, "kind": kind, "rules": [rule.to_manifest() for rule in build_role_rules(required)]},
-            {**common_fields, "kind": f"{kind}Binding", "roleRef": reference, "subjects": [subject]},
-        ]
-
     metadata = {"name": name, "namespace": namespace}
-    namespaced_objects = build_role_and_binding("Role", IN_NAMESPACE, metadata)
+    in_namespace, cluster_wide = (
+        [rule.to_manifest() for rule in build_role_rules(each)] for each in (IN_NAMESPACE, CLUSTER_WIDE)
+    )
+    namespaced_objects = _build_role_and_binding("Role", metadata, in_namespace, subject)
     if account_namespace in (None, namespace):
         namespaced_objects.insert(0, {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata})
-    return namespaced_objects, build_role_and_binding("ClusterRole", CLUSTER_WIDE, {"name": f"{namespace}.{name}"})
+    return namespaced_objects, _build_role_and_binding(
+        "ClusterRole", {"name": f"{namespace}.{name}"}, cluster_wide, subject
+    )
+
+
+def build_role_for_secrets(subject: Object, metadata: dict[str, str], secret_names: t.Iterable[str]) -> list[Object]:
+    """Return a Role for exactly these Secrets, and its binding. Server-side apply can create one by its name."""
+    rule = Rule("", "", ("secrets",), ("get", "create", "patch", "delete")).to_manifest()
+    return _build_role_and_binding("Role", metadata, [{**rule, "resourceNames": sorted(secret_names)}], subject)
+
+
+def _build_role_and_binding(kind: str, metadata: dict[str, str], rules: list[Object], subject: Object) -> list[Object]:
+    common_fields = {"apiVersion": API, "metadata": metadata}
+    reference = {"apiGroup": API.partition("/")[0], "kind": kind, "name": metadata["name"]}
+    return [
+        {**common_fields, "kind": kind, "rules": rules},
+        {**common_fields, "kind": f"{kind}Binding", "roleRef": reference, "subjects": [subject]},
+    ]

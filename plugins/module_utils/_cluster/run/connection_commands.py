@@ -65,7 +65,7 @@ def _format_outside_address(ctx: Context) -> str:
     connection = replace(manifests.build_app_connection(ctx.spec), host=url_host, port=port)
     if not ctx.spec.is_secure:
         return connection.uri
-    if host in ctx.spec.outside_hosts:
+    if host in ctx.spec.outside_hosts or f"*.{host.partition('.')[2]}" in ctx.spec.outside_hosts:
         return f"{replace(connection, sslmode='verify-full').uri}&sslrootcert=ca.crt"
     return f"{connection.uri} (so that clients can check the server, add {host} to {user_option_name('outside_hosts')})"
 
@@ -79,7 +79,8 @@ def find_outside_address(spec: Spec, observed: Observed) -> tuple[str, int] | No
     is_balanced = service["spec"]["type"] == "LoadBalancer"
     ingress = service.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
     balancers = [item.get("hostname") or item["ip"] for item in ingress]
-    hosts = [*spec.outside_hosts, *(balancers if is_balanced else observed.kube_node_addresses())]
+    given = [host for host in spec.outside_hosts if not host.startswith("*.")]
+    hosts = [*given, *(balancers if is_balanced else observed.kube_node_addresses())]
     return (hosts[0], port["port" if is_balanced else "nodePort"]) if hosts else None
 
 

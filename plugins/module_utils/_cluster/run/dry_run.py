@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lets the API server check what a plan creates and changes, before the first write. A dry run stores nothing. PRIVATE to the collection.
 
-Only node ports are checked later, when the Service is really created.
+Only the range of node ports is checked later, when the Service is really created.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
 from ..._kube.errors import KubeError
 from ..plan.step import AdoptStep, ObjectStep, RestartStep, VolumeStep
+from ..plan.volumes.resize import find_smallest_claim_size, ordinals_with_too_small_claims
 from ..spec import manifests, volume_manifests
 from ..spec.options import OPTIONS
 from ..state import quota
@@ -24,9 +25,11 @@ from ..state.look import list_objects_if_allowed
 from ..steps import helper_pods, objects, pod_dry_run
 from ..steps.pod_dry_run import NAME_SUFFIX
 from ..steps.rollout import statefulset
-from ..steps.volumes import directories
+from ..steps.volumes import directories, resize
 
 if t.TYPE_CHECKING:
+    from decimal import Decimal
+
     from ..._common.types import Object
     from ..context.context import Context
     from ..plan.plan import Plan
@@ -57,35 +60,110 @@ def refuse_plan_if_dry_run_fails(ctx: Context, plan: Plan) -> None:
             _refuse_object_if_dry_run_fails(ctx, partial(_build_backup_pod, ctx))
         if isinstance(step, VolumeStep) and step.created_by_pod:
             # This pod mounts a directory of its Kubernetes node, which some namespaces forbid.
-            _refuse_object_if_dry_run_fails(ctx, partial(_build_directory_pod, step))
+            _refuse_object_if_dry_run_fails(ctx, partial(_build_directory_pod, step.ordinal, step.node, step.directory))
         if _writes_pod_template(ctx, step):
             # Check a pod of the template as well. Otherwise an error would only show in events, when the controller
             # creates the pods.
             _refuse_object_if_dry_run_fails(ctx, partial(_build_database_pod, ctx))
             break  # later steps write the same template
-    _refuse_full_quota(ctx, plan)
+    _refuse_claims_that_cannot_grow(ctx, plan)
+    _refuse_cleanup_without_quota(ctx, plan)
+    refuse_full_quota(ctx, plan)
 
 
-def _refuse_full_quota(ctx: Context, plan: Plan) -> None:
-    """Raise a Refusal if a quota or a LimitRange would refuse some of the new pods or their claims."""
-    adds_pods = any(step.kind_properties.adds_node or step.creates_object("StatefulSet") for step in plan.steps)
+def refuse_full_quota(ctx: Context, plan: Plan) -> None:
+    """Raise a Refusal if a quota or a LimitRange would refuse some of the missing pods or their claims."""
     ordinals = [each for each in range(ctx.spec.replicas) if ctx.names.pod_name(each) not in ctx.observed.pods]
-    if not adds_pods or not ordinals:
+    if not any(map(_adds_pods, plan.steps)) or not ordinals:
         return
     new_claims = sum(ctx.observed.claim(ordinal) is None for ordinal in ordinals)
     if new_claims:
         _refuse_object_if_dry_run_fails(ctx, partial(_build_volume_claim, ctx))
     if ctx.observed.namespace is None:
         return
-    statefulset_spec = (ctx.observed.statefulset or _build_statefulset(ctx, ctx.spec))["spec"]
     pods = list(map(ctx.names.pod_name, ordinals))
-    pod_error = pod_dry_run.find_quota_error_by_dry_run(ctx, pods, statefulset_spec["template"])
+    if ctx.observed.statefulset is None or any(_writes_pod_template(ctx, step) for step in plan.steps):
+        all_pods = list(map(ctx.names.pod_name, range(ctx.spec.replicas)))
+        template = _build_statefulset(ctx, ctx.spec)["spec"]["template"]
+        pod_error = pod_dry_run.find_quota_error_by_dry_run(
+            ctx, all_pods if ctx.observed.statefulset else pods, template
+        )
+    else:
+        pod_error = pod_dry_run.find_quota_error_by_dry_run(ctx, pods, ctx.observed.statefulset["spec"]["template"])
+    needed = quota.quota_needed_for_new_pods(
+        len(pods), [_build_volume_claim(ctx, ctx.spec) for _claim in range(new_claims)]
+    )
+    for name, amount in _quota_needed_for_growth(ctx, plan).items():
+        needed[name] += amount
+    if quota_error := pod_error or _describe_exceeded_quota(ctx, needed):
+        remedy = "Raise the quota (kubectl describe quota), or request less for the cluster."
+        if ctx.observed.stopped_since:
+            remedy += " Playbook deploy gives a stopped cluster the requests of the inventory."
+        raise Refusal(f"{', '.join(pods)} could not be created: {quota_error}", "api_refused", remedy)
+
+
+def _refuse_cleanup_without_quota(ctx: Context, plan: Plan) -> None:
+    """Raise a Refusal if a quota has no room for the pod that erases or archives the data of a node that has left."""
+    step = next((step for step in plan.steps if step.kind_properties.removes_node), None)
+    if step is None or not (step.policy == "wipe" or (step.policy == "archive" and step.local)):
+        return
+    pod = _build_directory_pod(step.ordinal, ctx.observed.kube_node_of(step.pod) or "", ctx.spec.local_path, ctx.spec)
+    try:
+        _send_dry_run(ctx, pod)
+    except KubeError as error:
+        leaving = [live] if (live := ctx.observed.pods.get(step.pod)) else []
+        if not quota.has_quota_for_pods(error.message, 1, leaving):
+            cause = f"no pod could {step.policy} the data of {step.pod}: {_extract_error_cause(error)}"
+            remedy = f"Raise the quota (kubectl describe quota), or set {user_option_name('volumes')} to retain."
+            raise Refusal(cause, "api_refused", remedy) from error
+
+
+def _adds_pods(step: Step) -> bool:
+    return step.kind_properties.adds_node or step.kind_properties.wakes_pods or step.creates_object("StatefulSet")
+
+
+def _describe_exceeded_quota(ctx: Context, needed: t.Mapping[str, Decimal]) -> str:
     # Without this right, a full quota only shows later.
     quotas = list_objects_if_allowed(ctx.client, "ResourceQuota", ctx.names.namespace) or ()
-    needed = quota.quota_needed_for_new_pods(len(pods), statefulset_spec["volumeClaimTemplates"][:1] * new_claims)
-    if quota_error := pod_error or quota.describe_exceeded_quota(quotas, needed):
-        remedy = "Raise the quota (kubectl describe quota), or request less for the cluster."
-        raise Refusal(f"{', '.join(pods)} could not be created: {quota_error}", "api_refused", remedy)
+    return quota.describe_exceeded_quota(quotas, needed)
+
+
+def _quota_needed_for_growth(ctx: Context, plan: Plan) -> dict[str, Decimal]:
+    if not any(step.kind_properties.enlarges_claims for step in plan.steps):
+        return {}
+    claims = map(ctx.observed.claim, ordinals_with_too_small_claims(ctx.spec, ctx.observed))
+    return quota.quota_needed_for_larger_claims(filter(None, claims), ctx.spec.storage_size)
+
+
+def _refuse_claims_that_cannot_grow(ctx: Context, plan: Plan) -> None:
+    """Raise a Refusal if a quota, a LimitRange or the storage class does not allow the larger size."""
+    needed = _quota_needed_for_growth(ctx, plan)
+    if not needed:
+        return
+    cause = _describe_exceeded_quota(ctx, needed)
+    # A step for one pod replaces its claim. The step for all pods changes them.
+    if not cause and any(step.kind_properties.enlarges_claims and not step.pod for step in plan.steps):
+        cause = _find_expansion_error(ctx)
+    if cause:
+        size = find_smallest_claim_size(ctx.observed)
+        option = (
+            "storage_limit" if ctx.spec.storage_limit and "storage_size" not in ctx.spec.requested else "storage_size"
+        )
+        remedy = f"Remove this obstacle, or set {user_option_name(option)} to {size}."
+        raise Refusal(f"the volumes cannot grow to {ctx.spec.storage_size}: {cause}", "api_refused", remedy)
+
+
+def _find_expansion_error(ctx: Context) -> str:
+    """Request the larger size for the bound claims in dry runs. Return why the API server refuses one, or ""."""
+    for ordinal in ordinals_with_too_small_claims(ctx.spec, ctx.observed):
+        try:
+            if (ctx.observed.claim(ordinal) or {})["spec"].get("volumeName"):
+                resize.request_larger_size(ctx, ordinal, dry_run=True)
+        except KubeError as error:
+            if error.status not in (403, 422):
+                raise
+            return _extract_error_cause(error)
+    return ""
 
 
 def _build_object_written_by_step(ctx: Context, step: Step, spec: Spec) -> Object | None:
@@ -129,12 +207,13 @@ def _build_volume_claim(ctx: Context, spec: Spec) -> Object:
     """Return the PersistentVolumeClaim that the StatefulSet controller would create for a pod."""
     template = _build_statefulset(ctx, spec)["spec"]["volumeClaimTemplates"][0]
     meta = {**template["metadata"], "name": template["metadata"]["name"] + NAME_SUFFIX, "namespace": spec.namespace}
-    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": template["spec"]}
+    body = {**template["spec"], "resources": {"requests": {"storage": spec.storage_size}}}
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": body}
 
 
-def _build_directory_pod(step: VolumeStep, spec: Spec) -> Object:
+def _build_directory_pod(ordinal: int, node: str, directory: str, spec: Spec) -> Object:
     """Return the pod that creates a volume's directory, renamed so that it cannot collide with a leftover pod."""
-    pod = directories.build_directory_pod(spec, step.ordinal, step.node, step.directory, "make")
+    pod = directories.build_directory_pod(spec, ordinal, node, directory, "make")
     return {**pod, "metadata": {**pod["metadata"], "name": pod["metadata"]["name"] + NAME_SUFFIX}}
 
 

@@ -17,15 +17,17 @@ from ..._kube.errors import fallback_if_forbidden
 from ..context.gate_checks import refuse_failed_gates
 from ..gates import remove as removal
 from ..gates.gate import mark_waived_gates
-from ..plan import kept_options, new_cluster, restart_batches, rollout
+from ..plan import kept_options, login_secrets, new_cluster, restart_batches, rollout
 from ..plan import objects as objects_of
 from ..plan.cluster import plan_cluster
 from ..plan.follow_up import add_follow_up_steps
 from ..plan.plan import END_PAUSE_REMEDY
 from ..plan.remove import plan_removal
+from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
 from ..plan.volumes import growth, make, resize
 from ..state.dns import COREDNS_CONFIGMAP
+from ..state.login_secrets import LoginSecrets, read_login_secrets
 from ..state.look import list_objects_if_allowed
 from ..state.no_cluster import build_missing_cluster_error, warn_of_same_name_in_other_namespace
 from ..state.streams import read_streams_if_possible
@@ -34,6 +36,7 @@ from ..steps.actions import evaluate_step_gates
 from ..steps.remove import check_deletion_protection, check_no_backup_runs
 from ..steps.rollout import release_gates, upgrade_warnings
 from . import backup_claim, dry_run, missing_rights, storage_class
+from .login_secrets import mark_undeletable_as_denied, refuse_unwritable_login_secrets
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -65,6 +68,7 @@ def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *,
             lambda: list_objects_if_allowed(client, "Node"),
         )
         spec = new_cluster.detect_cluster_domain(spec, lambda: _read_coredns_config(client))
+    spec = new_cluster.take_options_from_local_volumes(spec, observed)
     if spec.storage == "local" and observed.volumes_denied:
         raise Refusal(
             f"{observed.volumes_denied}. Local volumes need this right",
@@ -102,6 +106,15 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
             ctx.observed = replace(
                 ctx.observed, journal=rollout.update_held_version_in_journal(ctx.observed.journal, held_version)
             )
+    warnings = []
+    if ctx.call.check and ctx.spec.defer and ctx.observed.namespace is None and not ctx.spec.create_namespace:
+        warnings.append(
+            f"there is no namespace {ctx.spec.namespace}. A real run needs an earlier role that creates it."
+        )
+        ctx.spec = replace(ctx.spec, values={**ctx.spec.values, "create_namespace": True})
+    logins = LoginSecrets() if volumes_only else read_login_secrets(client, ctx.spec, ctx.observed)
+    # If the run changes anything, the journal also learns of Secrets that it does not list, such as an earlier release's.
+    ctx.observed = replace(ctx.observed, journal=logins.record_in(ctx.observed.journal))
     spec, observed, creates_cluster = ctx.spec, ctx.observed, is_new_cluster(ctx.observed)
     make.refuse_switch_to_local_storage(spec, observed)
     if observed.namespace is not None and not is_namespace_usable(observed.namespace):
@@ -119,6 +132,9 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         and observed.nodes is not None
         and bool(rollout.list_outdated_pods(spec, observed))
     )
+    sql_changes, users = ([], ()) if volumes_only else sql_objects.plan_sql_objects(ctx, logins)
+    login_steps = login_secrets.plan_login_secrets(spec, observed, logins, users)
+    logins = mark_undeletable_as_denied(ctx, logins, [step.subject for step in login_steps if not step.desired])
     plan = plan_cluster(
         spec,
         observed,
@@ -126,11 +142,13 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         kube_nodes=nodes,
         can_expand_volumes=can_expand,
         volumes_only=volumes_only,
-        sql_changes=() if volumes_only else sql_objects.list_sql_changes(ctx),
+        sql_changes=sql_changes,
+        login_steps=[step for step in login_steps if step.subject not in logins.denied],
         program_version=packing.hash_collection_code() if spec.backup_schedule else "",
         health=ctx.read_health() if needs_ranges else None,
     )
-    warnings = [*plan.warnings]
+    login_secrets.refuse_ca_switch_with_outdated_logins(observed, logins, plan.steps)
+    warnings += [*plan.warnings, *login_secrets.warn_of_denied_login_secrets(logins)]
     if volumes_only:
         plan = _keep_only_volume_steps(spec, plan)
     else:
@@ -154,10 +172,21 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         if observed.namespace is not None:
             missing_rights.refuse_missing_rights(client, plan, spec.namespace)
         refuse_foreign_objects(ctx, plan)
+        refuse_unwritable_login_secrets(ctx, plan, logins)
         storage_class.refuse_missing_storage_class(ctx, plan)
         backup_claim.refuse_missing_backup_claim(ctx, plan)
         dry_run.refuse_plan_if_dry_run_fails(ctx, plan)
     return evaluate_gates_of_first_gated_step(ctx, plan)
+
+
+def plan_while_stopped(ctx: Context, *, is_first: bool) -> Plan:
+    """Return the plan that changes the pod template of a stopped cluster. Raise TaskError if it needs no other one."""
+    plan = validate_plan_and_add_gates(
+        ctx, plan_change_of_stopped_cluster(ctx.spec, ctx.observed, ctx.profile), is_first=is_first
+    )
+    if is_first:
+        dry_run.refuse_plan_if_dry_run_fails(ctx, plan)
+    return plan
 
 
 def plan_follow_up(ctx: Context, plan: Plan, *, repairs_streams: bool = False) -> Plan:
@@ -205,7 +234,11 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
         if spec.storage == "dynamic" and spec.volumes == "delete"
         else []
     )
-    plan = plan_removal(spec, observed, volumes_only=volumes_only, has_lock=has_lock, erased_claims=erased_claims)
+    logins = LoginSecrets() if volumes_only else read_login_secrets(ctx.client, spec, observed)
+    logins = mark_undeletable_as_denied(ctx, logins, logins.own)
+    plan = plan_removal(
+        spec, observed, volumes_only=volumes_only, has_lock=has_lock, erased_claims=erased_claims, logins=logins.own
+    )
     if not plan.steps:
         return plan
     if spec.volumes in ("archive", "wipe") and observed.volumes and not is_namespace_usable(observed.namespace):
@@ -232,6 +265,7 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
         missing_rights.refuse_missing_rights(
             ctx.client, plan, spec.namespace, missing_rights.SECRET_REMOVAL_RIGHTS if needs_secret_rights else ()
         )
+        warnings += login_secrets.warn_of_denied_login_secrets(logins)
         if erased_claims:
             remedy = f"To keep it, use {user_option_name('volumes')}=retain"
             warnings.append(f"the data of {', '.join(erased_claims)} is erased by its storage class. {remedy}")

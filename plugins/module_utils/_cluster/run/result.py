@@ -52,6 +52,7 @@ def build_run_result(
     counts = {key: handover.requests.get(key, 0) + count for key, count in ctx.client.counts.items()}
     seconds = round(time.time() - handover.began, 1)
     unfinished = f"; the time ran out during {current_step.id}. Run again to continue." if current_step else ""
+    remaining = format_step_summary(handover.first["remaining"]) if ctx.spec.defer else ""
     return {
         **handover.first,
         "warnings": list(dict.fromkeys((*handover.first["warnings"], *plan.warnings))),  # some are known only later
@@ -64,7 +65,7 @@ def build_run_result(
         "progress": handover.lines,
         "figures": ctx.measurements,
         "did": summary,
-        "msg": f"{ctx.spec.name}: {summary}{unfinished}",
+        "msg": f"{ctx.spec.name}: {summary}{unfinished}" + (f"; remaining: {remaining}" if remaining else ""),
         "cluster": summarize_cluster(ctx, range_state),
         "sql_shell": format_sql_shell_command(ctx) if ctx.observed.initialized else None,
         "server": ctx.client.server,

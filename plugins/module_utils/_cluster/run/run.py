@@ -26,6 +26,7 @@ from ..._engine.release_pairs import parse_release_in_tag
 from ..context.context import POLL_SECONDS, CallTimeOver, Context
 from ..context.empty_stores import list_pods_without_data
 from ..plan import kept_options
+from ..plan.deferred import build_result_without_cluster
 from ..plan.rollout import list_outdated_pods, restart_id_to_continue
 from ..plan.step import PullImageStep, RestartStep
 from ..plan.step_kinds import kind_of_step
@@ -76,6 +77,8 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
             result = task.add_own_return_values(ctx, outcome)
             return result
     except TaskError as error:
+        if call.check and error.reason == "no_cluster" and task.requested.get("defer"):
+            return build_result_without_cluster(task.names.name, task.names.namespace)
         if handover.changed:
             error.facts["changed"] = True
         if handover.first:
@@ -106,7 +109,7 @@ def _prepare_context_with_retries(task: Task, client: Client, call: ModuleCall) 
 
 def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall) -> Context:
     """Read the cluster, determine the options for this run, and return the context."""
-    requested = task.requested
+    requested = {"operations": ("remove",), **task.requested} if task.is_removal else task.requested
     # A new cluster may get dynamic storage. Then the account need not have the right to read PersistentVolumes.
     may_choose_storage = "storage" not in requested and not task.is_removal
     needs_volumes = None if may_choose_storage else requested.get("storage") != "dynamic"
@@ -123,8 +126,6 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     if continued_restart_id:
         requested = {**requested, "restart_id": continued_restart_id}
     spec = resolve_spec(requested, remembered, task.required_options)
-    if task.is_removal and "operations" not in requested:
-        spec = replace(spec, values={**spec.values, "operations": ("remove",)})
     rollback_cause = rollback.find_rollback_to_continue(spec, observed, call.run_id) if task.continues_rollback else {}
     if rollback_cause:
         spec = rollback.build_spec_for_rollback(spec, observed.journal)
@@ -148,7 +149,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
             raise sleep.build_stopped_refusal(ctx.observed)
         ctx.observed = look.read_database_nodes(ctx.engine, ctx.observed)
         ctx.observed = replace(ctx.observed, emptied=list_pods_without_data(ctx))
-    if task.grows_volumes:
+    if task.grows_volumes and not ctx.observed.stopped_since:
         ctx.spec, ctx.growth_warnings = increase_storage_size_if_nearly_full(ctx)
     return ctx
 

@@ -67,7 +67,8 @@ def _parse_host(option: Option, value: str) -> str:
     if "." not in name or re.search(r"[:/]", name):
         remedy = "Write it without a port, such as db.example.com or 203.0.113.7"
         raise ValueError(f"{value!r} is not a full host name or IP address. {remedy}")
-    return _parse_dns_name(option, name)
+    _parse_dns_name(option, name.removeprefix("*.") if name.count(".") > 1 else name)
+    return name
 
 
 def _parse_pem(_option: Option, value: t.Any) -> str:

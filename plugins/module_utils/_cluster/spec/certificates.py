@@ -8,6 +8,7 @@ issued them. The pods copy these files, and the collection connects with them.
 
 from __future__ import annotations
 
+import re
 import typing as t
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -56,6 +57,15 @@ def list_certificate_names_and_ips(spec: Spec) -> tuple[list[str], list[str]]:
     outside_dns = [host for host in spec.outside_hosts if host not in outside_ips]
     host_names = [f"*.{names.service_dns_name(names.name)}", "localhost", *public_names, *outside_dns]
     return host_names, ["127.0.0.1", "::1", *outside_ips]
+
+
+def list_surplus_outside_hosts(spec: Spec, certificate: str) -> list[str]:
+    """Return the names and addresses from outside Kubernetes that a nodes' certificate has, but should not have."""
+    dns, ips = list_certificate_names_and_ips(spec)
+    surplus = [name for name in parse_certificates(certificate)[0].names if name not in (*dns, *ips)]
+    # Certificates of earlier releases and of adopted clusters have more names inside Kubernetes.
+    inside = rf"[^.:]+|.*\.({spec.name}|{spec.namespace})|.*\.{spec.namespace}\.svc(\..*)?"
+    return [name for name in surplus if not re.fullmatch(inside, name)]
 
 
 def issue_leaf_certificates(spec: Spec, ca: CertificateAndKey, now: datetime) -> dict[str, str]:

@@ -51,6 +51,22 @@ def find_differing_paths(first: t.Any, second: t.Any) -> set[str]:
     return set(find_differences(first, second)) | set(find_differences(second, first))
 
 
+def mark_removed_fields(desired: t.Any, earlier: t.Any) -> t.Any:
+    """Return C(desired) with the value None for each field that only C(earlier) has, so that it counts as a difference."""
+    if isinstance(desired, dict) and isinstance(earlier, dict):
+        kept = {name: mark_removed_fields(value, earlier.get(name)) for name, value in desired.items()}
+        return dict.fromkeys(earlier) | kept
+    if isinstance(desired, list) and isinstance(earlier, list) and len(desired) == len(earlier):
+        return list(map(mark_removed_fields, desired, earlier))
+    return desired
+
+
+def _drop_removed_fields(value: t.Any) -> t.Any:
+    if isinstance(value, dict):
+        return {name: _drop_removed_fields(item) for name, item in value.items() if item is not None}
+    return list(map(_drop_removed_fields, value)) if isinstance(value, list) else value
+
+
 def build_merge_patch(desired: Object, live: Object) -> dict[str, t.Any]:
     """Return the merge patch that changes the existing object to the desired one.
 
@@ -69,7 +85,7 @@ def _build_patch_recursively(desired: Object, live: Object) -> dict[str, t.Any]:
             extra_keys = [key for key in live[name] if key not in value and name in _COMPARED_COMPLETELY]
             patch[name] = _build_patch_recursively(value, live[name]) | dict.fromkeys(extra_keys)
         else:
-            patch[name] = value
+            patch[name] = _drop_removed_fields(value)  # it replaces the whole value
     return patch
 
 

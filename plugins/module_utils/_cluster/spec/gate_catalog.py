@@ -26,37 +26,37 @@ class GateRule:
 GATE_RULES = (
     GateRule(
         "engine_answers",
-        "scale in, upgrade, replace, drain, finalise",
+        "scale in, upgrade, replace, drain, stop, finalise",
         "a database node answers the command `node status`",
         "without an answer no other gate can be checked",
         figures=True,  # if pods are ready, the database is only busy
     ),
     GateRule(
         "nodes_live",
-        "scale in, upgrade, drain, finalise",
+        "scale in, upgrade, drain, stop, finalise",
         "the database reports every node of the cluster as live and available",
     ),
     GateRule(
         "nodes_settled",
-        "scale in, upgrade, drain, finalise",
+        "scale in, upgrade, drain, stop, finalise",
         "no other database node is joining, leaving or upgrading",
         mends=True,
     ),
     GateRule(
         "ranges_unavailable",
-        "scale in, upgrade, replace, drain, finalise",
+        "scale in, upgrade, replace, drain, stop, finalise",
         "every range has a majority of live replicas",
         "data could be lost",
     ),
     GateRule(
         "ranges_underreplicated",
-        "scale in, upgrade, drain",
+        "scale in, upgrade, drain, stop",
         "every range has as many live replicas as it should have",
         mends=True,
     ),
     GateRule(
         "ranges_steady",
-        "scale in, upgrade, drain",
+        "scale in, upgrade, drain, stop",
         "all ranges are whole in two checks 15 s apart, with no restart between them (the database notices a dead node only after some seconds)",
         mends=True,
     ),
@@ -82,7 +82,7 @@ GATE_RULES = (
     ),
     GateRule(
         "jobs_running",
-        "scale in, upgrade, drain, remove",
+        "scale in, upgrade, drain, stop, remove",
         "the database runs no schema change, import, restore, backup or rebalancing of a table",
         mends=True,
     ),

@@ -94,6 +94,7 @@ class OptionTypes:
         zones: t.Sequence[t.Any] | None
         streams: t.Sequence[t.Any] | None
         operations: tuple[str, ...]
+        defer: bool
         confirm: str | None
         forget: tuple[str, ...]
         strict: bool

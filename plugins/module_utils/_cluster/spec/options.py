@@ -437,7 +437,7 @@ OPTIONS: tuple[Option, ...] = (
         "outside_hosts",
         "hosts",
         "Names and IP addresses under which clients outside Kubernetes reach the cluster. On a secure cluster, the nodes' certificates get these "
-        "names without a restart, so that clients can check the server.",
+        "names without a restart, so that clients can check the server. A name may begin with C(*.).",
         default=(),
         scope="object",
     ),
@@ -580,6 +580,14 @@ OPTIONS: tuple[Option, ...] = (
         "V(finalize) raises the cluster version when every node runs the new release. This cannot be undone, so it is not allowed by default.",
         default=tuple(name for name in OPERATIONS if name not in ("finalize", "remove")),
         choices=OPERATIONS,
+    ),
+    _build_option(
+        "defer",
+        "bool",
+        "Return changes that O(operations) does not allow as RV(ignore:remaining), instead of refusing the run. In check mode, a missing cluster or "
+        "namespace is then only a warning, because an earlier task may create it.",
+        "The roles C(statefulset), C(init), C(scale) and C(upgrade) set it, so that they can follow each other in one play.",
+        default=False,
     ),
     _build_option(
         "confirm",

@@ -40,6 +40,8 @@ class Spec(OptionTypes):
     values: Options = field(hash=False)  # every option's value in force
     # Options of a new cluster that were derived from the Kubernetes cluster, with the reasons.
     decided: t.Mapping[str, str] = field(default_factory=dict, hash=False)
+    # Operations that the option C(defer) leaves to another run, each with the change that the user has asked for.
+    deferred: t.Mapping[str, str] = field(default_factory=dict, hash=False)
 
     if not t.TYPE_CHECKING:
 
@@ -71,6 +73,12 @@ class Spec(OptionTypes):
         """Return a copy of the spec with an option that the collection chose itself, and the explanation for it."""
         values = {**self.values, option: value, **dependent_options}
         return replace(self, values=values, decided={**self.decided, option: explanation})
+
+    def with_options_in_force(self, names: t.Collection[str], remembered: Options) -> Spec:
+        """Return a copy of the spec in which these options count as not given."""
+        in_force = resolve_spec({}, remembered).values
+        values = {**self.values, **{name: in_force[name] for name in names}}
+        return replace(self, values=values, requested=self.requested.difference(names))
 
     def options_to_record(self) -> dict[str, t.Any]:
         """Return the options to save in the StatefulSet's annotation, so that later runs remember them.
@@ -113,8 +121,7 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
         if BY_NAME[name].kind != "quantity" or not quantities.is_same_quantity(value, (remembered or {}).get(name))
     }
     _refuse_invalid_sizes(requested, changed, requested.get("storage_limit") or values["storage_limit"])
-    if not {"cpu", "memory"}.isdisjoint(requested):
-        values["resources"] = None  # it would override them
+    values.update(dict.fromkeys(_list_options_without_meaning(requested, values)))
     values.update(changed)
     if requested.get("env"):
         values["env"] = escape_environment_variables(requested["env"], (remembered or {}).get("env") or {})
@@ -125,6 +132,16 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
     if values["storage"] == "local" and values["storage_class"] is None:
         values["storage_class"] = LOCAL_CLASS
     return Spec(frozenset(requested) | forgotten, values)
+
+
+def _list_options_without_meaning(requested: Options, in_force: Options) -> t.Iterator[str]:
+    """Yield the options whose earlier value does not stay, because the requested ones take its meaning away."""
+    if "cpu" in requested or "memory" in requested:
+        yield "resources"  # it would override them
+    if requested.get("service_type", in_force["service_type"]) == "ClusterIP":
+        yield "sql_node_port"
+    if {requested.get("outside"), in_force["outside"]} == {"nodeport", "loadbalancer"}:
+        yield "outside_port"  # a node port is not the port of a load balancer
 
 
 def _refuse_missing_required_options(requested: Options, required: t.Collection[str] | None) -> None:

@@ -4,14 +4,20 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
 
-from .names import CLUSTER_ID, KEPT_BY_ARGO, NAMESPACE, NODE, WIPING, Names, drop_empty_fields
+from ..._common.stored_format import parse_json_dict
+from .names import CLUSTER_ID, KEPT_BY_ARGO, NAMESPACE, NODE, OPTIONS, WIPING, Names, annotations_of, drop_empty_fields
+from .options import BY_NAME
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
     from .names import Manifest
     from .spec import Spec
+
+# The options of a volume that its fields do not show. A cluster that is created on the volume takes them over.
+_UNSEEN_OPTIONS = ("local_nodes", "local_pv_prepare")
 
 
 def build_claim_from_template(statefulset: Object, names: Names, name: str) -> Manifest:
@@ -41,6 +47,8 @@ def build_local_volume(
     """
     names = spec.names
     own_annotations = drop_empty_fields(**{CLUSTER_ID: cluster_id, NODE: node if hostname not in (None, node) else ""})
+    if options := {name: spec.values[name] for name in _UNSEEN_OPTIONS if spec.values[name] != BY_NAME[name].default}:
+        own_annotations[OPTIONS] = json.dumps(options, sort_keys=True)
     on_node = {"key": "kubernetes.io/hostname", "operator": "In", "values": [hostname or node]}
     return {
         "apiVersion": "v1",
@@ -66,6 +74,18 @@ def build_local_volume(
             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [on_node]}]}},
         },
     }
+
+
+def read_options_of_local_volume(volume: Object) -> dict[str, t.Any]:
+    """Return the options with which a local volume was made."""
+    body, noted = volume["spec"], parse_json_dict(annotations_of(volume).get(OPTIONS))
+    parent, _slash, name = body.get("local", {}).get("path", "").rpartition("/")
+    return drop_empty_fields(
+        storage_size=body["capacity"]["storage"],
+        storage_class=body.get("storageClassName"),
+        local_path=parent if name == volume["metadata"]["name"] else "",  # a volume made by hand has its own place
+        **{name: noted.get(name) for name in _UNSEEN_OPTIONS},
+    )
 
 
 def build_claim_for_wiping_volume(names: Names, ordinal: int, volume: Object, since: str) -> Manifest:

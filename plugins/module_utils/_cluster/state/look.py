@@ -84,7 +84,9 @@ def read_cluster_objects(
         objects["StatefulSet"][names.name] = {**journal.recreate, "status": {"observedGeneration": -1}}
     observed = Observed(names, namespace, objects, journal, requested.get("sql_port") or 26257)
     if namespace is not None:
-        observed = _read_and_add_secrets(client, observed, names.app)
+        # An insecure cluster may have kept passwords. They only matter if users change, or for its removal.
+        needs_passwords = requested.get("users") or "remove" in requested.get("operations", ())
+        observed = _read_and_add_secrets(client, observed, names.app, *([names.users] if needs_passwords else ()))
     options = observed.options_in_force or observed.options_of_unfinished_removal
     if needs_volumes is not False:
         try:

@@ -236,6 +236,11 @@ class Observed:
         """Whether the cluster was ever initialised. A ready pod proves it, but a pod that is not ready proves nothing."""
         return bool(self.journal.initialized or self.cluster_id or self.nodes or self.ready_pods)
 
+    @property
+    def is_silent(self) -> bool:
+        """Whether the cluster has a database, but none of its nodes has answered."""
+        return self.initialized and self.nodes is None
+
     def expected_pods(self) -> list[str]:
         """Return the names of the pods that the cluster should have, or had before it was stopped."""
         return [self.names.pod_name(ordinal) for ordinal in range(self.replicas)]

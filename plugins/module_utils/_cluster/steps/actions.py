@@ -25,7 +25,8 @@ class StepFiles:
 
     from . import (  # noqa: I001
         adopt, backup_schedule, cert_manager, certificates, close, decommission, durability, health, initialize,
-        maintenance, node_port, objects, remove, replace, scale, security, sleep, spread, sql_objects, streams,
+        login_secrets, maintenance, node_port, objects, remove, replace, scale, security, sleep, spread, sql_objects,
+        streams,
     )  # fmt: skip
     from .rollout import cluster_version, pre_pull, release_gates, restart, restart_gates
     from .volumes import claims, identity, lost_volumes, make, old_stores, resize

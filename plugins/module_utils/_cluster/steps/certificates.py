@@ -21,6 +21,7 @@ from ..spec import certificates, manifests
 from ..spec.certificates import APP_USER, CA, Files
 from ..spec.names import CERTIFIED
 from ..state import pods, verdict
+from . import login_secrets
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -42,6 +43,7 @@ def apply_certificate_phase(ctx: Context, step: CertificateStep) -> None:
     if faults:
         cause = f"{ctx.spec.name} could not use the certificates: {' '.join(fault.text for fault in faults)}"
         raise TaskError(f"{cause} No pod has received them.", "certificates_invalid", resumable=False)
+    login_secrets.give_ca_to_login_secrets(ctx, files[CA])
     if files != current_files:
         ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.certificates, files))
         # Applications need the new CA before any node uses a certificate that this CA has signed.

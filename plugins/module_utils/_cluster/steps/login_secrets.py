@@ -1,75 +1,65 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Secrets with the login data of declared users. Programs read them in the cluster's namespace or in their own. PRIVATE to the collection."""
+"""Writes and deletes the Secrets with which programs log in as declared users. PRIVATE to the collection."""
 
 from __future__ import annotations
 
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import InputError, Refusal
-from ..._sql.objects.change import Change
-from ..spec import diff, manifests
+from ..._kube.errors import suppress_http_status
+from ..._kube.secrets import decode_secret, encode_secret
+from ..plan.login_secrets import plan_login_secrets
+from ..spec import diff
 from ..spec.certificates import CA
-from ..spec.names import MANAGED_BY, MANAGER, OPENS, annotations_of
+from ..spec.login_secrets import split_address
+from ..state.login_secrets import LoginSecrets, read_login_secrets
+from . import sql_objects
+from .objects import delete_object_by_uid
 
 if t.TYPE_CHECKING:
-    from ..._sql.objects.declared import DeclaredObjects
-    from ..._sql.objects.users import User
+    from ..._common.types import Object
     from ..context.context import Context
-    from ..spec.names import Manifest
+    from ..plan.step import Step
 
 
-def list_login_secret_changes(ctx: Context, declared: DeclaredObjects) -> list[Change]:
-    """Return an entry for the plan for each user's login Secret that is missing or outdated."""
-    changes = []
-    for user, name, before_and_after in _list_outdated_secrets(ctx, declared):
-        title = f"Secret {name} with the login data of user {user.name}"
-        changes.append(Change(f"user/{user.name}/secret", title, "", diff={f"Secret/{name}": before_and_after}))
-    return changes
+def _read(ctx: Context) -> LoginSecrets:
+    return read_login_secrets(ctx.client, ctx.spec, ctx.observed)
 
 
-def update_login_secrets(ctx: Context, declared: DeclaredObjects) -> None:
-    """Create or update the users' login Secrets that are missing or outdated."""
-    for user, secret_name, _before_and_after in _list_outdated_secrets(ctx, declared):
-        ctx.client.apply(_build_login_secret(ctx, user))
-        ctx.report_progress(f"wrote the login data of user {user.name} to Secret {secret_name}")
+def update_login_secrets(ctx: Context, _steps: t.Sequence[Step]) -> None:
+    """Bring all Secrets up to date. Plan again first, because earlier steps have chosen passwords and certificates."""
+    found = _read(ctx)
+    for step in plan_login_secrets(ctx.spec, ctx.observed, found, sql_objects.read_users_with_passwords(ctx, found)):
+        ctx.raise_if_lock_lost()
+        if step.desired and step.live:
+            namespace, name = split_address(step.subject)
+            ctx.client.patch(
+                "Secret", name, namespace, diff.build_merge_patch({"data": step.desired["data"]}, step.live)
+            )
+        elif step.desired:
+            # The journal comes first, so that no Secret exists of which it does not know.
+            logins = {**ctx.observed.journal.logins, step.subject: decode_secret(step.desired)["user"]}
+            ctx.write_journal(replace(ctx.observed.journal, logins=logins))
+            ctx.client.apply(dict(step.desired))
+        if step.desired:
+            ctx.report_progress(f"wrote {step.title} to Secret {step.subject}")
+        elif step.live:
+            _delete_if_allowed(ctx, step.subject, step.live)
 
 
-def _list_outdated_secrets(
-    ctx: Context, declared: DeclaredObjects
-) -> t.Iterator[tuple[User, str, tuple[str | None, str]]]:
-    """Yield (user, NAMESPACE/NAME of the Secret, texts for the diff) for each login Secret that is missing or outdated.
-
-    Raise Refusal if a Secret of that name exists, but was not made for this cluster.
-    """
-    for user in declared.users:
-        if not (user.present and user.secret):
-            continue
-        secret = _build_login_secret(ctx, user)
-        namespace, name = secret["metadata"]["namespace"], secret["metadata"]["name"]
-        live = ctx.client.get("Secret", name, namespace) if ctx.observed.namespace is not None else None
-        if live is None:
-            yield user, f"{namespace}/{name}", (None, "created")
-        elif annotations_of(live).get(OPENS) != secret["metadata"]["annotations"][OPENS]:
-            cause = f"Secret {namespace}/{name} for user {user.name} exists, but does not belong to {ctx.names.name}"
-            raise Refusal(cause, "foreign_object", "Choose another name, or delete that Secret.", resumable=False)
-        elif diff.find_differences({"data": secret["data"]}, live):
-            yield user, f"{namespace}/{name}", ("(not shown)", "(hidden, changed)")
+def give_ca_to_login_secrets(ctx: Context, ca: str) -> None:
+    for address in _read(ctx).list_with_other_ca(ca):
+        namespace, name = split_address(address)
+        ctx.client.patch("Secret", name, namespace, {"data": encode_secret({CA: ca})})
 
 
-def _build_login_secret(ctx: Context, user: User) -> Manifest:
-    """Return the Secret with the user's connection data. Raise InputError if the password is not known."""
-    namespace, name = user.secret or ("", "")
-    if ctx.spec.is_secure and not user.password:
-        cause = f"user {user.name} exists, and its login Secret needs its password; give password or password_secret"
-        raise InputError("users", cause)
-    app_connection = manifests.build_app_connection(ctx.spec)
-    connection = replace(app_connection, user=user.name, password=user.password or "", dbname=user.database)
-    ca = ctx.get_certificate_files().get(CA) if ctx.spec.is_secure else None
-    secret = manifests.build_secret(ctx.spec, name, connection.secret_entries() | ({"ca.crt": ca} if ca else {}))
-    secret["metadata"].setdefault("annotations", {})[OPENS] = f"{ctx.names.namespace}/{ctx.names.name}"
-    if namespace and namespace != ctx.names.namespace:
-        # With the cluster's labels, a cluster of the same name in that namespace would take the Secret for its own.
-        secret["metadata"].update(namespace=namespace, labels={MANAGED_BY: MANAGER})
-    return secret
+def delete_login_secrets(ctx: Context, _step: Step) -> None:
+    for address, secret in _read(ctx).own.items():
+        _delete_if_allowed(ctx, address, secret)
+
+
+def _delete_if_allowed(ctx: Context, address: str, secret: Object) -> None:
+    with suppress_http_status(403):  # the plan has warned of it
+        delete_object_by_uid(ctx, secret)
+        ctx.report_progress(f"deleted Secret {address}")

@@ -29,7 +29,7 @@ from ..state.pods import describe_pod_stuck_terminating
 from ..state.scheduling import GONE, NOT_READY, is_kube_node_ready
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import ordinals_of
-from . import durability
+from . import durability, login_secrets
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
 from .volumes import old_stores
@@ -255,6 +255,7 @@ def delete_namespace_if_empty(ctx: Context, step: Step) -> None:
 DELETE_FUNCTIONS: t.Mapping[str, t.Callable[[Context, Step], None]] = {
     "statefulset": delete_statefulset,
     "pods": delete_pods_and_wait,
+    "logins": login_secrets.delete_login_secrets,
     "objects": delete_remaining_objects,
     "claims": delete_or_keep_claims,
     "volumes": delete_unclaimed_volumes,

@@ -26,6 +26,7 @@ from ..gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
 from ..spec.names import STOPPED
 from ..state import pods, sleep, verdict
 from . import durability, health
+from .objects import record_image_if_webhook_rewrote_it
 from .remove import check_no_backup_runs
 from .rollout import restart_gates, statefulset
 from .wait_for_replicas import wait_for_replicas
@@ -53,6 +54,7 @@ def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:
         # A run that was killed before it had set the number of replicas has restarted pods.
         cause = "An interrupted stop has restarted the pods, and not all of them serve yet. Wait until they do."
         return [Gate("engine_answers", UNKNOWN, "yes", False, cause)]
+    gates = disruption.fold_gates_of_down_nodes(ctx.observed, gates)
     backup = check_no_backup_runs(ctx)
     if not backup.holds:
         gates = [backup if gate.name == backup.name else gate for gate in gates]
@@ -96,6 +98,14 @@ def _check_all_pods_ended(ctx: Context) -> verdict.Verdict:
             )
     overdue = pods.describe_pod_stuck_terminating(left.values(), time.time())
     return verdict.Verdict(False, overdue or f"{pluralize(len(left), 'pod')} still stopping") if left else verdict.DONE
+
+
+def write_template(ctx: Context, _step: RestartStep) -> None:
+    """Write the pod template of a stopped cluster, for all pods that start later."""
+    desired = statefulset.build_updated_statefulset(ctx)
+    desired["spec"].update(replicas=0, updateStrategy=statefulset.build_rolling_strategy(0))
+    record_image_if_webhook_rewrote_it(ctx, ctx.client.apply(desired))
+    ctx.refresh_objects()
 
 
 def gates_before_start(ctx: Context, step: Step) -> list[Gate]:

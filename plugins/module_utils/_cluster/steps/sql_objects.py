@@ -18,7 +18,7 @@ from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..._sql.errors import SqlError
 from ..._sql.login import open_admin_session
 from ..._sql.objects import declared, password_hashes, streams, users
-from ..._sql.objects.change import refuse_unconfirmed_deletion
+from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
 from ..._sql.pods import list_database_pods
 from ..._sql.psycopg_session import import_psycopg
 from ..._sql.table_names import list_table_names
@@ -26,37 +26,61 @@ from ..plan.maintenance import STORE_DEAD_SETTING
 from ..plan.step_kinds import STEP_KINDS, kind_of_step
 from ..spec import manifests
 from ..spec.certificates import APP_USER
-from . import login_secrets
+from ..state.login_secrets import LoginSecrets, read_login_secrets
 from .streams import wait_until_tables_are_readable
 
 if t.TYPE_CHECKING:
-    from ..._sql.objects.change import Change, RunQuery
+    from ..._sql.objects.change import RunQuery
     from ..context.context import Context
     from ..plan.step import Step
 
 
-def list_sql_changes(ctx: Context) -> list[Change]:
-    """Return the changes that bring the SQL objects to their declared state. A new cluster needs all of them.
+def plan_sql_objects(ctx: Context, logins: LoginSecrets) -> tuple[list[Change], t.Sequence[users.User]]:
+    """Return the changes that bring the SQL objects to their declared state, and the users with their passwords.
 
-    If the cluster does not answer, return []. Raise Refusal if there are changes, but psycopg is missing.
+    If the database does not answer, one change stands for all. Raise Refusal if psycopg is needed but missing.
     """
     desired = declared.parse_declared_objects(ctx.spec.values)
-    if desired == declared.DeclaredObjects() or (ctx.observed.initialized and ctx.observed.nodes is None):
-        return []
-    changes, desired, _new_passwords = _plan_changes(ctx, _build_cached_query_function(ctx))
+    if desired == declared.DeclaredObjects() and not _list_logins_without_password(ctx, logins):
+        return [], ()
+    if ctx.observed.is_silent:
+        changes = [Change("declared", "users, databases and other objects, as soon as the database answers", "")]
+    else:
+        changes, desired, _new_passwords = _plan_changes(ctx, _build_cached_query_function(ctx), logins)
     if changes:
         try:
             import_psycopg()
         except SqlError as error:
             cause = f"psycopg is missing, which is needed for users, databases, grants, settings and zones: {error}"
             raise Refusal(cause, error.reason, resumable=False) from error
-    return [*changes, *login_secrets.list_login_secret_changes(ctx, desired)]
+    return changes, desired.users
+
+
+def read_users_with_passwords(ctx: Context, logins: LoginSecrets) -> t.Sequence[users.User]:
+    """Return the declared users with the passwords that are in force."""
+    run_query = _build_cached_query_function(ctx)
+    desired = _list_desired_objects(ctx, run_query, logins)
+    return desired.with_passwords(_read_or_generate_passwords(ctx, desired.users, run_query, logins)[0]).users
+
+
+def _list_logins_without_password(ctx: Context, logins: LoginSecrets) -> set[str]:
+    """Return the users whose login Secrets were made while the cluster was insecure."""
+    all_texts = map(logins.texts_of, logins.own if ctx.spec.is_secure else ())
+    return {texts.get("user", "") for texts in all_texts if "password" not in texts}
+
+
+def _list_desired_objects(ctx: Context, run_query: RunQuery, logins: LoginSecrets) -> declared.DeclaredObjects:
+    """Return the declared objects, and the users that are left out now but need a password for their login Secret."""
+    desired = declared.parse_declared_objects(ctx.spec.values)
+    left_out = _list_logins_without_password(ctx, logins) - {user.name for user in desired.users}
+    existing = [users.User(name) for name in sorted(left_out) if name in users.read_password_hashes(run_query)]
+    return replace(desired, users=(*desired.users, *existing))
 
 
 def list_missing_stream_table_warnings(ctx: Context) -> tuple[str, ...]:
     """Return a warning for each stream that this run does not create, because a table is missing."""
     desired = declared.parse_declared_objects(ctx.spec.values).streams
-    if not desired or (ctx.observed.initialized and ctx.observed.nodes is None):
+    if not desired or ctx.observed.is_silent:
         return ()
     missing_tables = streams.find_missing_tables_by_stream(desired, _build_cached_query_function(ctx))
     advice = "create these tables, then run deploy again"
@@ -82,7 +106,8 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
     try:
         pods = list_database_pods(list(ctx.refresh_pods().values()))
         with open_admin_session(ctx.client, ctx.names, pods) as session:
-            changes, desired, new_passwords = _plan_changes(ctx, functools.cache(session.read_text_rows))
+            logins = read_login_secrets(ctx.client, ctx.spec, ctx.observed)
+            changes, _desired, new_passwords = _plan_changes(ctx, functools.cache(session.read_text_rows), logins)
             refuse_unconfirmed_deletion(changes, ctx.spec.confirm, ctx.spec.name)
             if new_passwords:
                 # Store new passwords before the users are created. If a password were lost, nobody could log in.
@@ -94,7 +119,6 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
                 current_step = f"sql/{change.id}"
                 session.apply_change(change)
                 ctx.report_progress(change.title)
-            login_secrets.update_login_secrets(ctx, desired)
     except SqlError as error:
         remedy = "Earlier steps were done. Correct the cause, or wait until the database answers, and run again."
         raise TaskError(f"{current_step}: {error}", error.reason, remedy, step=current_step) from error
@@ -103,22 +127,24 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
         ctx.report_progress(f"generated a password for {user_names} and stored it in Secret {secret_name}")
 
 
-def _plan_changes(ctx: Context, run_query: RunQuery) -> tuple[list[Change], declared.DeclaredObjects, dict[str, str]]:
+def _plan_changes(
+    ctx: Context, run_query: RunQuery, logins: LoginSecrets
+) -> tuple[list[Change], declared.DeclaredObjects, dict[str, str]]:
     """Return the SQL changes, the declared objects with their passwords, and the newly generated passwords by user.
 
     Streams that wait for a table are left out.
     """
-    desired = declared.parse_declared_objects(ctx.spec.values).without_streams_that_lack_tables(run_query)
+    desired = _list_desired_objects(ctx, run_query, logins).without_streams_that_lack_tables(run_query)
     if ctx.observed.journal.window:  # a maintenance has changed this setting, and restores it at its end
         desired = replace(desired, settings=tuple(item for item in desired.settings if item.name != STORE_DEAD_SETTING))
-    passwords, new_passwords = _read_or_generate_passwords(ctx, desired.users, run_query)
+    passwords, new_passwords = _read_or_generate_passwords(ctx, desired.users, run_query, logins)
     desired = desired.with_passwords(passwords | new_passwords)
     users_of_earlier_steps = (APP_USER,) if ctx.spec.is_secure else ()
     return desired.plan_changes(run_query, users_of_earlier_steps), desired, new_passwords
 
 
 def _read_or_generate_passwords(
-    ctx: Context, declared_users: t.Sequence[users.User], run_query: RunQuery
+    ctx: Context, declared_users: t.Sequence[users.User], run_query: RunQuery, logins: LoginSecrets
 ) -> tuple[dict[str, str], dict[str, str]]:
     """Return the passwords that were read from Secrets, and those that were generated for new users, both by user."""
     passwords, new_passwords = {}, {}
@@ -135,10 +161,17 @@ def _read_or_generate_passwords(
         if user.password_secret:
             stored_hash = users.read_password_hashes(run_query).get(user.name, "")
             passwords[user.name] = _read_password_from_secret(ctx, user, stored_hash)
+        elif user.password:
+            stored_hash = users.read_password_hashes(run_query).get(user.name, "")
+            passwords[user.name] = password_hashes.strip_final_newline(user.password, stored_hash)
         elif user.needs_generated_password and ctx.spec.is_secure and user.name != APP_USER:
             if user.name in stored_passwords:
                 passwords[user.name] = stored_passwords[user.name]
-            elif user.name not in users.read_password_hashes(run_query):  # an existing user may already have a password
+                continue
+            hashes = users.read_password_hashes(run_query)
+            # An existing user may have a password already, or log in with a certificate. A login Secret needs one.
+            has_login = user.secret or user.name in _list_logins_without_password(ctx, logins)
+            if user.name not in hashes or (has_login and not hashes[user.name]):
                 new_passwords[user.name] = secrets.token_urlsafe(24)
     return passwords, new_passwords
 

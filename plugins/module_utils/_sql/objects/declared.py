@@ -93,10 +93,17 @@ def parse_declared_objects(given: Mapping[str, Any]) -> DeclaredObjects:
     _refuse_duplicates("databases", [database.name for database in declared.databases])
     _refuse_duplicates("zones", [zone.engine_name for zone in declared.zones])
     _refuse_duplicates("streams", [stream.name for stream in declared.streams])
+    secrets = [user.secret_address(given.get("namespace") or "") for user in declared.users if user.present]
+    for address, count in Counter(filter(None, secrets)).items():
+        if count > 1:
+            raise InputError("users", f"{count} users have the Secret {address.lstrip('/')}; give each one its own")
     dropped = {database.name for database in declared.databases if not database.present}
+    dropped_users = {user.name for user in declared.users if not user.present}
     for grant in declared.grants:
         if grant.present and grant.database in dropped:
             raise InputError("grants", f"database {grant.database} is declared absent; remove the grants on it")
+        if grant.present and (absent := dropped_users.intersection(grant.roles)):
+            raise InputError("grants", f"{min(absent)} is declared absent; remove the grants to it")
     return declared
 
 

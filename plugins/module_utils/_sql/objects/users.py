@@ -22,6 +22,7 @@ OPTIONS = (
 )  # fmt: skip
 FLAGS = ("LOGIN", "NOLOGIN", "CREATEROLE", "NOCREATEROLE")
 NEVER = "infinity"
+SECRET_ADDRESS = re.compile(r"(?:[a-z0-9][a-z0-9-]{0,62}/)?[a-z0-9][a-z0-9.-]{0,252}")  # NAME or NAMESPACE/NAME
 
 
 @dataclass(frozen=True)
@@ -44,6 +45,10 @@ class User:
     @property
     def kind(self) -> str:
         return "role" if self.role else "user"
+
+    def secret_address(self, cluster_namespace: str) -> str:
+        """Return NAMESPACE/NAME of the user's login Secret; "" if it has none."""
+        return f"{self.secret[0] or cluster_namespace}/{self.secret[1]}" if self.secret else ""
 
     @property
     def needs_generated_password(self) -> bool:
@@ -103,7 +108,7 @@ def _parse_login_secret(entry: OptionReader) -> tuple[str, str] | None:
     if text is None:
         return None
     namespace, _slash, name = text.rpartition("/")
-    if not re.fullmatch(r"(?:[a-z0-9][a-z0-9-]{0,62}/)?[a-z0-9][a-z0-9.-]{0,252}", text):
+    if not SECRET_ADDRESS.fullmatch(text):
         raise entry.build_input_error("secret", f"{text[:80]!r} is not a Secret's name; write NAME or NAMESPACE/NAME")
     return namespace, name
 

@@ -36,7 +36,7 @@ def test_option_state_decides_the_task(state, task):
 
 
 @pytest.mark.parametrize(("task", "flags"), [
-    (ClusterTask(KW), "writes_journal may_create grows_volumes continues_rollback returns_differences"),
+    (ClusterTask(KW), "writes_journal may_create grows_volumes continues_rollback returns_differences accepts_stopped"),
     (RemovalTask(KW), "may_create is_removal"),
     (SleepTask, "writes_journal accepts_stopped"),
     (AdoptTask, "writes_journal may_create grows_volumes"),

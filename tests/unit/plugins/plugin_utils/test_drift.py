@@ -192,3 +192,11 @@ def test_missing_or_edited_object_is_drift_of_the_feature_that_it_belongs_to(ver
     for what, kind in kinds.items():
         plan = {"steps": [{"id": f"{verb}/{what}", "title": ""}], "remaining": []}
         assert build_drift_report({"a": {"plan": plan}})["clusters"]["a"]["kinds"] == [kind]
+
+
+def test_declared_users_are_unknown_while_the_database_does_not_answer(world):
+    for ordinal in range(3):
+        world.disk_dies(ordinal)
+    found = compare(world, users=[{"name": "report", "secret": "login"}])
+    assert found["differences"] == []
+    assert "does not answer" in found["unknown"]

@@ -71,3 +71,16 @@ def test_size_reports_a_misspelt_variable(tmp_path, strict, has_proposal):
     output = play(tmp_path, "size", {"db": {}}, "-e", variables)
     assert "did you mean kaiwudb_size_values?" in output
     assert ("kaiwudb_storage_size:" in output) is has_proposal
+
+
+def test_state_that_deploy_does_not_follow_is_named_and_stops_the_run_if_it_is_on_the_command_line(tmp_path):
+    assert "only the role cluster follows it; it is ignored" in play(
+        tmp_path, "deploy", {"a": {"kaiwudb_state": "absent"}}
+    )
+    assert "invalid_option" in find_row(play(tmp_path, "deploy", {"a": {}}, "-e", "kaiwudb_state=stopped"), "a")
+
+
+def test_every_cluster_gets_its_turn_if_all_may_fail(tmp_path):
+    """Ansible alone would end the run at the first batch that fails as a whole."""
+    output = play(tmp_path, "deploy", {"a": {}, "b": {}}, "-e", "kaiwudb_serial=1 kaiwudb_max_fail_percentage=100")
+    assert "failed" in find_row(output, "b")

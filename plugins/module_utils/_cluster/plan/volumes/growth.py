@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from ...._common import quantities
 from ...._common.wording import user_option_name
 from ...state.volumes import claim_template_size, is_smaller
+from .resize import find_smallest_claim_size
 
 if t.TYPE_CHECKING:
     from ...spec.spec import Spec
@@ -107,9 +108,15 @@ def explain_full_volume(spec: Spec, observed: Observed) -> str:
 def copy_spec_with_actual_volume_size(spec: Spec, observed: Observed) -> Spec:
     """Return the spec with C(storage_size) raised to the volumes' actual size, if they have grown automatically."""
     size = claim_template_size(observed.statefulset)
-    if not spec.storage_limit or size is None or not is_smaller(spec.storage_size, size):
+    if not spec.storage_limit or size is None:
         return spec
-    return copy_spec_with_volume_size(spec, size)
+    reached = find_smallest_claim_size(observed) or size
+    if is_smaller(spec.storage_limit, size) and is_smaller(reached, size):
+        # The claims have not followed their template, and a lower limit takes the growth back.
+        is_given = "storage_size" in spec.requested and not is_smaller(spec.storage_size, reached)
+        values = {**spec.values, "storage_size": spec.storage_size if is_given else reached}
+        return replace(spec, values=values, requested=spec.requested | {"storage_size"})
+    return copy_spec_with_volume_size(spec, size) if is_smaller(spec.storage_size, size) else spec
 
 
 def copy_spec_with_volume_size(spec: Spec, size: str) -> Spec:

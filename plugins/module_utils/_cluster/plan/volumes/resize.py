@@ -32,16 +32,32 @@ if t.TYPE_CHECKING:
     from ..plan import Changes
 
 
-def plan_larger_claim_template(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return a step that recreates the StatefulSet with a larger claim template; [] if it is large enough.
+def needs_other_claim_template(spec: Spec, statefulset: Object | None) -> bool:
+    """Return whether the claim template is too small, or has a larger size than the user asks for now.
+
+    The second happens after a run whose claims were not enlarged.
+    """
+    size = claim_template_size(statefulset)
+    is_taken_back = size is not None and "storage_size" in spec.requested and is_smaller(spec.storage_size, size)
+    return is_smaller(size, spec.storage_size) or is_taken_back
+
+
+def find_smallest_claim_size(observed: Observed) -> str | None:
+    """Return the size that all volumes have reached; that of the claim template if the pods have no claims."""
+    sizes = [size for ordinal in range(observed.replicas) if (size := requested_size(observed.claim(ordinal)))]
+    return min(sizes, key=quantities.parse_quantity, default=claim_template_size(observed.statefulset))
+
+
+def plan_claim_template(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
+    """Return a step that recreates the StatefulSet with another size in its claim template, if that is needed.
 
     The step is also planned if an earlier recreation was interrupted.
     """
     size = claim_template_size(observed.statefulset)
-    if not is_smaller(size, spec.storage_size) and not observed.journal.recreate:
-        return []
-    if is_smaller(size, spec.storage_size):
+    if needs_other_claim_template(spec, observed.statefulset):
         changes[f"StatefulSet/{spec.name} storage_size"] = (size, spec.storage_size)
+    elif not observed.journal.recreate:
+        return []
     title = (
         f"claims of {spec.storage_size} in its template, was {size}: the StatefulSet is created again, "
         "its pods keep running"
@@ -100,7 +116,7 @@ def build_options_annotation_with_size(observed: Observed, size: str) -> str:
 
 
 def build_recreated_statefulset(existing: Object, size: str, options_annotation: str) -> dict[str, t.Any]:
-    """Return the manifest with which the StatefulSet is created again with larger claims.
+    """Return the manifest with which the StatefulSet is created again with claims of another size.
 
     It has the live pod template, so that the running pods still match the newest revision. The partition prevents restarts
     until a run has verified this.

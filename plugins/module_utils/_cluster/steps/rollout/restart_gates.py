@@ -31,6 +31,8 @@ if t.TYPE_CHECKING:
     from ...._common.types import Object
     from ...context.context import Context
 
+_RESOURCE_OPTIONS = frozenset(("cpu", "memory", "resources", "pod_overrides"))
+
 
 def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     """Return the gates that must hold before this pod is restarted.
@@ -49,9 +51,13 @@ def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     gates = disruption.check_before_pod_restart(ctx.observed, ctx.read_health())
     if not gates[0].holds:  # no database node answers
         return gates
+    place = check_pods_could_start_again(ctx, step, batch if is_written else (*batch, *step.later_pods))
+    if place.holds and step.later_pods and not is_written and _RESOURCE_OPTIONS.intersection(step.options):
+        # Smaller pods may fit a quota in the end, although the first one does not fit beside the old ones.
+        place = check_pods_could_start_again(ctx, step, batch)
     return [
         *gates,
-        check_pods_could_start_again(ctx, step, batch if is_written else (*batch, *step.later_pods)),
+        place,
         # With a single copy of the data, nothing could replace what a pod does not find again.
         *(() if ctx.spec.is_replicated else (check_data_reachable_from_any_node(ctx),)),
         *check_version_change_allowed(ctx, step),

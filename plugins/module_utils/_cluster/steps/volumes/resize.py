@@ -26,8 +26,8 @@ if t.TYPE_CHECKING:
     from ...plan.step import Step
 
 
-def enlarge_claim_template(ctx: Context, step: Step) -> None:
-    """Recreate the StatefulSet with a larger claim template, while its pods keep running.
+def resize_claim_template(ctx: Context, step: Step) -> None:
+    """Recreate the StatefulSet with another size in its claim template, while its pods keep running.
 
     The new StatefulSet is saved in the journal before the old one is deleted, so that a later run can still create it.
     """
@@ -37,7 +37,7 @@ def enlarge_claim_template(ctx: Context, step: Step) -> None:
     live = ctx.client.get("StatefulSet", names.name, names.namespace)
     if live is None:
         live = ctx.client.apply(dict(ctx.observed.journal.recreate))
-    if volumes.is_smaller(volumes.claim_template_size(live), size):
+    if resize.needs_other_claim_template(ctx.spec, live):
         desired = resize.build_recreated_statefulset(
             live, size, resize.build_options_annotation_with_size(ctx.observed, size)
         )
@@ -47,6 +47,13 @@ def enlarge_claim_template(ctx: Context, step: Step) -> None:
     statefulset.wait_until_template_processed(ctx, step.id)
     statefulset.complete_statefulset_recreation(ctx)
     ctx.report_progress(f"new claims request {ctx.spec.storage_size}; no pod was restarted")
+
+
+def request_larger_size(ctx: Context, ordinal: int, *, dry_run: bool = False) -> None:
+    patch = {"spec": {"resources": {"requests": {"storage": ctx.spec.storage_size}}}}
+    ctx.client.patch(
+        "PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch, dry_run=dry_run
+    )
 
 
 def expand_claims(ctx: Context, step: Step) -> None:
@@ -59,8 +66,7 @@ def expand_claims(ctx: Context, step: Step) -> None:
             continue  # the claim is not bound yet, so the API server would refuse this
         bound_claims[ordinal] = claim
         if claims.is_claim_too_small(ctx, claim):
-            patch = {"spec": {"resources": {"requests": {"storage": desired}}}}
-            ctx.client.patch("PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch)
+            request_larger_size(ctx, ordinal)
 
     def check_claims_expanded() -> Verdict:
         verdicts = []

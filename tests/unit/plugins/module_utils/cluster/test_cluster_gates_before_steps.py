@@ -53,6 +53,7 @@ GATES = {
     "finalize": (("engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"), ()),
     "stop": ((*HEALTH_GATES, "claims_kept", "rollout_idle", "place_kept"), ()),
     "start": (("claims_kept",), ()),
+    "amend": (("template_expected",), ()),
     "scale_out": ((), ()),  # only for some releases
     "scale_in": (LEAVING, ("emptied",)),
     "decommission": (LEAVING, ()),
@@ -72,6 +73,7 @@ ASKED = {
     "upgrade": {"image": NEWER},
     "revert": {"image": NEWER},
     "reconfigure": {"cache": "1GiB"},
+    "amend": {"cache": "1GiB"},
     "security": {"security": "generated"},
     "full_stop": {"image": NEWER, "cache": "1GiB"},
     "scale_in": {"replicas": 3},
@@ -84,7 +86,7 @@ def prepare_step(kind, world):
     """Return a step of this kind for kw-3, the last of four pods, and change the cluster so that the step is needed."""
     name, pod, node = f"{kind}/kw-3", "kw-3", "w4"
     claim, volume = world["PersistentVolumeClaim/datadir-kw-3"], world["PersistentVolume/db.kw-3"]
-    if kind in ("upgrade", "reconfigure", "revert", "security", "full_stop", "stop"):
+    if kind in ("upgrade", "reconfigure", "revert", "security", "full_stop", "stop", "amend"):
         options = {"security": ("security",), "upgrade": (), "revert": (), "stop": ()}.get(kind, ("cache",))
         pre_pull = (node,) if kind in ("upgrade", "full_stop") else ()
         return RestartStep(name, "", pod=pod, options=options, pre_pull=pre_pull)
@@ -118,7 +120,7 @@ def prepare_run_before_step(kind, clock):
     else:
         world = LivingWorld(clock, 4, 6)
         run_once(world)
-        if kind == "start":
+        if kind in ("start", "amend"):
             world, stopping, stop = prepare_run_before_step("stop", clock)
             do_step(stopping, stop)
         step = prepare_step(kind, world)

@@ -252,7 +252,7 @@ class FullDisks(LivingWorld):
 
     def patch(self, kind, name, *what, **how):
         found = super().patch(kind, name, *what, **how)
-        if kind == "PersistentVolumeClaim":
+        if kind == "PersistentVolumeClaim" and not how.get("dry_run"):
             self[f"{kind}/{name}"]["metadata"]["managedFields"] = [{"time": format_utc(self.clock.time())}]
         return found
 

@@ -4,15 +4,22 @@
 
 import re
 from contextlib import nullcontext
+from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import login_secrets, sql_objects
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.login_secrets import plan_login_secrets
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.manifests import (
+    build_journal_configmap,
+    build_secret,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.login_secrets import LoginSecrets
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.declared import parse_declared_objects
 
-from .factories import spec
-from .fakes import Client, Clock
-from .runs import context, failure, refused, run_once
+from .factories import NAMES, live, spec
+from .runs import failure, refused, run_once
 from .world import World, csv_of
 
 WRITER = {"name": "writer", "secret": "devices/plant-writer", "database": "plant"}
@@ -44,7 +51,7 @@ def world(clock, monkeypatch):
 
 def test_login_secret_is_created_only_once(world):
     requested = {"users": [WRITER]}
-    assert run_once(world, options=requested, check=True)["steps"] == ["sql/user/writer", "sql/user/writer/secret"]
+    assert run_once(world, options=requested, check=True)["steps"] == ["sql/user/writer", "login/devices/plant-writer"]
     assert "devices/plant-writer" in str(run_once(world, options=requested)["progress"])
     made = world.get("Secret", "plant-writer", "devices")
     uri = "postgresql://writer@kw-public.db.svc.cluster.local:26257/plant?sslmode=disable"
@@ -59,24 +66,55 @@ def test_login_secret_does_not_overwrite_a_foreign_secret(world):
     assert (error.reason, world.users) == ("foreign_object", ("root",))
 
 
-def build_secure_context_and_users(**passwords):
-    wanted = parse_declared_objects({"users": [{**WRITER, "secret": "plant-writer"}]})
-    return context(Client(Clock()), options=spec(security="generated")), wanted.with_passwords(passwords)
+def plan_secure_logins(**passwords):
+    options = spec(security="generated", users=[{**WRITER, "secret": "plant-writer"}])
+    state = live(options=options, extra=[build_secret(options, "kw-certificates", {"ca.crt": "CA"})])
+    users = parse_declared_objects(options.values).with_passwords(passwords).users
+    return plan_login_secrets(options, state, LoginSecrets(), users)
 
 
-def test_login_secret_of_a_secure_cluster_requires_tls_and_has_the_ca(monkeypatch):
-    ctx, wanted = build_secure_context_and_users(writer="p@ss")
-    monkeypatch.setattr(ctx, "get_certificate_files", lambda: {"ca.crt": "CA"})
-    login_secrets.update_login_secrets(ctx, wanted)
-    made = ctx.client.get("Secret", "plant-writer", "db")
+def test_login_secret_of_a_secure_cluster_requires_tls_and_has_the_ca():
+    [step] = plan_secure_logins(writer="p@ss")
     uri = "postgresql://writer:p%40ss@kw-public.db.svc.cluster.local:26257/plant?sslmode=require"
-    assert (decode_secret(made)["uri"], decode_secret(made)["ca.crt"]) == (uri, "CA")
-    assert (made["metadata"]["namespace"], made["metadata"]["labels"]["app.kubernetes.io/instance"]) == ("db", "kw")
+    assert (decode_secret(step.desired)["uri"], decode_secret(step.desired)["ca.crt"]) == (uri, "CA")
+    assert step.desired["metadata"]["labels"]["app.kubernetes.io/instance"] == "kw"
+    assert "p@ss" not in repr(step)
 
 
 def test_login_secret_is_refused_if_the_password_is_unknown():
     with refused("invalid_option", "writer", option="users"):
-        login_secrets.list_login_secret_changes(*build_secure_context_and_users())
+        plan_secure_logins()
+
+
+@pytest.mark.parametrize("secrets", [["login", "db/login"], ["kw-app"], ["db/kw-users"]])
+def test_login_secret_that_another_user_or_the_cluster_needs_is_refused(world, secrets):
+    users = [{"name": f"user{number}", "secret": secret} for number, secret in enumerate(secrets)]
+    with refused("invalid_option", "Secret", untouched=world, option="users"):
+        run_once(world, options={"users": users})
+
+
+def test_login_secret_that_may_not_be_read_is_named_and_stops_no_run(world, deny):
+    run_once(world, options={"users": [WRITER]})
+    deny("Secret")
+    result = run_once(world, options={"users": [WRITER]})
+    assert not result["changed"]
+    assert any("devices/plant-writer" in warning for warning in result["warnings"])
+
+
+def test_removal_names_a_login_secret_that_may_not_be_deleted(world, monkeypatch):
+    run_once(world, options={"users": [WRITER]})
+    monkeypatch.setattr(world, "can_i", lambda *right: "plant-writer" not in right)
+    result = run_once(world, RemovalTask, {"deletion_protection": False})
+    assert world.has("Secret/plant-writer")
+    assert any("devices/plant-writer" in warning for warning in result["warnings"])
+
+
+def test_login_secret_of_an_earlier_release_changes_no_run_and_is_recorded_with_the_next_change(world):
+    run_once(world, options={"users": [WRITER]})
+    world.put(build_journal_configmap(NAMES, replace(world.journal, logins={}).to_configmap_data()))
+    assert not run_once(world, options={"users": [WRITER]})["changed"]
+    run_once(world, options={"users": [WRITER], "service_type": "NodePort"})
+    assert world.journal.logins == {"devices/plant-writer": "writer"}
 
 
 @pytest.mark.parametrize("name", ["a/b/c", "Upper", "a b", "/x"])

@@ -106,8 +106,8 @@ def test_ui_service_is_created_and_deleted():
     with_ui = live(options=spec(ui="nodeport"))
     assert ids(plan(with_ui)) == []
     closing = plan(with_ui, ui="none")
-    assert ids(closing) == ["repair/StatefulSet/kw", "delete/Service/kw-ui"]
-    assert closing.changes["Service/kw-ui"] == ("present", None) and closing.steps[-1].requested
+    assert ids(closing) == ["delete/Service/kw-ui", "repair/StatefulSet/kw"]
+    assert closing.changes["Service/kw-ui"] == ("present", None) and closing.steps[0].requested
 
 
 def cluster_with_edited_pod(claim_name="datadir-kw-1"):

@@ -31,7 +31,7 @@ def test_outside_service_is_created_and_deleted_without_a_restart():
     assert ids(plan(outside="nodeport")) == ["create/Service/kw-outside", "repair/StatefulSet/kw"]
     opened = live(options=spec(outside="nodeport"))
     assert ids(plan(opened)) == []
-    assert ids(plan(opened, outside="none")) == ["repair/StatefulSet/kw", "delete/Service/kw-outside"]
+    assert ids(plan(opened, outside="none")) == ["delete/Service/kw-outside", "repair/StatefulSet/kw"]
 
 
 def test_outside_address_is_the_given_name_or_the_load_balancer_or_a_node():

@@ -26,10 +26,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes import claims, identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.resize import (
     delete_small_claim,
-    enlarge_claim_template,
     expand_claims,
     gates_before_decommission_for_resize,
     replace_small_volume,
+    resize_claim_template,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 
@@ -216,7 +216,7 @@ def test_recreated_statefulset_has_the_new_size_and_touches_no_pod():
         return {key: item for key, item in client.objects.items() if key[0] in ("Pod", PVC, PV)}
 
     before = others()
-    enlarge_claim_template(ctx, TEMPLATE)
+    resize_claim_template(ctx, TEMPLATE)
     alive = client.objects[STS, "kw"]
     assert volumes.claim_template_size(alive) == "20Gi" and others() == before and not ctx.observed.journal.recreate
     assert alive["spec"]["template"] == statefulset(spec())["spec"]["template"]
@@ -229,14 +229,14 @@ def test_recreated_statefulset_has_the_new_size_and_touches_no_pod():
 
 def test_resize_that_recreates_the_statefulset_restarts_no_pod():
     ctx, client = context_and_server(revision="r2")
-    enlarge_claim_template(ctx, TEMPLATE)
+    resize_claim_template(ctx, TEMPLATE)
     assert client.objects[STS, "kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 3
 
 
 def server_after_killed_recreation(writes):
     ctx, client = context_and_server(after=writes)
     with pytest.raises(Killed):
-        enlarge_claim_template(ctx, TEMPLATE)
+        resize_claim_template(ctx, TEMPLATE)
     client.after = None
     return client
 
@@ -244,7 +244,7 @@ def server_after_killed_recreation(writes):
 def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run():
     """After the old StatefulSet is deleted, the next run need not give the size."""
     ctx, whole = context_and_server()
-    enlarge_claim_template(ctx, TEMPLATE)
+    resize_claim_template(ctx, TEMPLATE)
     assert len(whole.writes) == 5
     for after in range(5):
         client = server_after_killed_recreation(after)
@@ -256,7 +256,7 @@ def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run
         assert ids(planned)[0] == "template/kw" and "create/StatefulSet/kw" not in ids(planned)
         assert not [name for name in ids(planned) if name.startswith(("upgrade", "reconfigure"))], "nothing else rolls"
         ctx = context(client)
-        enlarge_claim_template(ctx, TEMPLATE)
+        resize_claim_template(ctx, TEMPLATE)
         assert client.objects[STS, "kw"]["spec"] == whole.objects[STS, "kw"]["spec"]
         assert not ctx.observed.journal.recreate
 
@@ -264,7 +264,7 @@ def test_statefulset_recreation_killed_at_any_write_is_completed_by_the_next_run
 def test_next_run_after_a_killed_resize_can_request_another_size():
     client = server_after_killed_recreation(2)
     assert (STS, "kw") not in client.objects
-    enlarge_claim_template(context(client, storage_size="30Gi"), TEMPLATE)
+    resize_claim_template(context(client, storage_size="30Gi"), TEMPLATE)
     assert volumes.claim_template_size(client.objects[STS, "kw"]) == "30Gi"
 
 

@@ -166,7 +166,7 @@ STEPS_AND_REQUESTS = {
     "decommission": ("decommission", (50, 6, 26, 0)),
     "pause": ("pause", (36, 4, 4, 0)),
     "settled": ("", (10, 0, 1, 0)),
-    "remove": ("remove ×5", (45, 22, 3, 0)),
+    "remove": ("remove ×5", (47, 22, 3, 0)),
 }
 
 

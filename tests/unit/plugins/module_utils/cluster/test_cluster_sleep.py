@@ -356,3 +356,23 @@ def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(cloc
     with refused(reason) if reason else contextlib.nullcontext():
         start_cluster(ctx, Step("start/kw", ""))
     assert ctx.observed.stopped_since == ""
+
+
+def test_stop_with_a_node_down_needs_only_one_waived_gate(clock):
+    world = LivingWorld(clock)
+    world.disk_dies(2)
+    with refused("nodes_live", "stop anyway with waive=nodes_live", untouched=world):
+        set_state(world, "stopped")
+    run_once(world, SleepTask, {"waive": ("nodes_live",)}, state="stopped")
+    assert pod_names(world) == []
+
+
+@pytest.mark.parametrize(("image", "started"), [("mirror.example.com/kwdb:3.2.1",) * 2, (NEWER, OLD)])
+def test_stopped_cluster_takes_options_of_its_pods_and_only_an_image_of_the_same_release(clock, image, started):
+    world = stop(LivingWorld(clock))
+    result = run_once(world, options={"cache": "1GiB", "image": image, "replicas": 4, "service_type": "NodePort"})
+    assert (result["steps"], pod_names(world)) == (["amend/kw"], [])
+    assert "stays stopped" in result["warnings"][0]
+    set_state(world, "started")
+    assert world.images() == {started}
+    assert_runs_with_nothing_to_do(world, {"cache": "1GiB", "service_type": "ClusterIP"})

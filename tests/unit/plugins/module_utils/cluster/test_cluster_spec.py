@@ -105,7 +105,7 @@ BAD = [
     *[(option, "[1]", "dict") for option in ("env", "pod_labels")], ("env", 3, "dict"), ("tolerations", {"a": 1}, "list"),
     ("extra_args", "--a= --b=c", "'--a= --b=c' … several"), ("extra_args", "a=1,--b", "'a=1'"), ("extra_args", 3, "list"),
     *[("outside_hosts", [text], f"{text!r} … port") for text in ("db", "root", "db.example.com:26257", "https://db.example.com", "[::1]")],
-    ("outside_hosts", "*.example.com", "DNS name"), ("backup_schedule", "tomorrow", "every 6 hours"),
+    ("outside_hosts", "db.*.example.com", "DNS name"), ("backup_schedule", "tomorrow", "every 6 hours"),
     ("operations", "create,destroy", "destroy … allowed"), ("forget", ["name"], "name … allowed"),
     ("waive", ["nodes_needed"], ", ".join(WAIVABLE)), ("restart_together", "zones", "'zones'"),
 ]  # fmt: skip

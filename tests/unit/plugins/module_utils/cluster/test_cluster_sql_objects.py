@@ -14,6 +14,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.login_secrets import LoginSecrets
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret, encode_secret
@@ -76,6 +77,10 @@ def world(clock, monkeypatch):
     made = SqlObjectsWorld(clock)
     monkeypatch.setattr(sql_objects, "open_admin_session", lambda *_where: nullcontext(made))
     return made
+
+
+def list_sql_changes(ctx):
+    return sql_objects.plan_sql_objects(ctx, LoginSecrets())[0]
 
 
 def test_missing_database_and_setting_are_created_once(world):
@@ -142,9 +147,9 @@ def test_password_of_a_user_declared_in_the_inventory_is_read_from_its_secret_an
         client.put({"kind": "Secret", "metadata": {"name": "logins"}, "data": encode_secret({"password": password})})
     ctx = context(client, observed(), spec(**requested))
     if problem:
-        assert problem in failure(sql_objects.list_sql_changes, ctx).msg
+        assert problem in failure(list_sql_changes, ctx).msg
     else:
-        (change,) = sql_objects.list_sql_changes(ctx)
+        (change,) = list_sql_changes(ctx)
         assert (change.title, change.diff["user/plant password"]) == ("create user plant", (None, "(set)"))
 
 
@@ -154,34 +159,35 @@ def test_plan_says_that_a_stream_waits_for_missing_tables():
     ctx = context(None, observed(), wanted)
     (warning,) = sql_objects.list_missing_stream_table_warnings(ctx)
     assert "history.hourly, plant.m" in warning
-    assert sql_objects.list_sql_changes(ctx) == []
+    assert list_sql_changes(ctx) == []
 
 
-def test_no_changes_of_declared_sql_objects_are_planned_while_the_database_does_not_answer():
+def test_one_change_stands_for_all_declared_sql_objects_while_the_database_does_not_answer():
     wanted = spec(**ASKED, streams=[{"name": "s", "table": "a.b", "query": "SELECT 1 FROM a.c"}])
     ctx = context(None, replace(live(options=wanted), nodes=None), wanted)
-    assert (sql_objects.list_sql_changes(ctx), sql_objects.list_missing_stream_table_warnings(ctx)) == ([], ())
+    assert [change.id for change in list_sql_changes(ctx)] == ["declared"]
+    assert sql_objects.list_missing_stream_table_warnings(ctx) == ()
 
 
 def test_run_leaves_a_declared_setting_alone_while_a_maintenance_has_raised_it():
     wanted = spec(settings={"server.time_until_store_dead": "5m", "audit.enabled": True})
     for window, count in (({}, 2), ({"node": "w1"}, 1)):
-        changes = sql_objects.list_sql_changes(context(None, observed(journal=Journal(window=window)), wanted))
+        changes = list_sql_changes(context(None, observed(journal=Journal(window=window)), wanted))
         assert (len(changes), changes[-1].id) == (count, "setting/audit.enabled")
 
 
 def test_psycopg_is_needed_only_if_there_are_changes(monkeypatch):
     monkeypatch.setitem(sys.modules, "psycopg", None)
-    assert sql_objects.list_sql_changes(context(None, observed(), spec(databases=[{"name": "defaultdb"}]))) == []
+    assert list_sql_changes(context(None, observed(), spec(databases=[{"name": "defaultdb"}]))) == []
     with fails_with("library_missing", resumable=False):
-        sql_objects.list_sql_changes(context(None, observed(), spec(**ASKED)))
+        list_sql_changes(context(None, observed(), spec(**ASKED)))
 
 
 def test_grant_may_name_the_user_app_only_in_a_secure_cluster():
     grants = [{"roles": "app", "database": "defaultdb", "privs": "SELECT"}]
-    assert sql_objects.list_sql_changes(context(None, observed(), spec(grants=grants, security="generated")))
+    assert list_sql_changes(context(None, observed(), spec(grants=grants, security="generated")))
     with fails_with("not_found", "app"):
-        sql_objects.list_sql_changes(context(None, observed(), spec(grants=grants)))
+        list_sql_changes(context(None, observed(), spec(grants=grants)))
 
 
 def apply_declared_objects(world, *secrets, **options):

@@ -73,8 +73,8 @@ def test_properties_of_a_step_kind_are_consistent(kind):
 
 # For each property that is usually false, the kinds that have it. test_docs.py compares C(disruptive) with the manual.
 KINDS_BY_PROPERTY = {
-    "all_at_once": "sql volume free",
-    "harmless": "create repair delete resume certificates issuance account sql schedule record template expand remember "
+    "all_at_once": "sql login volume free",
+    "harmless": "create repair delete resume certificates issuance account sql login schedule record template expand remember "
     "spread prepull setting preserve extend cordon restore label adopt streams relax",
     "refreshes_state": "start issuance security reclaim recover template expand rebind renew initialize remember scale_out "
     "scale_in recommission upgrade reconfigure revert full_stop decommission_lost release_volume join drained evict return adopt",
@@ -83,6 +83,8 @@ KINDS_BY_PROPERTY = {
     "volumes": "volume reuse free",
     "discards_volume": "renew release_volume",
     "replaces_claim": "reclaim rebind",
+    "enlarges_claims": "expand rebind renew",
+    "wakes_pods": "start",
     "changes_plan": "issuance",
     "only_records": "close",
 }

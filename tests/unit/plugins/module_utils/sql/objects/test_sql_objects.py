@@ -67,10 +67,6 @@ def test_empty_declaration_sends_no_query():
         ({"zones": [{"table": "shp.orders", "num_replicas": 3}]}, "zone of shp.public.orders", "shp", "shop"),
         ({"settings": {"audit.enabld": True}}, "settings", "audit.enabld", "audit.enabled"),
         (
-            {"users": [{"name": "writers", "state": "absent"}], "grants": [{**GRANT, "roles": "writers"}]},
-            *("grant on database shop", "writers", "admin"),
-        ),
-        (
             {"databases": [{"name": "gone", "state": "absent"}], "zones": [{"database": "gone", "num_replicas": 3}]},
             *("zone of gone", "gone", "defaultdb"),
         ),
@@ -190,3 +186,8 @@ def test_refusal_of_an_unknown_name_in_a_declared_object_lists_at_most_ten_exist
 def test_refused_option_of_a_declared_user_grant_or_database_explains_its_special_case(given, advice):
     with fails_with("invalid_option", advice):
         declared.parse_declared_objects(given)
+
+
+def test_grant_to_a_user_that_is_declared_absent_is_refused():
+    with refuses_option("grants", "app is declared absent"):
+        plan_changes(users=[{"name": "app", "state": "absent"}], grants=[GRANT])
