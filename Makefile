@@ -12,7 +12,7 @@
 #   make molecule SCENARIO=scale    one scenario; without SCENARIO all of them
 #   make bench                      times and costs as ratios of one run beside their targets; ROWS="settled fleet" chooses (tests/bench/README.md)
 #   make lab-up / lab-images        the kind cluster / the database's images in it
-#   make lint | typing | units | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
+#   make lint | typing | units | histories | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
 #   make docs                       the documentation as a site: open .lab/site/index.html
 #   make snapshot                   what users of the coming release may rely on, for the tests of all later ones (CONTRIBUTING.md, A release)
 #   make install                    the collection from its tarball into .lab/collections
@@ -24,7 +24,7 @@
 
 PART ?= all
 run = tests/lab/env/run
-stages = lint typing units sanity engine conformance modules behaviour behaviour-nodes harness backup
+stages = lint typing units histories sanity engine conformance modules behaviour behaviour-nodes harness backup
 
 .PHONY: test bench demo crowd devices pair docs snapshot thorough parts faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
 .DEFAULT_GOAL := test

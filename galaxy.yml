@@ -31,6 +31,7 @@ build_ignore:
   - .gitignore
   - .ansible
   - .cache
+  - .hypothesis
   - .lab
   - .mypy_cache
   - .nox
@@ -46,6 +47,7 @@ build_ignore:
   - noxfile.py
   - changelogs/.plugin-cache.yaml
   - tests/bench
+  - tests/histories
   - tests/lab
   - tests/output
   - tests/sanity

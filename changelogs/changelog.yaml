@@ -1,4 +1,3 @@
----
 ancestor: null
 releases:
   1.0.0:
@@ -297,6 +296,9 @@ releases:
         API server with an IPv6 address and without TLS.
       - all playbooks - ``strategy = free`` no longer lets ``rollout`` go on after
         a failed wave. A run that ends early names the clusters that are left.
+      - all playbooks - with a number in ``kaiwudb_serial`` and ``kaiwudb_max_fail_percentage=100``,
+        a failed cluster no longer ends the run. With ``-e kaiwudb_state=stopped``,
+        ``deploy`` and others no longer stop the cluster.
       - all playbooks and roles - a variable whose template is undefined no longer
         counts as "not given" in silence, which could send a run to the wrong Kubernetes.
         If it, or a misspelt variable, concerns the target, security, backups, SQL
@@ -305,6 +307,12 @@ releases:
         another prefix.
       - backup - it shows where it wrote, and refuses a location inside an installed
         collection, whose update would delete the backup.
+      - kaiwudb_cluster - a ``storage_size`` that a quota or the storage class refuses
+        changes nothing, and a size that the volumes have not reached can be taken
+        back. ``start`` checks the quota first, and so do a restart with smaller requests
+        and a scale in that erases data.
+      - kaiwudb_cluster - a run that brings the database back also creates the declared
+        users and other SQL objects. It needed a second run.
       - kaiwudb_cluster - it refuses more than 500 ``replicas``, and a ``cache`` or
         ``max_sql_memory`` with which the database would not start. ``adopt`` no longer
         copies shell expressions into these two.
@@ -314,6 +322,15 @@ releases:
         if the installed libraries do without them.
       - kaiwudb_cluster - streams run on all nodes again after a restart, upgrade,
         scale out, scale in, replacement or maintenance, and catch up.
+      - kaiwudb_cluster - the Secrets of users follow a new CA, and are checked before
+        the first change. They are deleted with their user or the cluster, and a dropped
+        user's password is not used again. ``account`` grants the rights for those
+        in other namespaces.
+      - kaiwudb_cluster - what you take out of an option now leaves the cluster, such
+        as an annotation, ``sql_clients``, a name in ``outside_hosts``, or the NetworkPolicy.
+        Scheduled backups and the Secrets of users follow a change of ``security``.
+      - kaiwudb_stream - a stream is tried before the old one is dropped, also in
+        check mode. Streams into relational tables get options that they allow.
       - replace_node - while most pods are down, it refuses at once. It waited until
         ``kaiwudb_wait_timeout``.
       - scale - after ``kubectl scale`` had added a pod again, the node that once
@@ -331,8 +348,14 @@ releases:
         For an unknown pair, waive ``rolling_proven`` or ``series_readable``.
       minor_changes:
       - all modules - they no longer write their arguments to the system log.
+      - deploy - it changes the options of the pods of a stopped cluster. With a node
+        down, ``stop`` needs only the gate ``nodes_live`` waived.
       - kaiwudb_cluster - new clusters send no reports to the database's vendor. ``docs/en/day-to-day.md``
         says how to turn them off in existing clusters.
+      - roles - ``local_pv``, ``statefulset``, ``init``, ``scale`` and ``upgrade``
+        work in one play, also twice and in check mode (``examples/site.yml``). Each
+        leaves the work of the others as ``remaining`` instead of refusing it (option
+        ``defer``). A new cluster takes the options of its local volumes.
       - status - it reports streams that have stopped or miss a node, also in its
         alert and as ``streams`` of ``kaiwudb_cluster_info``. ``start`` starts them
         again.

@@ -37,7 +37,28 @@ bugfixes:
   - >-
     kaiwudb_cluster - it refuses more than 500 ``replicas``, and a ``cache`` or ``max_sql_memory`` with which the database would not start. ``adopt`` no
     longer copies shell expressions into these two.
+  - >-
+    kaiwudb_cluster - the Secrets of users follow a new CA, and are checked before the first change. They are deleted with their user or the cluster, and a
+    dropped user's password is not used again. ``account`` grants the rights for those in other namespaces.
+  - >-
+    kaiwudb_cluster - a ``storage_size`` that a quota or the storage class refuses changes nothing, and a size that the volumes have not reached can be taken
+    back. ``start`` checks the quota first, and so do a restart with smaller requests and a scale in that erases data.
+  - >-
+    kaiwudb_cluster - what you take out of an option now leaves the cluster, such as an annotation, ``sql_clients``, a name in ``outside_hosts``, or the
+    NetworkPolicy. Scheduled backups and the Secrets of users follow a change of ``security``.
+  - >-
+    kaiwudb_cluster - a run that brings the database back also creates the declared users and other SQL objects. It needed a second run.
+  - >-
+    kaiwudb_stream - a stream is tried before the old one is dropped, also in check mode. Streams into relational tables get options that they allow.
+  - >-
+    all playbooks - with a number in ``kaiwudb_serial`` and ``kaiwudb_max_fail_percentage=100``, a failed cluster no longer ends the run. With
+    ``-e kaiwudb_state=stopped``, ``deploy`` and others no longer stop the cluster.
 minor_changes:
+  - >-
+    roles - ``local_pv``, ``statefulset``, ``init``, ``scale`` and ``upgrade`` work in one play, also twice and in check mode (``examples/site.yml``). Each
+    leaves the work of the others as ``remaining`` instead of refusing it (option ``defer``). A new cluster takes the options of its local volumes.
+  - >-
+    deploy - it changes the options of the pods of a stopped cluster. With a node down, ``stop`` needs only the gate ``nodes_live`` waived.
   - >-
     all modules - they no longer write their arguments to the system log.
   - >-

@@ -88,6 +88,8 @@ PARTS = (
     faults("control", stages.FAULTS, *THREE_AT_ONCE, *(f"--ignore={path}" for path in (KILL, MATRIX, MISTAKES))),
     Part("modules", (partial(stages.modules, which="newer"),)),
     Part("local", tuple(partial(stage, marker="thorough") for stage in (stages.units, stages.harness, stages.backup))),
+    Part("histories-api-server", (partial(stages.histories, site="api_server"),)),
+    on_cluster("histories-kind", partial(stages.histories, site="kind")),
     Part("ansible-test-sanity", stages.SLOW_SANITY_TESTS),
     Part("ansible-test-units", (partial(stages.ansible_test, arguments="units"),)),
     on_cluster("automation", stages.rulebook, stages.slices),

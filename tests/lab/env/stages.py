@@ -88,6 +88,13 @@ def units(job: Job, marker: str = "not thorough") -> None:
     job.pytest("tests/unit", "-n", "2", "-m", marker, python=ws.python("newer"), from_source=True, env=env)
 
 
+def histories(job: Job, site: str = "not (api_server or kind)") -> None:
+    """Let Hypothesis invent histories of a cluster, and check the five laws after each move."""
+    env = ws.cluster_env() if site == "kind" else {}
+    options = ["-k", site, "-p", "plain_api"]
+    job.pytest("tests/histories", *options, from_source=True, env=env, seconds=PART_SECONDS)
+
+
 def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
     python, output = ws.python(which), ws.sync_tree() / "tests" / "output"
     if python is None:
@@ -370,7 +377,7 @@ STAGES: dict[str, Callable[[Job], None]] = {
     **{
         stage.__name__.replace("_", "-"): stage
         for stage in (
-            *(lint, docs, typing, snapshot, units, engine, harness, backup, modules),
+            *(lint, docs, typing, snapshot, units, histories, engine, harness, backup, modules),
             *(lab, behaviour, behaviour_nodes, faults, faults_report, demo, pair),
         )
     },

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""A site in the kind cluster, where nothing is simulated but, by default, the database."""
+
+import os
+import secrets
+import time
+from datetime import datetime, timezone
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.login import open_admin_session
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import list_database_pods
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login
+
+from local.cluster import until
+
+from .site import Site
+
+
+class KindSite(Site):
+    def __init__(self, client):
+        namespace = f"history-{secrets.token_hex(3)}"
+        images = [os.environ["KAIWUDB_IMAGE"], os.environ["KAIWUDB_UPGRADE_IMAGE"]]
+        super().__init__(client, namespace, f"{namespace}-apps", images)
+        for name in (self.namespace, self.apps):
+            client.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+
+    def defaults(self, _storage):
+        """Use local volumes, because no storage class of the lab expands its own."""
+        return {**super().defaults("local"), "pre_stop_seconds": 0, "env": {"KWDB_LAB_MOVE_INTERVAL": "100ms"}}
+
+    def complete_change(self, name, value):
+        """Leave out what the lab cannot pull: the image of backups, and other registries' credentials."""
+        return {} if name in ("backup_schedule", "image_pull_policy") else super().complete_change(name, value)
+
+    def next_second(self):
+        second = int(time.time()) + 1
+        until("the next second", lambda: time.time() >= second, 5, 0.1)
+        return datetime.fromtimestamp(second, timezone.utc).isoformat()
+
+    def set_quota(self, hard):
+        super().set_quota(hard)
+
+        def is_in_force():
+            status = self.client.get("ResourceQuota", "team", self.namespace)["status"]
+            return status.get("used", {}).keys() == hard.keys()
+
+        until("the quota is in force", is_in_force, 60, 0.2)
+
+    def _open_session(self, **login):
+        names = Names("kw", self.namespace)
+        pods = list_database_pods(self.client.list("Pod", self.namespace, labels=names.pod_selector)[0])
+        return open_admin_session(self.client, names, pods, Login(**login))
+
+    def create_tables(self):
+        with self._open_session() as session:
+            for table in ("orders", "salaries"):
+                session.run_internal_sql(f"CREATE TABLE IF NOT EXISTS {table} (id INT PRIMARY KEY)")
+
+    def accepts_login(self, user, password):
+        try:
+            with self._open_session(user=user, password=password):
+                return True
+        except SqlError:
+            return False
+
+    def close(self):
+        self.set_quota({})
+        self.run({"state": "absent", "confirm": "kw", "volumes": "wipe", "deletion_protection": False})
+        for name in (self.namespace, self.apps):
+            self.client.delete("Namespace", name)

@@ -1,0 +1,229 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""A state machine that makes moves on a cluster, and checks the five laws of docs/en/how-it-works.md after each."""
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import (
+    BY_NAME,
+    FORGETTABLE,
+    OPERATIONS,
+)
+from hypothesis import currently_in_test_context, note, strategies
+from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule
+
+from . import changes
+from .site import Outcome
+
+ALL_BUT_FINALIZE = [name for name in OPERATIONS if name not in ("finalize", "remove")]
+OTHER_MOVES = [
+    ("finalize",),
+    ("stop", {}),
+    ("stop", {"requests.memory": "100Mi"}),
+    ("set_quota", {"requests.memory": "100Mi"}),
+    ("set_quota", {"requests.storage": "10Gi"}),
+    ("edit_by_hand", "delete", "Service", "kw-public"),
+    ("edit_by_hand", "delete", "Secret", "writer"),
+    ("edit_by_hand", "annotate", "Service", "kw-public"),
+    ("remove_and_deploy", "retain"),
+    ("remove_and_deploy", "wipe"),
+]
+SQL_OBJECTS = ("users", "databases", "grants")
+FLEETING = ("resources", "sql_node_port", "outside_port")  # other options can take their meaning away
+while_running = precondition(lambda machine: not machine.is_stopped)
+
+
+class History(RuleBasedStateMachine):
+    """The life of the cluster kw at a site.
+
+    Attributes:
+        inventory: the last inventory that worked.
+        options: the same, with the values of all options that were left out since.
+    """
+
+    def __init__(self, open_site):
+        super().__init__()
+        self.site = open_site()
+        self.subjects, self.inventory, self.options = [], {}, {}
+        self.is_stopped = self.has_quota = self.has_two_cas = False
+        self.dropped_passwords = set()
+
+    def teardown(self):
+        self.site.close()
+
+    # ---- moves
+
+    @initialize(
+        subjects=changes.subjects(),
+        security=strategies.sampled_from(["generated", "insecure"]),
+        storage=strategies.sampled_from(["local", "dynamic"]),
+        users=strategies.sampled_from([None, changes.VALUES["users"][0]]),
+        quota=strategies.sampled_from([{}, {"requests.storage": "10Gi"}]),
+    )
+    def create(self, subjects, security, storage, users, quota):
+        self.subjects = subjects
+        self.set_quota(quota)
+        inventory = {**self.site.defaults(storage), "security": security, **({"users": users} if users else {})}
+        self.begin(inventory)
+
+    def begin(self, inventory):
+        assert self.deploy(inventory)
+        self.site.create_tables()
+
+    @rule(data=strategies.data())
+    def change(self, data):
+        self.deploy(self.draw_inventory(data))
+
+    @rule(data=strategies.data())
+    def change_two_at_once(self, data):
+        self.deploy(self.draw_inventory(data, count=2))
+
+    @rule(data=strategies.data(), forgets=strategies.booleans())
+    def change_and_leave_out(self, data, forgets):
+        names = [name for name in self.subjects if name in self.inventory and name in (*FORGETTABLE, *SQL_OBJECTS)]
+        if not names:
+            self.change(data)
+            return
+        name = data.draw(strategies.sampled_from(names), label="leave out")
+        forget = [name] if forgets and name in FORGETTABLE else []
+        inventory = self.draw_inventory(data)
+        self.deploy({other: value for other, value in inventory.items() if other != name}, forget)
+
+    @while_running
+    @rule(data=strategies.data(), write=strategies.integers(1, 25))
+    def kill(self, data, write):
+        inventory = self.draw_inventory(data)
+        if not self.site.run(self.with_permissions(inventory), check=True).is_doubtful:
+            self.site.run(self.with_permissions(inventory), kill_at=write)
+            assert self.deploy(inventory), "a killed run cannot be completed"
+
+    @while_running
+    @rule(data=strategies.data(), move=strategies.sampled_from(OTHER_MOVES))
+    def change_and_operate(self, data, move):
+        """Make one of the moves below. They share a rule, so that most moves are changes of the inventory."""
+        self.change(data)
+        getattr(self, move[0])(*move[1:])
+
+    @precondition(lambda machine: machine.is_stopped)
+    @rule()
+    def start(self):
+        if not self.play({"state": "started"}):
+            assert self.has_quota, "a stopped cluster does not start"
+            small = {name: value for name, value in self.inventory.items() if name not in ("cpu", "memory")}
+            self.deploy({**small, "resources": {"requests": {"memory": "16Mi"}}})
+            assert self.play({"state": "started"}), "law 5: a stopped cluster does not start with smaller requests"
+        self.is_stopped = False
+        self.check_derived_objects()
+
+    def stop(self, hard):
+        self.is_stopped = bool(self.play({"state": "stopped"}))
+        self.set_quota(hard)
+
+    def finalize(self):
+        if self.play({**self.inventory, "operations": ["finalize"]}):
+            self.has_two_cas = False
+            self.check_derived_objects()
+
+    def set_quota(self, hard):
+        self.site.set_quota(hard)
+        self.has_quota = bool(hard)
+
+    def edit_by_hand(self, verb, kind, name):
+        if kind != "Secret" or "users" in self.inventory:
+            self.site.edit(verb, kind, name)
+            assert self.deploy(self.inventory), "an edit is not repaired"
+
+    def remove_and_deploy(self, volumes):
+        self.set_quota({})
+        before = self.site.snapshot()
+        removal = {"state": "absent", "confirm": "kw", "volumes": volumes, "deletion_protection": False}
+        assert self.play({**removal, "image": self.options["image"]})
+        kept = {"Secret/kw-users"} if volumes == "retain" else set()
+        assert self.site.snapshot().keys() <= kept, "law 4: objects outlive their cluster"
+        self.site.deploy_anew(self.with_permissions(self.options))
+        assert self.has_two_cas or self.site.snapshot() == before, "law 4: the cluster differs from a new one"
+        self.has_two_cas = False
+        assert self.deploy(self.options)
+
+    # ---- laws
+
+    def draw_inventory(self, data, count=1):
+        inventory = dict(self.inventory)
+        for _change in range(count):
+            name = data.draw(strategies.sampled_from(self.subjects), label="option")
+            others = [value for value in changes.VALUES[name] if value != inventory.get(name, BY_NAME[name].default)]
+            value = data.draw(strategies.sampled_from(others or changes.VALUES[name]), label="value")
+            inventory |= self.site.complete_change(name, value)
+        return inventory
+
+    @staticmethod
+    def with_permissions(inventory):
+        return {**inventory, "operations": ALL_BUT_FINALIZE, "confirm": "kw", "volumes": "wipe"}
+
+    def play(self, arguments) -> Outcome:
+        """Run in check mode, then really, then again. Check laws 2 and 3."""
+        check = self.site.run(arguments, check=True)
+        assert not check.writes, "check mode writes"
+        outcome = self.site.run(arguments)
+        if currently_in_test_context():
+            note(f"    {outcome}")
+        if not outcome:
+            assert check.is_doubtful, f"law 2: check mode accepts what fails: {outcome}"
+            assert check or not outcome.writes, f"law 2: a refused run writes: {outcome}"
+            return outcome
+        again = self.site.run(arguments)
+        assert not again.writes, f"law 3: the same run writes again: {again}"
+        if not self.is_stopped:
+            assert again, f"law 3: the same run fails: {again}"
+            assert not again.result["changed"], f"law 3: the same run reports a change: {again}"
+        return outcome
+
+    def deploy(self, inventory, forget=()):
+        """Deploy an inventory, and check all laws. Return whether it was accepted."""
+        outcome = self.play(self.with_permissions({**inventory, "forget": list(forget)}))
+        if self.is_stopped:
+            self.accept_what_a_stopped_cluster_has_taken(inventory, forget if outcome else ())
+            return bool(outcome)
+        if not outcome:
+            assert self.inventory, f"the first inventory fails: {outcome}"
+            back = self.play(self.with_permissions(self.options))
+            assert back, f"law 5: the last inventory no longer works: {back}"
+        else:
+            self.accept(inventory, forget)
+            self.has_two_cas = any(step.startswith("certificates/") for step in outcome.result["remaining"])
+        self.check_derived_objects()
+        self.compare_with_inventory_and_new_cluster()
+        return bool(outcome)
+
+    def accept(self, inventory, forget):
+        self.inventory = inventory
+        options = {name: value for name, value in self.options.items() if name not in forget}
+        in_force = self.site.options_in_force()
+        self.options = {name: value for name, value in options.items() if name not in FLEETING or name in in_force}
+        if "storage_limit" in in_force:  # then the size is only the initial one
+            self.inventory = {**inventory, "storage_size": in_force["storage_size"]}
+        self.options |= self.inventory
+
+    def accept_what_a_stopped_cluster_has_taken(self, inventory, forget):
+        in_force = self.site.options_in_force()
+        taken = {name: value for name, value in inventory.items() if self.site.is_same(name, value, in_force)}
+        forgotten = [name for name in forget if self.site.is_same(name, BY_NAME[name].default, in_force)]
+        kept = {name: value for name, value in self.inventory.items() if name not in forgotten}
+        self.accept(kept | {name: value for name, value in taken.items() if BY_NAME[name].scope != "run"}, forgotten)
+
+    def check_derived_objects(self):
+        """Laws 3 and 4: every login follows the cluster, and a dropped user's password never returns."""
+        assert self.site.list_stale_logins() == [], "law 3: a Secret has an old CA or password"
+        passwords = self.site.read_passwords()
+        absent = [user["name"] for user in self.options.get("users", ()) if user.get("state") == "absent"]
+        self.dropped_passwords.update(password for name, password in self.site.passwords_seen if name in absent)
+        assert self.dropped_passwords.isdisjoint(passwords), "law 4: the password of a dropped user is in use"
+
+    def compare_with_inventory_and_new_cluster(self):
+        in_force = self.site.options_in_force()
+        recorded = {name: value for name, value in self.inventory.items() if BY_NAME[name].scope != "run"}
+        ignored = [name for name, value in recorded.items() if not self.site.is_same(name, value, in_force)]
+        assert ignored == [], "law 1: an option is ignored"
+        drift = self.site.run(self.with_permissions(self.inventory), check=True)
+        assert self.has_two_cas or drift.result["differences"] == [], "law 3: drift is not empty"
+        expected = self.site.snapshot_of_new_cluster(self.with_permissions(self.options))
+        if expected is not None and not self.has_two_cas:
+            assert self.site.snapshot() == expected, "law 4: the cluster differs from a new one"

@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""A Kubernetes in which a history takes place. Everything here works through a client of the API server."""
+
+import json
+from dataclasses import dataclass
+from types import SimpleNamespace
+
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import parse_option
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import OPTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import BY_NAME
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import create_task
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import parse_certificates
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
+
+from .changes import ALL_NODES, APPS, NOW
+
+COMPARED_KINDS = ("StatefulSet", "Service", "ServiceAccount", "PodDisruptionBudget", "NetworkPolicy", "CronJob")
+OWN_SECRETS = ("kw-app", "kw-users", "kw-certificates", "kw-ca", "kw-backups")
+LOGIN_SECRETS = ("report", "writer", "shared")
+SECRETS_OF_APPS = ("reader", "other")
+# Kubernetes chooses these, or they tell how the object was last changed.
+INCIDENTAL_FIELDS = ("clusterIP", "clusterIPs", "updateStrategy", "persistentVolumeClaimRetentionPolicy", "suspend")
+# The first gate takes 15 s before each restart, and the stand-in's releases are proven nowhere.
+WAIVED = ["ranges_steady", "rolling_proven", "series_readable"]
+BY_HAND = "example.com/by-hand"
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """The end of a run, which is true if it succeeded."""
+
+    result: dict
+    writes: list
+
+    def __bool__(self):
+        return "reason" not in self.result
+
+    def __str__(self):
+        return f"{self.result['msg']} ({len(self.writes)} writes)"
+
+    @property
+    def is_doubtful(self):
+        """Whether the run failed, or warned of a node port, whose range the API server does not tell."""
+        return not self or any("node port" in warning for warning in self.result["warnings"])
+
+
+class MortalClient:
+    """A client that lists its writes. From the write with the number `kill_at` on, every request raises Killed."""
+
+    def __init__(self, client, kill_at):
+        self._client, self._kill_at, self.writes = client, kill_at, []
+
+    def __getattr__(self, name):
+        request = getattr(self._client, name)
+        if not callable(request):
+            return request
+
+        def send(*arguments, **options):
+            if name in ("apply", "create", "patch", "delete") and not options.get("dry_run"):
+                self.writes.append(name)
+            if 0 < self._kill_at <= len(self.writes):
+                raise Killed
+            return request(*arguments, **options)
+
+        return send
+
+
+class Site:
+    """The cluster kw in `namespace`, with programs that log in from the namespace `apps`."""
+
+    def __init__(self, client, namespace, apps, images):
+        self.client, self.namespace, self.apps, self.images = client, namespace, apps, images
+        self.passwords_seen = set()
+
+    # ---- what differs between sites
+
+    def defaults(self, storage):
+        """Return the first inventory of a history."""
+        small = {"storage_size": "1Gi", "resources": {"requests": {"memory": "64Mi"}}, "wait_timeout": 120}
+        return {"image": self.images[0], "storage": storage, **small}
+
+    def next_second(self):
+        """Let a second pass, and return the time."""
+        raise NotImplementedError
+
+    def create_tables(self):
+        """Create the tables orders and salaries, if they are missing."""
+        raise NotImplementedError
+
+    def accepts_login(self, user, password):
+        raise NotImplementedError
+
+    def snapshot_of_new_cluster(self, _arguments):
+        """Return None if a second cluster costs too much. Then only the move `remove_and_deploy` compares."""
+
+    def close(self):
+        """Remove what the history has left."""
+
+    # ---- moves
+
+    def complete_change(self, name, value):
+        """Return the options that give an option a value of `changes.py`."""
+        if name == "image":
+            return {name: self.images[value]}
+        if value == ALL_NODES:
+            return {name: [node["metadata"]["name"] for node in self.client.list("Node")[0]]}
+        if name == "backup_schedule":
+            return {name: value, "backup_options": {"location": "s3://backups/kw", "s3_endpoint": "http://127.0.0.1:1"}}
+        return {name: self.next_second() if value == NOW else value}
+
+    def run(self, arguments, *, check=False, kill_at=0):
+        """Run the module kaiwudb_cluster."""
+        arguments = json.loads(json.dumps(arguments).replace(f'"{APPS}/', f'"{self.apps}/'))
+        params = {"name": "kw", "namespace": self.namespace, "state": "present", "waive": WAIVED, **arguments}
+        module = SimpleNamespace(params=params, warn=print)
+        client = MortalClient(self.client, kill_at)
+        try:
+            result = run_task(create_task(module), client, ModuleCall(who="ann", run_id=f"r{id(client)}", check=check))
+        except TaskError as error:
+            result = error.result()
+        except Killed:
+            result = {"msg": "killed", "reason": "killed"}
+            self.client.delete("Lease", "kw-lock", self.namespace)  # instead of waiting until it expires
+        return Outcome(result, client.writes)
+
+    def deploy_anew(self, arguments):
+        """Create the cluster. Its tables have to exist before grants can name them."""
+        outcome = self.run({**arguments, "grants": None})
+        assert outcome, f"law 4: the inventory works only after this history: {outcome}"
+        self.create_tables()
+        assert not arguments.get("grants") or self.run(arguments)
+
+    def set_quota(self, hard):
+        metadata = {"name": "team", "namespace": self.namespace}
+        self.client.apply({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": {"hard": hard}})
+
+    def edit(self, verb, kind, name):
+        if verb == "delete":
+            self.client.delete(kind, name, self.namespace)
+        else:
+            self.client.patch(kind, name, self.namespace, {"metadata": {"annotations": {BY_HAND: "yes"}}})
+
+    # ---- observations
+
+    def options_in_force(self):
+        statefulset = self.client.get("StatefulSet", "kw", self.namespace)
+        body = statefulset["spec"]
+        facts = {"image": body["template"]["spec"]["containers"][0]["image"], "replicas": body["replicas"]}
+        return json.loads(statefulset["metadata"]["annotations"][OPTIONS]) | facts
+
+    @staticmethod
+    def is_same(name, value, in_force):
+        """Return whether an option has this value. All empty values mean the same."""
+        parsed = None if value is None else json.loads(json.dumps(parse_option(BY_NAME[name], value)))
+        return (parsed or None) == (in_force.get(name) or None)
+
+    def read_secrets(self):
+        places = [(self.namespace, name, name) for name in (*OWN_SECRETS, *LOGIN_SECRETS)]
+        places += [(self.apps, name, f"{APPS}/{name}") for name in SECRETS_OF_APPS]
+        found = {shown: self.client.get("Secret", name, namespace) for namespace, name, shown in places}
+        return {name: decode_secret(secret) for name, secret in found.items() if secret}
+
+    def read_passwords(self):
+        secrets = self.read_secrets()
+        logins = {(texts["user"], texts["password"]) for texts in secrets.values() if "password" in texts}
+        logins |= secrets.get("kw-users", {}).items()
+        self.passwords_seen |= logins
+        return {password for _user, password in logins}
+
+    def list_stale_logins(self):
+        """Return the Secrets with which a program could not verify the server, or could not log in."""
+        secrets = self.read_secrets()
+        ca = secrets.get("kw-certificates", {}).get("ca.crt")
+        return [
+            name
+            for name, texts in secrets.items()
+            if "uri" in texts
+            and (texts.get("ca.crt") != ca or (ca and not self.accepts_login(texts["user"], texts.get("password"))))
+        ]
+
+    def snapshot(self):
+        """Return the cluster's objects, without what is random or incidental."""
+        found = {f"Secret/{name}": _describe_secret(name, texts) for name, texts in self.read_secrets().items()}
+        for kind in COMPARED_KINDS:
+            for item in self.client.list(kind, self.namespace, labels={"app.kubernetes.io/instance": "kw"})[0]:
+                found[f"{kind}/{item['metadata']['name']}"] = _describe_object(item)
+        if found.get("Secret/kw-app", {}).get("user") == "root":
+            found.pop("Secret/kw-users", None)  # passwords stay in an insecure cluster, because its database keeps them
+        return found
+
+
+def _describe_secret(name, texts):
+    if name == "kw-certificates":
+        return {"names": sorted(parse_certificates(texts["node.crt"])[0].names)}
+    shown = ("user", "host", "port", "dbname", "settings.json")
+    return {key: text if key in shown else "…" for key, text in texts.items()}
+
+
+def _describe_object(item):
+    annotations = dict(item["metadata"].get("annotations") or {})
+    annotations.pop(BY_HAND, None)
+    annotations.pop(OPTIONS, None)  # law 1 checks them
+    spec = {key: value for key, value in item.get("spec", {}).items() if key not in INCIDENTAL_FIELDS}
+    if item["kind"] == "Service":
+        spec["ports"] = [{**port, "nodePort": "nodePort" in port} for port in spec["ports"]]
+    if item["kind"] == "StatefulSet":
+        spec["volumeClaimTemplates"] = [claim["spec"] for claim in spec["volumeClaimTemplates"]]
+    return {"labels": item["metadata"].get("labels"), "annotations": annotations, "spec": spec}

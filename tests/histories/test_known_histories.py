@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Short histories that once broke a law. They run in the simulation, with the same checks as invented ones."""
+
+import pytest
+
+from .changes import APPS, NOW, ONLY_APPS, READ_ALL, logins
+from .machine import History
+from .simulation import SimulatedSite
+
+USERS = {"users": logins(f"{APPS}/reader", "writer")}
+SCHEDULE = {"backup_schedule": "daily 02:30"}
+SMALL = {"requests": {"memory": "32Mi"}}
+QUOTA = {"requests.memory": "100Mi"}
+
+
+def refused(**options):
+    return ("refuse", options)
+
+
+def left_out(name):
+    return ("leave_out", name)
+
+
+# A dictionary is a change of the inventory that must work. A tuple is another move of the machine.
+HISTORIES = {
+    "logins follow a new CA": [USERS, {"ca_since": NOW}, ("finalize",)],
+    "logins of users that are left out follow a new CA": [USERS, left_out("users"), {"ca_since": NOW}, ("finalize",)],
+    "a size over the quota": [("set_quota", {"requests.storage": "10Gi"}), refused(storage_size="20Gi")],
+    "a quota shrinks while the cluster is stopped": [("stop", QUOTA), ("start",)],
+    "smaller pods fit a quota only when all are replaced": [("set_quota", QUOTA), refused(resources=SMALL)],
+    "a quota has no room to erase a volume": [
+        {"resources": SMALL, "replicas": 4},
+        ("set_quota", QUOTA),
+        refused(replicas=3),
+    ],
+    "a user is dropped and comes back": [
+        USERS,
+        {"users": logins(None, "writer")},
+        USERS,
+        ("remove_and_deploy", "wipe"),
+    ],
+    "a login moves to another Secret": [USERS, {"users": logins("report", f"{APPS}/other")}],
+    "a login in a missing namespace": [refused(users=logins("nowhere/report", "writer"))],
+    "a name leaves the certificate": [{"outside_hosts": ["kw.example.com", "*.a.example.com"]}, {"outside_hosts": []}],
+    "an annotation is replaced": [{"service_annotations": {"a": "1"}}, {"service_annotations": {"b": "2"}}],
+    "all clients are allowed again": [{"sql_clients": ONLY_APPS}, {"sql_clients": []}],
+    "the network policy is switched off": [{"network_policy": False}],
+    "Prometheus' annotations go": [{"monitoring": "annotations"}, {"monitoring": "none"}],
+    "a node port loses its meaning": [
+        {"service_type": "NodePort", "sql_node_port": 31001},
+        left_out("sql_node_port"),
+        {"service_type": "ClusterIP"},
+    ],
+    "backups lose a toleration": [SCHEDULE, {"tolerations": [{"key": "a", "operator": "Exists"}]}, {"tolerations": []}],
+    "a cluster on kept volumes gets its logins": [USERS, ("remove_and_deploy", "retain")],
+    "logins get passwords with TLS": [{"security": "insecure"}, USERS, {"security": "generated"}],
+    "logins that are left out get passwords with TLS": [
+        {"security": "insecure"},
+        USERS,
+        left_out("users"),
+        {"security": "generated"},
+    ],
+    "backups follow TLS without their options": [SCHEDULE, left_out("backup_options"), {"security": "insecure"}],
+    "a user with grants is dropped": [USERS, {"grants": [READ_ALL]}, refused(users=logins(None, "writer"))],
+}
+
+
+class KnownHistory(History):
+    def make_move(self, move):
+        if isinstance(move, dict):
+            assert self.deploy(self.with_changes(move))
+        else:
+            getattr(self, move[0])(*move[1:])
+
+    def with_changes(self, options):
+        changes = [self.site.complete_change(name, value) for name, value in options.items()]
+        return self.inventory | {name: value for change in changes for name, value in change.items()}
+
+    def refuse(self, options):
+        assert not self.deploy(self.with_changes(options))
+
+    def leave_out(self, name):
+        assert self.deploy({other: value for other, value in self.inventory.items() if other != name})
+
+
+@pytest.fixture(params=["local", "dynamic"])
+def history(request):
+    machine = KnownHistory(SimulatedSite)
+    machine.begin({**machine.site.defaults(request.param), "security": "generated"})
+    yield machine
+    machine.teardown()
+
+
+@pytest.mark.parametrize("moves", HISTORIES.values(), ids=HISTORIES)
+def test_history_breaks_no_law(history, moves):
+    for move in moves:
+        history.make_move(move)
+
+
+@pytest.mark.parametrize("back", [{}, {"storage_limit": "1Gi"}])
+def test_size_of_a_run_that_was_killed_before_a_claim_grew_can_be_taken_back(history, back):
+    site, larger = history.site, history.with_permissions({**history.inventory, "storage_size": "2Gi"})
+    write = 0
+    while site.options_in_force()["storage_size"] != "2Gi":
+        write += 1
+        site.run(larger, kill_at=write)
+        assert site.client.has("StatefulSet/kw") or site.run(larger, kill_at=5).result["reason"] == "killed"
+    history.make_move(back)
+
+
+def test_finalize_is_refused_while_a_login_lacks_the_new_ca(history):
+    history.make_move(USERS)
+    old = history.site.client["Secret/reader"]["data"]["ca.crt"]
+    history.make_move({"ca_since": NOW})
+    history.site.client["Secret/reader"]["data"]["ca.crt"] = old
+    outcome = history.site.run({"operations": ["finalize"]})
+    assert (outcome.result["reason"], outcome.writes) == ("ca_not_spread", [])
