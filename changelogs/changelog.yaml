@@ -1,3 +1,4 @@
+---
 ancestor: null
 releases:
   1.0.0:

@@ -3,6 +3,7 @@
 """A Kubernetes in which a history takes place. Everything here works through a client of the API server."""
 
 import json
+import threading
 from dataclasses import dataclass
 from types import SimpleNamespace
 
@@ -57,7 +58,7 @@ class MortalClient:
 
     def __getattr__(self, name):
         request = getattr(self._client, name)
-        if not callable(request):
+        if not callable(request) or threading.current_thread() is not threading.main_thread():  # it renews the lock
             return request
 
         def send(*arguments, **options):

@@ -159,7 +159,7 @@ STEPS_AND_REQUESTS = {
     "scale_out": ("volume, scale_out", (71, 18, 15, 4)),
     "scale_in": ("scale_in", (80, 10, 32, 0)),
     "upgrade": ("prepull, upgrade ×3", (162, 21, 68, 22)),
-    "options": ("reconfigure ×3", (187, 13, 59, 30)),
+    "options": ("reconfigure ×3", (203, 13, 59, 38)),
     "larger_volumes": ("template", (49, 10, 5, 0)),
     "lost_node": ("decommission_lost, release_volume, volume, join, drained", (125, 27, 53, 0)),
     "drain": ("extend, cordon, evict", (57, 11, 27, 0)),
