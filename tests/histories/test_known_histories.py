@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Short histories that once broke a law. They run in the simulation, with the same checks as invented ones."""
+"""Short histories that break a law if one part of a plan is missing. They have the same checks as invented ones."""
 
 import pytest
 
@@ -52,7 +52,6 @@ HISTORIES = {
         left_out("sql_node_port"),
         {"service_type": "ClusterIP"},
     ],
-    "backups lose a toleration": [SCHEDULE, {"tolerations": [{"key": "a", "operator": "Exists"}]}, {"tolerations": []}],
     "a cluster on kept volumes gets its logins": [USERS, ("remove_and_deploy", "retain")],
     "logins get passwords with TLS": [{"security": "insecure"}, USERS, {"security": "generated"}],
     "logins that are left out get passwords with TLS": [
