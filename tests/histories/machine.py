@@ -223,6 +223,7 @@ class History(RuleBasedStateMachine):
         ignored = [name for name, value in recorded.items() if not self.site.is_same(name, value, in_force)]
         assert ignored == [], "law 1: an option is ignored"
         drift = self.site.run(self.with_permissions(self.inventory), check=True)
+        assert drift, f"law 3: drift fails: {drift}"
         assert self.has_two_cas or drift.result["differences"] == [], "law 3: drift is not empty"
         expected = self.site.snapshot_of_new_cluster(self.with_permissions(self.options))
         if expected is not None and not self.has_two_cas:

@@ -17,19 +17,16 @@ from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
 from ..._kube.errors import KubeError
 from ..plan.step import AdoptStep, ObjectStep, RestartStep, VolumeStep
-from ..plan.volumes.resize import find_smallest_claim_size, ordinals_with_too_small_claims
 from ..spec import manifests, volume_manifests
 from ..spec.options import OPTIONS
 from ..state import quota
-from ..state.look import list_objects_if_allowed
 from ..steps import helper_pods, objects, pod_dry_run
 from ..steps.pod_dry_run import NAME_SUFFIX
 from ..steps.rollout import statefulset
-from ..steps.volumes import directories, resize
+from ..steps.volumes import directories
+from . import growth
 
 if t.TYPE_CHECKING:
-    from decimal import Decimal
-
     from ..._common.types import Object
     from ..context.context import Context
     from ..plan.plan import Plan
@@ -66,7 +63,7 @@ def refuse_plan_if_dry_run_fails(ctx: Context, plan: Plan) -> None:
             # creates the pods.
             _refuse_object_if_dry_run_fails(ctx, partial(_build_database_pod, ctx))
             break  # later steps write the same template
-    _refuse_claims_that_cannot_grow(ctx, plan)
+    growth.refuse_claims_that_cannot_grow(ctx, plan)
     _refuse_cleanup_without_quota(ctx, plan)
     refuse_full_quota(ctx, plan)
 
@@ -82,20 +79,11 @@ def refuse_full_quota(ctx: Context, plan: Plan) -> None:
     if ctx.observed.namespace is None:
         return
     pods = list(map(ctx.names.pod_name, ordinals))
-    if ctx.observed.statefulset is None or any(_writes_pod_template(ctx, step) for step in plan.steps):
-        all_pods = list(map(ctx.names.pod_name, range(ctx.spec.replicas)))
-        template = _build_statefulset(ctx, ctx.spec)["spec"]["template"]
-        pod_error = pod_dry_run.find_quota_error_by_dry_run(
-            ctx, all_pods if ctx.observed.statefulset else pods, template
-        )
-    else:
-        pod_error = pod_dry_run.find_quota_error_by_dry_run(ctx, pods, ctx.observed.statefulset["spec"]["template"])
-    needed = quota.quota_needed_for_new_pods(
-        len(pods), [_build_volume_claim(ctx, ctx.spec) for _claim in range(new_claims)]
-    )
-    for name, amount in _quota_needed_for_growth(ctx, plan).items():
+    claims = [_build_volume_claim(ctx, ctx.spec)] * new_claims if new_claims else []
+    needed = quota.quota_needed_for_new_pods(len(pods), claims)
+    for name, amount in growth.quota_needed_by_plan(ctx, plan).items():
         needed[name] += amount
-    if quota_error := pod_error or _describe_exceeded_quota(ctx, needed):
+    if quota_error := _find_quota_error_of_pods(ctx, plan, pods) or growth.explain_exceeded_quota(ctx, needed):
         remedy = "Raise the quota (kubectl describe quota), or request less for the cluster."
         if ctx.observed.stopped_since:
             remedy += " Playbook deploy gives a stopped cluster the requests of the inventory."
@@ -122,48 +110,14 @@ def _adds_pods(step: Step) -> bool:
     return step.kind_properties.adds_node or step.kind_properties.wakes_pods or step.creates_object("StatefulSet")
 
 
-def _describe_exceeded_quota(ctx: Context, needed: t.Mapping[str, Decimal]) -> str:
-    # Without this right, a full quota only shows later.
-    quotas = list_objects_if_allowed(ctx.client, "ResourceQuota", ctx.names.namespace) or ()
-    return quota.describe_exceeded_quota(quotas, needed)
-
-
-def _quota_needed_for_growth(ctx: Context, plan: Plan) -> dict[str, Decimal]:
-    if not any(step.kind_properties.enlarges_claims for step in plan.steps):
-        return {}
-    claims = map(ctx.observed.claim, ordinals_with_too_small_claims(ctx.spec, ctx.observed))
-    return quota.quota_needed_for_larger_claims(filter(None, claims), ctx.spec.storage_size)
-
-
-def _refuse_claims_that_cannot_grow(ctx: Context, plan: Plan) -> None:
-    """Raise a Refusal if a quota, a LimitRange or the storage class does not allow the larger size."""
-    needed = _quota_needed_for_growth(ctx, plan)
-    if not needed:
-        return
-    cause = _describe_exceeded_quota(ctx, needed)
-    # A step for one pod replaces its claim. The step for all pods changes them.
-    if not cause and any(step.kind_properties.enlarges_claims and not step.pod for step in plan.steps):
-        cause = _find_expansion_error(ctx)
-    if cause:
-        size = find_smallest_claim_size(ctx.observed)
-        option = (
-            "storage_limit" if ctx.spec.storage_limit and "storage_size" not in ctx.spec.requested else "storage_size"
-        )
-        remedy = f"Remove this obstacle, or set {user_option_name(option)} to {size}."
-        raise Refusal(f"the volumes cannot grow to {ctx.spec.storage_size}: {cause}", "api_refused", remedy)
-
-
-def _find_expansion_error(ctx: Context) -> str:
-    """Request the larger size for the bound claims in dry runs. Return why the API server refuses one, or ""."""
-    for ordinal in ordinals_with_too_small_claims(ctx.spec, ctx.observed):
-        try:
-            if (ctx.observed.claim(ordinal) or {})["spec"].get("volumeName"):
-                resize.request_larger_size(ctx, ordinal, dry_run=True)
-        except KubeError as error:
-            if error.status not in (403, 422):
-                raise
-            return _extract_error_cause(error)
-    return ""
+def _find_quota_error_of_pods(ctx: Context, plan: Plan, new_pods: t.Sequence[str]) -> str:
+    """Return why a quota has no room for the new pods, with the template that they will have; "" if it has."""
+    live = ctx.observed.statefulset
+    if live is not None and not any(_writes_pod_template(ctx, step) for step in plan.steps):
+        return pod_dry_run.find_quota_error_by_dry_run(ctx, new_pods, live["spec"]["template"])
+    restarted_pods = [pod for pod in ctx.observed.expected_pods() if pod not in new_pods]
+    template = _build_statefulset(ctx, ctx.spec)["spec"]["template"]
+    return pod_dry_run.find_quota_error_by_dry_run(ctx, [*restarted_pods, *new_pods], template)
 
 
 def _build_object_written_by_step(ctx: Context, step: Step, spec: Spec) -> Object | None:

@@ -120,7 +120,11 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
         for name, value in requested.items()
         if BY_NAME[name].kind != "quantity" or not quantities.is_same_quantity(value, (remembered or {}).get(name))
     }
-    _refuse_invalid_sizes(requested, changed, requested.get("storage_limit") or values["storage_limit"])
+    _refuse_invalid_sizes(
+        {**{name: values[name] for name in forgotten}, **requested},
+        changed,
+        requested.get("storage_limit") or values["storage_limit"],
+    )
     values.update(dict.fromkeys(_list_options_without_meaning(requested, values)))
     values.update(changed)
     if requested.get("env"):

@@ -19,6 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
 from .factories import OLD, Engine, claim, ids, live, plan_of, pod, row, spec, spec_for, without_engine
 from .fakes import Client, Clock
@@ -316,3 +317,17 @@ def test_full_volumes_grow_by_themselves_and_the_cluster_serves_again_after_one_
         run_once(world, options=requested)
         assert all(world.node_id_on(ordinal) for ordinal in range(3)), at
         assert {world._size(ordinal) for ordinal in range(3)} == {15}, at
+
+
+def test_size_that_the_api_server_refuses_for_a_claim_changes_nothing(clock):
+    """An account that may not read the storage class takes it for one that expands volumes."""
+    world = deploy_and_fill_volumes(clock, [])
+    world.writes.clear()
+
+    def refuse_claims(item):
+        if item["kind"] == PVC:
+            raise KubeError(403, "Forbidden", "only dynamically provisioned pvc can be resized")
+
+    world.validate = refuse_claims
+    with refused("api_refused", "can be resized.* storage_size to 10Gi", untouched=world):
+        run_once(world, options={**ASKED, "storage_size": "20Gi"})
