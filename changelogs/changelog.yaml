@@ -326,7 +326,8 @@ releases:
       - kaiwudb_cluster - the Secrets of users follow a new CA, and are checked before
         the first change. They are deleted with their user or the cluster, and a dropped
         user's password is not used again. ``account`` grants the rights for those
-        in other namespaces.
+        in other namespaces. A new name in ``outside_hosts`` no longer switches to
+        a new CA before ``finalize``.
       - kaiwudb_cluster - what you take out of an option now leaves the cluster, such
         as an annotation, ``sql_clients``, a name in ``outside_hosts``, or the NetworkPolicy.
         Scheduled backups and the Secrets of users follow a change of ``security``.

@@ -39,7 +39,8 @@ bugfixes:
     longer copies shell expressions into these two.
   - >-
     kaiwudb_cluster - the Secrets of users follow a new CA, and are checked before the first change. They are deleted with their user or the cluster, and a
-    dropped user's password is not used again. ``account`` grants the rights for those in other namespaces.
+    dropped user's password is not used again. ``account`` grants the rights for those in other namespaces. A new name in ``outside_hosts`` no longer
+    switches to a new CA before ``finalize``.
   - >-
     kaiwudb_cluster - a ``storage_size`` that a quota or the storage class refuses changes nothing, and a size that the volumes have not reached can be taken
     back. ``start`` checks the quota first, and so do a restart with smaller requests and a scale in that erases data.

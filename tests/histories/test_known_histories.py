@@ -60,6 +60,11 @@ HISTORIES = {
         left_out("users"),
         {"security": "generated"},
     ],
+    "a node port is given without its type": [
+        {"service_type": "NodePort", "sql_node_port": 31001},
+        refused(service_type="ClusterIP"),
+    ],
+    "a new CA comes with a new name": [{"ca_since": NOW, "outside_hosts": ["a.example.com"]}, ("finalize",), {}],
     "backups follow TLS without their options": [SCHEDULE, left_out("backup_options"), {"security": "insecure"}],
     "a user with grants is dropped": [USERS, {"grants": [READ_ALL]}, refused(users=logins(None, "writer"))],
 }
@@ -115,3 +120,10 @@ def test_finalize_is_refused_while_a_login_lacks_the_new_ca(history):
     history.site.client["Secret/reader"]["data"]["ca.crt"] = old
     outcome = history.site.run({"operations": ["finalize"]})
     assert (outcome.result["reason"], outcome.writes) == ("ca_not_spread", [])
+
+
+def test_new_name_does_not_switch_to_a_ca_that_programs_may_lack(history):
+    before = history.site.read_secrets()["kw-certificates"]["node.crt"]
+    history.make_move({"ca_since": NOW})
+    history.make_move({"outside_hosts": ["a.example.com"]})
+    assert history.site.read_secrets()["kw-certificates"]["node.crt"] == before

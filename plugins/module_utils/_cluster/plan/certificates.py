@@ -69,8 +69,11 @@ def _plan_certificate_change(
         is_loaded = certificates.hash_certificate_files(current_files) == observed.journal.certificates.get("hash")
         return [] if is_loaded else [Phase("spread", "some pods may not have the certificates of the Secret")]
     # If clients cannot connect with the present certificates, or soon cannot, do not wait for the operation finalize.
+    # A new name for clients outside is no such reason: the switch would lock out those that have only the old CA.
     if (
-        _find_leaf_certificate_faults(spec, observed, current_files)
+        _find_leaf_certificate_faults(
+            replace(spec, values={**spec.values, "outside_hosts": ()}), observed, current_files
+        )
         or calculate_time_of_automatic_ca_switch(observed, is_new_ca_trusted=certificates.TRUST not in phases)
         <= observed.at
     ):

@@ -39,7 +39,9 @@ def apply_certificate_phase(ctx: Context, step: CertificateStep) -> None:
             return
     current_files = ctx.get_certificate_files()
     files = _prepare_files_for_phase(ctx, step, current_files)
-    faults = checks.find_certificate_faults(files, certificates.list_required_host_names(ctx.spec), ctx.observed.at)
+    keeps_nodes_certificate = files["node.crt"] == current_files.get("node.crt")  # a later phase adds new names
+    host_names = [] if keeps_nodes_certificate else certificates.list_required_host_names(ctx.spec)
+    faults = checks.find_certificate_faults(files, host_names, ctx.observed.at)
     if faults:
         cause = f"{ctx.spec.name} could not use the certificates: {' '.join(fault.text for fault in faults)}"
         raise TaskError(f"{cause} No pod has received them.", "certificates_invalid", resumable=False)
