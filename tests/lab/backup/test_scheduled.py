@@ -43,7 +43,7 @@ def test_scheduled_backup_reports_its_result_when_it_ends(cluster, alone, tmp_pa
 
 def test_scheduled_backup_ends_if_the_server_stops_answering(cluster, alone, monkeypatch):
     """Otherwise the pod would never end, and no later backup would begin."""
-    monkeypatch.setattr(scheduled, "_STATEMENT_TIMEOUT", 1)
+    monkeypatch.setattr(scheduled, "STATEMENT_TIMEOUT", 1)
     monkeypatch.setattr(psycopg_session, "_WATCHDOG_MARGIN", 1)
     process = alone.cluster.nodes[1].process
     with scheduled.build_session_opener(cluster)(0, None) as session:
