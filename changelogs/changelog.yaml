@@ -337,6 +337,9 @@ releases:
         ``kaiwudb_wait_timeout``.
       - scale - after ``kubectl scale`` had added a pod again, the node that once
         left from it was made a member again. It was dead, and blocked later changes.
+      - settings and zones - the database checks new values before anything changes,
+        also in check mode. A boolean given as ``0`` or ``1`` is no longer set in
+        every run. A login Secret that names a missing database gets a warning.
       - stop - this playbook, offline upgrades and every other stop of all pods keep
         acknowledged rows also if the write-ahead log is turned off.
       - upgrade - after ``kubectl set image``, a run could succeed although Kubernetes

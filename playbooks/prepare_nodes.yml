@@ -28,7 +28,11 @@
   gather_facts: false
   strategy: linear
   become: true
-  serial: "{{ kaiwudb_serial | default('100%', true) }}"
+  # Ansible ends at a batch that fails as a whole. If all nodes may fail, they form one batch, and take turns in it.
+  serial: >-
+    {{ '100%' if kaiwudb_serial | default(0) | int and kaiwudb_max_fail_percentage | default('') | string in ['100', '100%']
+    else kaiwudb_serial | default('100%', true) }}
+  throttle: "{{ kaiwudb_serial | default(0) | int }}"
   max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
   vars:
     # Never the local connection that clusters of the same inventory have: it would prepare the disks of the machine that runs Ansible.

@@ -32,6 +32,10 @@
         - name: Show the result
           kaiwudb.kubernetes.kaiwudb_show:
             lines: "{{ kaiwudb_result.status | default([kaiwudb_result.msg], true) }}"
+
+        - name: Remember the success
+          ansible.builtin.set_fact:
+            __kaiwudb_succeeded: true
       always:
         - name: Delete the directory
           ansible.builtin.file:
@@ -40,3 +44,17 @@
           when: __kaiwudb_place.path is defined
           check_mode: false
           changed_when: false
+
+        - name: End the turn
+          ansible.builtin.import_tasks: tasks/turn/end.yml
+
+- name: Report the clusters that have failed
+  hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"
+  connection: local
+  gather_facts: false
+  strategy: linear
+  vars:
+    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
+  tasks:
+    - name: Report a failure
+      ansible.builtin.import_tasks: tasks/turn/fail.yml

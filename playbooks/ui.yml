@@ -7,7 +7,11 @@
   connection: local
   gather_facts: false
   strategy: linear
-  serial: "{{ kaiwudb_serial | default('100%', true) }}"
+  # Ansible ends at a batch that fails as a whole. If all clusters may fail, they form one batch, and take turns in it.
+  serial: >-
+    {{ '100%' if kaiwudb_serial | default(0) | int and kaiwudb_max_fail_percentage | default('') | string in ['100', '100%']
+    else kaiwudb_serial | default('100%', true) }}
+  throttle: "{{ kaiwudb_serial | default(0) | int }}"
   max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
   vars:
     ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"

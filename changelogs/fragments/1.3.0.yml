@@ -52,6 +52,9 @@ bugfixes:
   - >-
     kaiwudb_stream - a stream is tried before the old one is dropped, also in check mode. Streams into relational tables get options that they allow.
   - >-
+    settings and zones - the database checks new values before anything changes, also in check mode. A boolean given as ``0`` or ``1`` is no longer set in
+    every run. A login Secret that names a missing database gets a warning.
+  - >-
     all playbooks - with a number in ``kaiwudb_serial`` and ``kaiwudb_max_fail_percentage=100``, a failed cluster no longer ends the run. With
     ``-e kaiwudb_state=stopped``, ``deploy`` and others no longer stop the cluster.
 minor_changes:

@@ -8,6 +8,7 @@ from hypothesis import strategies
 NOW = "now"  # stands for the time of the move
 ALL_NODES = "all nodes"  # stands for the site's Kubernetes nodes
 APPS = "apps"  # stands for a second namespace, which exists
+FREE_NODE_PORTS = (31001, 31002)
 READ_ALL = {"roles": "report", "database": "defaultdb", "privs": "SELECT"}
 ONLY_APPS = [{"namespaceSelector": {"matchLabels": {"team": "apps"}}}]
 
@@ -24,7 +25,7 @@ VALUES_BY_KIND = {
     "bool": [True, False],
     "int": [30, 90],
     "seconds": [1, 3],
-    "port": [31001, 31002, 26257],  # the last one is outside the range of node ports
+    "port": [*FREE_NODE_PORTS, 26257],  # the last one is outside the range of node ports
     "replicas": [3, 4],
     "memory_share": ["64MiB", "20%"],
     "texts": [{"example.com/a": "one"}, {"example.com/b": "two"}, {}],
@@ -72,9 +73,27 @@ VALUES_BY_OPTION = {
         [READ_ALL, {**READ_ALL, "objs": ["salaries"], "state": "absent"}],
         [{**READ_ALL, "state": "absent"}],
     ],
+    "settings": [
+        {"kv.rangefeed.enabled": True, "ts.wal.wal_level": 0},
+        {"kv.rangefeed.enabled": "0", "ts.wal.wal_level": 1},
+        {"kv.rangefeed.enabled": None, "ts.wal.wal_level": None},
+        {"ts.wal.wal_level": 3, "kv.rangefeed.enabled": "maybe"},
+    ],
+    "zones": [
+        [{"database": "defaultdb", "gc_ttlseconds": 600}],
+        [{"database": "defaultdb", "gc_ttlseconds": "2h"}, {"database": "shop", "gc_ttlseconds": 600}],
+        [{"database": "defaultdb", "state": "absent"}],
+        [{"database": "defaultdb", "gc_ttlseconds": 900, "constraints": ["+planet=mars"]}],
+    ],
 }
-# Other options of the scope `run` do not describe the cluster, or need more of a database than the simulation has.
-CHANGING_RUN_OPTIONS = ("certificates_since", "ca_since", "users", "databases", "grants")
+NOT_CHANGED = {
+    "they choose another cluster": "name namespace",
+    "they count only for a new cluster": "create_namespace profile ca_certificate ca_key",
+    "moves give them": "volumes backup_options operations confirm forget",
+    "only the real database has them": "streams",
+    "they say how a run works, not what it makes": "defer strict waive max_runtime wait_timeout stall_timeout soak "
+    "pause_after restart_together pre_pull upgrade_offline on_failure paused",
+}
 
 
 def list_values(option):
@@ -82,13 +101,21 @@ def list_values(option):
     return VALUES_BY_OPTION.get(option.name) or list(option.choices) or VALUES_BY_KIND[option.kind]
 
 
-VALUES = {
-    option.name: list_values(option)
-    for option in OPTIONS
-    if (option.scope != "run" or option.name in CHANGING_RUN_OPTIONS) and not option.fixed
-}
+_SKIPPED = " ".join(NOT_CHANGED.values()).split()
+VALUES = {option.name: list_values(option) for option in OPTIONS if option.name not in _SKIPPED}
 # Options that all other parts of a cluster depend on, or that depend on all others.
-CENTRAL = ("users", "security", "ca_since", "storage_size", "resources", "grants", "backup_schedule", "replicas")
+CENTRAL = (
+    "users",
+    "security",
+    "ca_since",
+    "storage_size",
+    "resources",
+    "grants",
+    "databases",
+    "settings",
+    "backup_schedule",
+    "replicas",
+)
 
 
 @strategies.composite

@@ -15,6 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session im
 
 from local.cluster import until
 
+from .changes import FREE_NODE_PORTS
+from .database import SETTING_TYPES
 from .site import Site
 
 
@@ -23,6 +25,7 @@ class KindSite(Site):
         namespace = f"history-{secrets.token_hex(3)}"
         images = [os.environ["KAIWUDB_IMAGE"], os.environ["KAIWUDB_UPGRADE_IMAGE"]]
         super().__init__(client, namespace, f"{namespace}-apps", images)
+        self._port_offset = os.getpid() % 800 * 2  # so that several processes can run at once
         for name in (self.namespace, self.apps):
             client.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 
@@ -32,6 +35,8 @@ class KindSite(Site):
 
     def complete_change(self, name, value):
         """Leave out what the lab cannot pull: the image of backups, and other registries' credentials."""
+        if value in FREE_NODE_PORTS:
+            value += self._port_offset
         return {} if name in ("backup_schedule", "image_pull_policy") else super().complete_change(name, value)
 
     def next_second(self):
@@ -57,6 +62,15 @@ class KindSite(Site):
         with self._open_session() as session:
             for table in ("orders", "salaries"):
                 session.run_internal_sql(f"CREATE TABLE IF NOT EXISTS {table} (id INT PRIMARY KEY)")
+
+    def read_sql_objects(self):
+        with self._open_session() as session:
+            settings = session.read_text_rows("SELECT name, value FROM system.settings")
+            zones = session.read_text_rows("SELECT target, raw_config_yaml FROM kwdb_internal.zones")
+        return {
+            "settings": {row["name"]: row["value"] for row in settings if row["name"] in SETTING_TYPES},
+            "zone": [row for row in zones if row["target"] == "DATABASE defaultdb"],
+        }
 
     def accepts_login(self, user, password):
         try:

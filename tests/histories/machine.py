@@ -26,7 +26,7 @@ OTHER_MOVES = [
     ("remove_and_deploy", "retain"),
     ("remove_and_deploy", "wipe"),
 ]
-SQL_OBJECTS = ("users", "databases", "grants")
+SQL_OBJECTS = ("users", "databases", "grants", "settings", "zones")
 FLEETING = ("resources", "sql_node_port", "outside_port")  # other options can take their meaning away
 while_running = precondition(lambda machine: not machine.is_stopped)
 

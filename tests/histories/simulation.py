@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The simulated Kubernetes of the unit tests, with what histories need besides: quotas, TLS, users and grants."""
+"""The simulated Kubernetes of the unit tests, with what histories need besides: quotas, TLS and SQL objects."""
 
 import json
-import re
 from collections import defaultdict
 from contextlib import nullcontext
 from datetime import datetime, timezone
@@ -18,6 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import served_certificate
@@ -31,61 +31,18 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, csv_of
 
+from .database import SETTING_TYPES, Database
 from .site import Site
 
 NODE_PORTS = range(30000, 32768)
-
-
-class Database:
-    """Users, databases, and the privilege SELECT in defaultdb. The hash of a password is the password after a $."""
-
-    def __init__(self):
-        self.hashes, self.databases, self.tables, self.grants = {"root": None}, ["defaultdb"], [], set()
-
-    def answer(self, query):
-        """Return the columns and rows of a query about these objects; None for any other query."""
-        if "system.users" in query:
-            return "username hashedPassword", list(self.hashes.items())
-        if "role_options" in query:
-            return "username option value", []
-        if query.startswith("SHOW DATABASES"):
-            return "database_name engine_type comment", [(name, "RELATIONAL", None) for name in self.databases]
-        if query.startswith("SHOW TABLES"):
-            return "table_name", []
-        if asked := re.match(r'SHOW GRANTS ON (\w+) .*?(?: FOR "(\w+)")?$', query):
-            grants = self.grants | {(table, "root") for table in self.tables}
-            rows = [
-                ("defaultdb", "public", table, user, "SELECT")
-                for table, user in sorted(grants)
-                if bool(table) == (asked[1] == "TABLE") and asked[2] in (None, user)
-            ]
-            return "database_name schema_name table_name grantee privilege_type", rows
-        return None
-
-    def read_text_rows(self, query):
-        columns, rows = self.answer(query)
-        return [dict(zip(columns.split(), row, strict=True)) for row in rows]
-
-    def apply_change(self, change):
-        verb, kind = change.statement.split()[:2]
-        names = re.findall(r'"(\w+)"', change.statement)
-        if kind == "USER" and verb == "DROP":
-            del self.hashes[change.arguments[0]]
-        elif kind == "USER":
-            self.hashes[change.arguments[0]] = f"${change.arguments[1]}" if change.arguments[1:] else None
-        elif kind == "DATABASE":
-            (self.databases.append if verb == "CREATE" else self.databases.remove)(names[0])
-        else:
-            grants = {(table, names[-1]) for table in [name for name in names if name in self.tables] or [""]}
-            self.grants = self.grants | grants if verb == "GRANT" else self.grants - grants
 
 
 class Sandbox(LivingWorld):
     """A Kubernetes without a cluster. Pods and claims follow their templates, and the API server admits them."""
 
     def __init__(self, clock):
-        self.database = Database()
         super().__init__(clock, empty=True)
+        self.database = Database(self.settings)
         self.put({"kind": "Namespace", "metadata": {"name": "apps"}})
         default = {"storageclass.kubernetes.io/is-default-class": "true"}
         metadata = {"name": "standard", "annotations": default}
@@ -219,7 +176,8 @@ class Sandbox(LivingWorld):
         self.spec = {}
         if self.initialized and not self.stores:  # all data is erased
             self.initialized, self.next_id, self.engine, self.ranges = False, 1, {}, {}
-            self.database = Database()
+            self.settings = {name: value for name, value in self.settings.items() if name not in SETTING_TYPES}
+            self.database = Database(self.settings)
 
     def _answer_sql(self, statement, number):
         answer = self.database.answer(statement.removesuffix(" LIMIT ALL"))
@@ -262,6 +220,8 @@ def simulate_clock_and_connections(patch):
     def run_statement(session, statement, arguments=None):
         if statement.startswith("ALTER USER app"):
             session._client.database.hashes["app"] = f"${arguments[0]}"
+        elif statement.startswith(("EXPLAIN", "BEGIN")):
+            return session._client.database.read_text_rows(statement)
         elif not statement.startswith(("CREATE USER IF", "GRANT ALL", "SET CLUSTER SETTING server.host")):
             raise NoSession("the command line answers queries")
         return []
@@ -277,6 +237,7 @@ def simulate_clock_and_connections(patch):
     patch.setattr(password_hashes, "is_hash_of_password", lambda password, stored: stored == f"${password}")
     patch.setattr(Engine, "reload_certificates", lambda *_arguments: True)
     patch.setattr(served_certificate, "read_served_fingerprint", read_served_fingerprint)
+    patch.setattr(backups, "open_destination", lambda _options: None)
     patch.setattr(packing, "build_archive", str.encode)
     patch.setattr(packing, "hash_collection_code", lambda: "version")
     return clock
@@ -304,6 +265,11 @@ class SimulatedSite(Site):
 
     def create_tables(self):
         self.client.database.tables = ["orders", "salaries"]
+
+    def read_sql_objects(self):
+        database = self.client.database
+        settings = {name: value for name, value in database.settings.items() if name in SETTING_TYPES}
+        return {"settings": settings, "zone": database.zones.get("defaultdb")}
 
     def accepts_login(self, user, password):
         return self.client.database.hashes.get(user) == f"${password}"

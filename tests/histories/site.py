@@ -93,6 +93,10 @@ class Site:
         """Create the tables orders and salaries, if they are missing."""
         raise NotImplementedError
 
+    def read_sql_objects(self):
+        """Return the stored values of the settings, and of the zone of defaultdb."""
+        raise NotImplementedError
+
     def accepts_login(self, user, password):
         raise NotImplementedError
 
@@ -192,6 +196,8 @@ class Site:
                 found[f"{kind}/{item['metadata']['name']}"] = _describe_object(item)
         if found.get("Secret/kw-app", {}).get("user") == "root":
             found.pop("Secret/kw-users", None)  # passwords stay in an insecure cluster, because its database keeps them
+        if "StatefulSet/kw" in found:
+            found["SQL"] = self.read_sql_objects()
         return found
 
 

@@ -37,16 +37,16 @@ def live_histories(open_site, count, phases=(Phase.generate, Phase.shrink)):
     run_state_machine_as_test(HistoryAtSite, settings=options)
 
 
-def test_in_simulation():
+def test_no_law_breaks_in_simulation():
     live_histories(SimulatedSite, 60)
 
 
-def test_with_api_server(plain_api):
+def test_no_law_breaks_with_api_server(plain_api):
     for namespace in ("db", "apps"):
         plain_api.namespace(namespace)
     live_histories(partial(ApiServerSite, Client({"kubeconfig": str(plain_api.kubeconfig)})), 60)
 
 
-def test_on_kind():
+def test_no_law_breaks_on_kind():
     """It takes too long here to shorten a history."""
     live_histories(partial(KindSite, Client({"kubeconfig": os.environ["KUBECONFIG"]})), 3, [Phase.generate])

@@ -66,6 +66,15 @@ HISTORIES = {
     ],
     "a new CA comes with a new name": [{"ca_since": NOW, "outside_hosts": ["a.example.com"]}, ("finalize",), {}],
     "backups follow TLS without their options": [SCHEDULE, left_out("backup_options"), {"security": "insecure"}],
+    "a database with a zone is dropped": [
+        {"databases": ["shop"], "zones": [{"database": "shop", "gc_ttlseconds": 600}]},
+        refused(databases=[{"name": "shop", "state": "absent"}]),
+    ],
+    "a zone asks for nodes that are not there": [refused(zones=[{"database": "defaultdb", "constraints": ["+ssd"]}])],
+    "a setting has a value of another type": [
+        refused(settings={"ts.wal.wal_level": 1, "kv.rangefeed.enabled": "maybe"})
+    ],
+    "a boolean is written as a number": [{"settings": {"kv.rangefeed.enabled": "0"}}],
     "a user with grants is dropped": [USERS, {"grants": [READ_ALL]}, refused(users=logins(None, "writer"))],
 }
 
@@ -127,3 +136,10 @@ def test_new_name_does_not_switch_to_a_ca_that_programs_may_lack(history):
     history.make_move({"ca_since": NOW})
     history.make_move({"outside_hosts": ["a.example.com"]})
     assert history.site.read_secrets()["kw-certificates"]["node.crt"] == before
+
+
+@pytest.mark.parametrize(("databases", "is_warned_of"), [([], True), (["shop"], False)])
+def test_login_for_a_database_that_will_not_exist_gets_a_warning(history, databases, is_warned_of):
+    users = [{"name": "report", "secret": "report", "database": "shop"}]
+    outcome = history.site.run({**history.inventory, "users": users, "databases": databases}, check=True)
+    assert ("names database shop, which does not exist" in str(outcome.result["warnings"])) == is_warned_of

@@ -358,9 +358,8 @@ def _refuse_impossible_changes(spec: Spec, observed: Observed) -> None:
     ):
         problem = f"{spec.storage_size} would shrink the volumes from {size}; allowed are {size} and more"
         raise InputError("storage_size", problem)
-    if (
-        spec.sql_node_port and spec.service_type == "ClusterIP"
-    ):  # the API server would drop an unchanged port in silence
+    # The API server would drop an unchanged port in silence.
+    if spec.sql_node_port and spec.service_type == "ClusterIP":
         problem = f"{spec.sql_node_port} has no effect with {user_option_name('service_type')}=ClusterIP"
         raise InputError("sql_node_port", f"{problem}. Leave it out, or use NodePort")
     if spec.single_replica and spec.replicas < observed.replicas:

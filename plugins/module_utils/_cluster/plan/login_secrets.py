@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
     from ..state.observed import Observed
     from .step import Step
 
-_GRANT_RIGHTS = "An administrator can grant the right with playbook kaiwudb.kubernetes.account."
+GRANT_RIGHTS = "An administrator can grant the right with playbook kaiwudb.kubernetes.account."
 
 
 def plan_login_secrets(spec: Spec, observed: Observed, found: LoginSecrets, users: t.Sequence[User]) -> list[LoginStep]:
@@ -100,8 +100,8 @@ def refuse_ca_switch_with_outdated_logins(observed: Observed, found: LoginSecret
     if phase is None or (phase.subject, phase.operation) != (REPLACE.name, "finalize"):
         return
     if found.denied:
-        cause = f"this account may not read Secret {', '.join(found.denied)}, which must have the new CA by now"
-        raise Refusal(cause, "forbidden", _GRANT_RIGHTS, resumable=False)
+        cause = f"this account lacks rights for Secret {', '.join(found.denied)}, which must have the new CA by now"
+        raise Refusal(cause, "forbidden", GRANT_RIGHTS, resumable=False)
     if outdated := found.list_with_other_ca(observed.decoded_secret_data(observed.names.certificates)[CA]):
         remedy = "Run playbook deploy, give the new ca.crt to the programs, and then run this again."
         raise Refusal(f"Secret {', '.join(outdated)} lacks the new CA", "ca_not_spread", remedy, resumable=False)
@@ -109,4 +109,4 @@ def refuse_ca_switch_with_outdated_logins(observed: Observed, found: LoginSecret
 
 def warn_of_denied_login_secrets(found: LoginSecrets) -> list[str]:
     cause = f"{user_option_name('users')}: this account lacks rights for Secret {', '.join(found.denied)}"
-    return [f"{cause}, so it stays as it is. {_GRANT_RIGHTS}"] if found.denied else []
+    return [f"{cause}, so it stays as it is. {GRANT_RIGHTS}"] if found.denied else []

@@ -24,7 +24,7 @@ from ..steps import helper_pods, objects, pod_dry_run
 from ..steps.pod_dry_run import NAME_SUFFIX
 from ..steps.rollout import statefulset
 from ..steps.volumes import directories
-from . import growth
+from . import claim_sizes
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -63,7 +63,7 @@ def refuse_plan_if_dry_run_fails(ctx: Context, plan: Plan) -> None:
             # creates the pods.
             _refuse_object_if_dry_run_fails(ctx, partial(_build_database_pod, ctx))
             break  # later steps write the same template
-    growth.refuse_claims_that_cannot_grow(ctx, plan)
+    claim_sizes.refuse_claims_that_cannot_grow(ctx, plan)
     _refuse_cleanup_without_quota(ctx, plan)
     refuse_full_quota(ctx, plan)
 
@@ -81,9 +81,9 @@ def refuse_full_quota(ctx: Context, plan: Plan) -> None:
     pods = list(map(ctx.names.pod_name, ordinals))
     claims = [_build_volume_claim(ctx, ctx.spec)] * new_claims if new_claims else []
     needed = quota.quota_needed_for_new_pods(len(pods), claims)
-    for name, amount in growth.quota_needed_by_plan(ctx, plan).items():
+    for name, amount in claim_sizes.quota_needed_by_plan(ctx, plan).items():
         needed[name] += amount
-    if quota_error := _find_quota_error_of_pods(ctx, plan, pods) or growth.explain_exceeded_quota(ctx, needed):
+    if quota_error := _find_quota_error_of_pods(ctx, plan, pods) or claim_sizes.explain_exceeded_quota(ctx, needed):
         remedy = "Raise the quota (kubectl describe quota), or request less for the cluster."
         if ctx.observed.stopped_since:
             remedy += " Playbook deploy gives a stopped cluster the requests of the inventory."

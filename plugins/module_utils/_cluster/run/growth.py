@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets volumes grow before they are full (option C(storage_limit)), and refuses a size that they cannot reach. PRIVATE to the collection."""
+"""Lets volumes grow before they are full (option C(storage_limit)). PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -8,25 +8,19 @@ import contextlib
 import typing as t
 
 from ..._common import quantities
-from ..._common.errors import Refusal
 from ..._common.times import to_unix_time
-from ..._common.wording import user_option_name
 from ..._engine.errors import NO_SPACE, EngineError
 from ..._kube.errors import KubeError
 from ..context import stuck_pods
-from ..plan.volumes import growth, resize
+from ..plan.volumes import growth
 from ..plan.volumes.growth import VolumeUsage
 from ..state import growth as forecast
-from ..state import look, pods, quota, series, volumes
-from ..steps.volumes.resize import request_larger_size
-from . import storage_class
+from ..state import look, pods, series, volumes
+from . import claim_sizes, storage_class
 
 if t.TYPE_CHECKING:
-    from decimal import Decimal
-
     from ..._common.types import Object
     from ..context.context import Context
-    from ..plan.plan import Plan
     from ..spec.spec import Spec
     from ..state.engine_health import Store
 
@@ -55,7 +49,7 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str,
     obstacle = (
         growth_plan.obstacle
         or storage_class.find_expansion_obstacle(ctx.client, observed)
-        or explain_exceeded_quota(ctx, _quota_needed_for_size(ctx, growth_plan.size))
+        or claim_sizes.explain_exceeded_quota(ctx, claim_sizes.quota_needed_for_size(ctx, growth_plan.size))
     )
     if obstacle:
         warning = f"{fullest.pod}: its volume is {fullest.used_percent} % full and cannot grow: {obstacle}"
@@ -114,52 +108,3 @@ def _estimate_daily_growth_bytes(ctx: Context, stores: t.Sequence[Store]) -> flo
         stores, live, series.query_series_tables(ctx.engine, _MAX_QUERY_SECONDS).series
     )
     return None if disks is None or disks.growth_per_day is None else disks.growth_per_day / len(live)
-
-
-def _quota_needed_for_size(ctx: Context, size: str) -> dict[str, Decimal]:
-    claims = map(ctx.observed.claim, range(min(ctx.observed.replicas, ctx.spec.replicas)))
-    return quota.quota_needed_for_larger_claims(
-        [claim for claim in claims if claim and volumes.requested_size(claim)], size
-    )
-
-
-def quota_needed_by_plan(ctx: Context, plan: Plan) -> dict[str, Decimal]:
-    """Return the additional quota for the claims that the plan enlarges, by resource."""
-    enlarges_claims = any(step.kind_properties.enlarges_claims for step in plan.steps)
-    needed = _quota_needed_for_size(ctx, ctx.spec.storage_size) if enlarges_claims else {}
-    return {name: amount for name, amount in needed.items() if amount}
-
-
-def explain_exceeded_quota(ctx: Context, needed: t.Mapping[str, Decimal]) -> str:
-    """Return a text about a ResourceQuota that lacks these amounts; "" if there is none, or none may be read."""
-    quotas = look.list_objects_if_allowed(ctx.client, "ResourceQuota", ctx.names.namespace) or ()
-    return quota.describe_exceeded_quota(quotas, needed)
-
-
-def refuse_claims_that_cannot_grow(ctx: Context, plan: Plan) -> None:
-    """Raise a Refusal if a quota, a LimitRange or the storage class does not allow the size of the plan."""
-    needed, spec = quota_needed_by_plan(ctx, plan), ctx.spec
-    if not needed:
-        return
-    cause = explain_exceeded_quota(ctx, needed)
-    # A step for one pod replaces its claim. The step for all pods changes them.
-    if not cause and any(step.kind_properties.enlarges_claims and not step.pod for step in plan.steps):
-        cause = _find_expansion_error(ctx)
-    if cause:
-        is_automatic = spec.storage_limit and "storage_size" not in spec.requested
-        option = user_option_name("storage_limit" if is_automatic else "storage_size")
-        remedy = f"Remove this obstacle, or set {option} to {resize.find_smallest_claim_size(ctx.observed)}."
-        raise Refusal(f"the volumes cannot grow to {spec.storage_size}: {cause}", "api_refused", remedy)
-
-
-def _find_expansion_error(ctx: Context) -> str:
-    """Request the larger size for the bound claims in dry runs. Return why the API server refuses one, or ""."""
-    for ordinal in resize.ordinals_with_too_small_claims(ctx.spec, ctx.observed):
-        try:
-            if (ctx.observed.claim(ordinal) or {})["spec"].get("volumeName"):
-                request_larger_size(ctx, ordinal, dry_run=True)
-        except KubeError as error:
-            if error.status not in (403, 422):
-                raise
-            return error.message
-    return ""

@@ -10,6 +10,7 @@ from dataclasses import replace
 from ..._common.errors import Refusal
 from ..._common.wording import user_option_name
 from ..._kube.errors import KubeError
+from ..plan.login_secrets import GRANT_RIGHTS
 from ..plan.step import CertificateStep, LoginStep
 from ..spec.certificates import DISTRUST, TRUST
 from ..spec.login_secrets import split_address
@@ -29,9 +30,8 @@ def refuse_unwritable_login_secrets(ctx: Context, plan: Plan, found: LoginSecret
     changes_ca = any(isinstance(step, CertificateStep) and step.subject in _CA_PHASES for step in plan.steps)
     patched = {*(found.own if changes_ca else ()), *(step.subject for step in steps if step.live and step.desired)}
     if denied := _list_without_right(ctx, "patch", sorted(patched)):
-        remedy = "An administrator can grant it with playbook kaiwudb.kubernetes.account."
         cause = f"this right is missing: patch Secret {', '.join(denied)}"
-        raise Refusal(cause, "forbidden", remedy, missing=["patch secrets"], resumable=False)
+        raise Refusal(cause, "forbidden", GRANT_RIGHTS, missing=["patch secrets"], resumable=False)
     for step in steps:
         if step.desired and not step.live:
             _refuse_if_creation_fails(ctx, step.subject, step.desired)
@@ -62,5 +62,6 @@ def _refuse_if_creation_fails(ctx: Context, address: str, secret: Object) -> Non
             raise Refusal(cause, "namespace_missing", remedy, option="users", resumable=False) from error
         if error.status in (403, 422):
             cause = f"{option}: the API server refuses Secret {address}: {error.message}"
-            raise Refusal(cause, "api_refused", option="users", status=error.status) from error
+            remedy = "Remove this obstacle, or choose another Secret."
+            raise Refusal(cause, "api_refused", remedy, option="users", status=error.status) from error
         raise

@@ -93,6 +93,14 @@ def _has_pods_with_unknown_options(observed: Observed) -> bool:
     return observed.statefulset is None and bool(observed.pods) and observed.options_in_force is None
 
 
+def _assume_namespace_of_earlier_role(ctx: Context) -> list[str]:
+    """In check mode, plan the namespace that an earlier role would have created. Return the warning about that."""
+    if not (ctx.call.check and ctx.spec.defer) or ctx.observed.namespace is not None or ctx.spec.create_namespace:
+        return []
+    ctx.spec = replace(ctx.spec, values={**ctx.spec.values, "create_namespace": True})
+    return [f"there is no namespace {ctx.spec.namespace}. A real run needs an earlier role that creates it."]
+
+
 def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool = False) -> Plan:
     """Return the plan that creates or changes the cluster, with the evaluated gates of the first step that has any.
 
@@ -106,12 +114,7 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
             ctx.observed = replace(
                 ctx.observed, journal=rollout.update_held_version_in_journal(ctx.observed.journal, held_version)
             )
-    warnings = []
-    if ctx.call.check and ctx.spec.defer and ctx.observed.namespace is None and not ctx.spec.create_namespace:
-        warnings.append(
-            f"there is no namespace {ctx.spec.namespace}. A real run needs an earlier role that creates it."
-        )
-        ctx.spec = replace(ctx.spec, values={**ctx.spec.values, "create_namespace": True})
+    warnings = _assume_namespace_of_earlier_role(ctx)
     logins = LoginSecrets() if volumes_only else read_login_secrets(client, ctx.spec, ctx.observed)
     # If the run changes anything, the journal also learns of Secrets that it does not list, such as an earlier release's.
     ctx.observed = replace(ctx.observed, journal=logins.record_in(ctx.observed.journal))
@@ -161,7 +164,7 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     if is_first and spec.strict:
         kept_options.refuse_options_kept_from_earlier_runs(plan.kept)
     if is_first and not volumes_only:
-        warnings += sql_objects.list_missing_stream_table_warnings(ctx)
+        warnings += sql_objects.warn_of_missing_objects(ctx)
     if is_first and any(step.operation == "upgrade" for step in plan.steps):
         warnings += upgrade_warnings.list_upgrade_warnings(ctx, plan)
     plan = replace(plan, warnings=tuple(warnings))

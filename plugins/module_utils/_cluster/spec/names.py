@@ -18,9 +18,8 @@ INSTANCE = "app.kubernetes.io/instance"
 MANAGED_BY = "app.kubernetes.io/managed-by"
 COMPONENT = "app.kubernetes.io/component"
 NAMESPACE = f"{MANAGER}/namespace"  # on cluster-scoped objects: clusters in two namespaces may have the same name
-OPTIONS = (
-    f"{MANAGER}/options"  # on the StatefulSet and on local volumes: the options that stay if a run does not give them
-)
+# On the StatefulSet and on local volumes: the options that stay if a run does not give them.
+OPTIONS = f"{MANAGER}/options"
 PAUSED = f"{MANAGER}/paused"  # on the StatefulSet of a paused cluster: since when and by whom
 STOPPED = f"{MANAGER}/stopped"  # on the StatefulSet of a stopped cluster: its number of nodes, since when and by whom; on its suspended CronJob
 RESTART = f"{MANAGER}/restart-id"  # on pods: the value of option C(restart_id)

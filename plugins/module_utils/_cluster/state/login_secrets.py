@@ -30,7 +30,7 @@ class LoginSecrets:
 
     own: t.Mapping[str, Object] = field(default_factory=dict, repr=False)
     foreign: tuple[str, ...] = ()  # they exist, but were not made for this cluster
-    denied: tuple[str, ...] = ()  # this account may not read them
+    denied: tuple[str, ...] = ()  # this account may not read them, or may not delete them although their time has come
 
     def texts_of(self, address: str) -> dict[str, str]:
         return decode_secret(self.own[address])
@@ -45,6 +45,7 @@ class LoginSecrets:
 
 
 def read_login_secrets(client: Client, spec: Spec, observed: Observed) -> LoginSecrets:
+    """Read the Secrets that the options or the journal name, also in other namespaces."""
     own, foreign, denied = {}, [], []
     for address in sorted({*observed.journal.logins, *list_declared_secrets(spec)}):
         namespace, name = split_address(address)

@@ -49,6 +49,7 @@ def update_login_secrets(ctx: Context, _steps: t.Sequence[Step]) -> None:
 
 
 def give_ca_to_login_secrets(ctx: Context, ca: str) -> None:
+    """Put these CA certificates into every login Secret that has others."""
     for address in _read(ctx).list_with_other_ca(ca):
         namespace, name = split_address(address)
         ctx.client.patch("Secret", name, namespace, {"data": encode_secret({CA: ca})})

@@ -19,10 +19,12 @@ from ..._sql.errors import SqlError
 from ..._sql.login import open_admin_session
 from ..._sql.objects import declared, password_hashes, streams, users
 from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
+from ..._sql.objects.missing import warn_of_unknown_login_databases
 from ..._sql.pods import list_database_pods
 from ..._sql.psycopg_session import import_psycopg
 from ..._sql.table_names import list_table_names
 from ..plan.maintenance import STORE_DEAD_SETTING
+from ..plan.rollout import list_outdated_pods
 from ..plan.step_kinds import STEP_KINDS, kind_of_step
 from ..spec import manifests
 from ..spec.certificates import APP_USER
@@ -46,7 +48,9 @@ def plan_sql_objects(ctx: Context, logins: LoginSecrets) -> tuple[list[Change], 
     if ctx.observed.is_silent:
         changes = [Change("declared", "users, databases and other objects, as soon as the database answers", "")]
     else:
-        changes, desired, _new_passwords = _plan_changes(ctx, _build_cached_query_function(ctx), logins)
+        nodes_change = ctx.spec.replicas != ctx.observed.replicas or bool(list_outdated_pods(ctx.spec, ctx.observed))
+        run_query = _build_cached_query_function(ctx)
+        changes, desired, _new_passwords = _plan_changes(ctx, run_query, logins, nodes_change=nodes_change)
     if changes:
         try:
             import_psycopg()
@@ -73,18 +77,19 @@ def _list_desired_objects(ctx: Context, run_query: RunQuery, logins: LoginSecret
     """Return the declared objects, and the users that are left out now but need a password for their login Secret."""
     desired = declared.parse_declared_objects(ctx.spec.values)
     left_out = _list_logins_without_password(ctx, logins) - {user.name for user in desired.users}
-    existing = [users.User(name) for name in sorted(left_out) if name in users.read_password_hashes(run_query)]
-    return replace(desired, users=(*desired.users, *existing))
+    existing = left_out and left_out.intersection(users.read_password_hashes(run_query))
+    return replace(desired, users=(*desired.users, *map(users.User, sorted(existing))))
 
 
-def list_missing_stream_table_warnings(ctx: Context) -> tuple[str, ...]:
-    """Return a warning for each stream that this run does not create, because a table is missing."""
-    desired = declared.parse_declared_objects(ctx.spec.values).streams
-    if not desired or ctx.observed.is_silent:
-        return ()
-    missing_tables = streams.find_missing_tables_by_stream(desired, _build_cached_query_function(ctx))
+def warn_of_missing_objects(ctx: Context) -> list[str]:
+    """Return a warning for each stream that waits for a table, and for each login whose database is missing."""
+    if ctx.observed.is_silent:
+        return []
+    desired, run_query = declared.parse_declared_objects(ctx.spec.values), _build_cached_query_function(ctx)
+    missing_tables = streams.find_missing_tables_by_stream(desired.streams, run_query)
     advice = "create these tables, then run deploy again"
-    return tuple(f"stream {name} waits for {tables}: {advice}." for name, tables in missing_tables.items())
+    warnings = [f"stream {name} waits for {tables}: {advice}." for name, tables in missing_tables.items()]
+    return warnings + warn_of_unknown_login_databases(desired, run_query)
 
 
 def _build_cached_query_function(ctx: Context) -> RunQuery:
@@ -128,7 +133,7 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
 
 
 def _plan_changes(
-    ctx: Context, run_query: RunQuery, logins: LoginSecrets
+    ctx: Context, run_query: RunQuery, logins: LoginSecrets, *, nodes_change: bool = False
 ) -> tuple[list[Change], declared.DeclaredObjects, dict[str, str]]:
     """Return the SQL changes, the declared objects with their passwords, and the newly generated passwords by user.
 
@@ -140,7 +145,7 @@ def _plan_changes(
     passwords, new_passwords = _read_or_generate_passwords(ctx, desired.users, run_query, logins)
     desired = desired.with_passwords(passwords | new_passwords)
     users_of_earlier_steps = (APP_USER,) if ctx.spec.is_secure else ()
-    return desired.plan_changes(run_query, users_of_earlier_steps), desired, new_passwords
+    return desired.plan_changes(run_query, users_of_earlier_steps, nodes_change=nodes_change), desired, new_passwords
 
 
 def _read_or_generate_passwords(

@@ -34,19 +34,26 @@ class DeclaredObjects:
     zones: tuple[Zone, ...] = ()
     streams: tuple[Stream, ...] = ()
 
-    def plan_changes(self, run_query: RunQuery, users_to_create: Collection[str] = ()) -> list[Change]:
+    def plan_changes(
+        self, run_query: RunQuery, users_to_create: Collection[str] = (), *, nodes_change: bool = False
+    ) -> list[Change]:
         """Return the changes that bring the database to the declared state, in the order in which to apply them.
 
         Raise Refusal if one is not possible. Objects are dropped last; users before databases, because their privileges
         on a database must be revoked while it exists. C(users_to_create) count as existing: the caller creates them.
+        If C(nodes_change) first, the present nodes do not tell which constraints of zones are valid.
         """
         refuse_unknown_references(self, run_query, users_to_create)
+        setting_changes = settings.plan_setting_changes(self.settings, run_query)
+        settings.refuse_values_of_wrong_type(self.settings, setting_changes, run_query)
+        tried_zones = [replace(zone, constraints=None) if nodes_change else zone for zone in self.zones]
+        zones.refuse_invalid_zones(tried_zones, run_query)
         wanted_databases = [database for database in self.databases if database.present]
         dropped_databases = [database for database in self.databases if not database.present]
         wanted_users = [user for user in self.users if user.present]
         dropped_users = [user for user in self.users if not user.present]
         return [
-            *settings.plan_setting_changes(self.settings, run_query),
+            *setting_changes,
             *databases.plan_database_changes(wanted_databases, run_query),
             *users.plan_user_changes(wanted_users, run_query),
             *grants.plan_grant_changes(self.grants, run_query),
@@ -97,6 +104,12 @@ def parse_declared_objects(given: Mapping[str, Any]) -> DeclaredObjects:
     for address, count in Counter(filter(None, secrets)).items():
         if count > 1:
             raise InputError("users", f"{count} users have the Secret {address.lstrip('/')}; give each one its own")
+    _refuse_use_of_absent_objects(declared)
+    return declared
+
+
+def _refuse_use_of_absent_objects(declared: DeclaredObjects) -> None:
+    """Raise InputError for a declaration that would work only until this run has dropped what it names."""
     dropped = {database.name for database in declared.databases if not database.present}
     dropped_users = {user.name for user in declared.users if not user.present}
     for grant in declared.grants:
@@ -104,7 +117,12 @@ def parse_declared_objects(given: Mapping[str, Any]) -> DeclaredObjects:
             raise InputError("grants", f"database {grant.database} is declared absent; remove the grants on it")
         if grant.present and (absent := dropped_users.intersection(grant.roles)):
             raise InputError("grants", f"{min(absent)} is declared absent; remove the grants to it")
-    return declared
+    for zone in declared.zones:
+        if zone.present and zone.database in dropped:
+            raise InputError("zones", f"database {zone.database} is declared absent; remove its zones")
+    for user in declared.users:
+        if user.present and (absent := dropped_users.intersection(user.member_of or ())):
+            raise InputError("users", f"{min(absent)} is declared absent; remove it from member_of of {user.name}")
 
 
 def _parse_declared_list(given: Mapping[str, Any], option: str, parse_item: Callable[[Any, str], T]) -> tuple[T, ...]:

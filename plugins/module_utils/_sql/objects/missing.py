@@ -42,10 +42,27 @@ def refuse_unknown_references(declared: DeclaredObjects, run_query: RunQuery, us
         for role, location in used_roles:
             refuse_unknown_name("user or role", role, existing, location)
     used_databases = [(grant.database, f"grant to {', '.join(grant.roles)}") for grant in grants]
-    zones = [zone for zone in declared.zones if zone.present and zone.target[0] != "RANGE"]
-    used_databases += [(zone.target[1], f"zone of {zone.target_name}") for zone in zones]
+    zones = [zone for zone in declared.zones if zone.present]
+    used_databases += [(zone.database, f"zone of {zone.target_name}") for zone in zones if zone.database]
     if used_databases:
-        databases = {row["database_name"] for row in run_query("SHOW DATABASES")}
-        databases |= {database.name for database in declared.databases if database.present}
+        databases = _list_future_databases(declared, run_query)
         for name, location in used_databases:
             refuse_unknown_name("database", name, databases, location)
+
+
+def warn_of_unknown_login_databases(declared: DeclaredObjects, run_query: RunQuery) -> list[str]:
+    """Return a warning for each login Secret that names a missing database. An application may still create it."""
+    logins = [user for user in declared.users if user.present and user.secret and user.database != "defaultdb"]
+    databases = _list_future_databases(declared, run_query) if logins else set()
+    return [
+        f"the Secret of user {user.name} names database {user.database}, which does not exist. "
+        "Correct the name, or declare that database."
+        for user in logins
+        if user.database not in databases
+    ]
+
+
+def _list_future_databases(declared: DeclaredObjects, run_query: RunQuery) -> set[str]:
+    """Return the databases that exist or will be created."""
+    existing = {row["database_name"] for row in run_query("SHOW DATABASES")}
+    return existing | {database.name for database in declared.databases if database.present}

@@ -11,9 +11,10 @@ from decimal import Decimal
 from typing import Any
 
 from ..._common import times
-from ..._common.errors import InputError
-from .change import Change, RunQuery, quote_literal
+from ..._common.errors import InputError, Refusal
+from .change import Change, Row, RunQuery, quote_literal
 from .missing import refuse_unknown_name
+from .trial import refuse_if_trial_fails
 
 # Settings that only the collection itself changes, and when.
 RESERVED_SETTINGS = {
@@ -21,8 +22,8 @@ RESERVED_SETTINGS = {
     "cluster.preserve_downgrade_option": "is set during an upgrade, and reset by playbook finalize",
 }
 _SECRET = re.compile(r"secret|password|passphrase|token|credential|license|(^|[._])key($|[._])")
-_BOOLEANS = dict.fromkeys(("true", "yes", "on", "t", "y"), True)
-_BOOLEANS |= dict.fromkeys(("false", "no", "off", "f", "n"), False)
+_BOOLEANS = dict.fromkeys(("true", "yes", "on", "t", "y", "1"), True)
+_BOOLEANS |= dict.fromkeys(("false", "no", "off", "f", "n", "0"), False)
 _BYTES = re.compile(r"(-?)([0-9]+(?:\.[0-9]+)?)\s*([kmgtpe]?)(i?)b?")
 
 
@@ -79,6 +80,30 @@ def plan_setting_changes(desired: Sequence[Setting], run_query: RunQuery) -> lis
         for change in changes:
             refuse_unknown_name("setting", change.id.partition("/")[2], known, "settings")
     return changes
+
+
+def refuse_values_of_wrong_type(desired: Sequence[Setting], changes: Sequence[Change], run_query: RunQuery) -> None:
+    """Raise Refusal if the engine cannot read a new value. It checks the limits of a value only when it stores it."""
+    statements = {change.id.partition("/")[2]: change.statement for change in changes}
+    rows = {row["variable"]: row for row in run_query("SHOW ALL CLUSTER SETTINGS")} if changes else {}
+    for setting in desired:
+        if setting.name not in statements or setting.value is None or setting.is_secret:  # errors show the value
+            continue
+        subject = f"setting {setting.name}"
+        if expected := _find_expected_form(setting.value, rows.get(setting.name, {})):
+            cause = f"the database refuses {subject}: {setting.value[:60]!r} is not {expected}"
+            raise Refusal(cause, "invalid_option", "Correct its value.", resumable=False)
+        refuse_if_trial_fails(subject, f"EXPLAIN {statements[setting.name]}", "Correct its value.", run_query)
+
+
+def _find_expected_form(value: str, row: Row) -> str:
+    """Return what a size or a choice should look like; "" if it may be right. C(EXPLAIN) takes any text for these."""
+    if row.get("setting_type") == "z" and not re.match(r"\s*-?[0-9.]", value):
+        return "a size such as 16MiB"
+    if row.get("setting_type") == "e" and (listed := re.search(r"\[([^][]+ = \d+)\]$", row["description"])):
+        choices = dict(choice.rsplit(" = ", 1) for choice in re.findall(r"\s*(.+? = \d+),?", listed[1]))
+        return "" if value.lower() in (*choices, *choices.values()) else f"one of {', '.join(choices)}"
+    return ""
 
 
 def _build_set_or_reset(setting: Setting, stored: str | None) -> Change:

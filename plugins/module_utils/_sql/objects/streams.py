@@ -17,18 +17,16 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from ..._common.errors import InputError, Refusal
-from ..._engine.errors import EngineError
-from ..errors import SqlError
 from ..table_names import TableName, list_table_names
 from .change import Change, Diff, Row, RunQuery, quote_identifier, quote_literal
 from .entry import OptionReader, add_default_schema
+from .trial import format_rolled_back, refuse_if_trial_fails
 
 OPTIONS = ("name", "state", "table", "query", "options")
 _HISTORY = "process_history"
 _DEFAULTS = {_HISTORY: "on", "ignore_expired": "off"}
 _RELATIONAL_DEFAULTS = {_HISTORY: "off", "ignore_expired": "on"}  # the only values that such a target table allows
 _TRIAL_NAME = "kaiwudb_kubernetes_trial"
-_TEMPORARY_STATES = ("08", "40", "57")  # classes of SQLSTATE: connection, conflict of transactions, shutdown or timeout
 # Of KWDB/KWDB sql/sqlutil/stream_utils.go.
 STREAM_OPTIONS = (
     "enable", "max_delay", "sync_time", _HISTORY, "ignore_expired", "ignore_update", "max_retries",
@@ -132,21 +130,9 @@ def _plan_present_stream(stream: Stream, row: Row | None, run_query: RunQuery) -
     query = _normalize_stream_query(stream, run_query)
     changes = _plan_alteration(stream, query, row) if row else _plan_creation(stream, {"": (None, query)})
     if any(not change.id.endswith("/enable") for change in changes):
-        _refuse_if_trial_fails(replace(stream, query=query), run_query)
+        trial = format_rolled_back([_format_creation(replace(stream, name=_TRIAL_NAME, query=query))])
+        refuse_if_trial_fails(f"stream {stream.name}", trial, "Correct its query or options.", run_query)
     return changes
-
-
-def _refuse_if_trial_fails(stream: Stream, run_query: RunQuery) -> None:
-    # One text, so that the creation can never run in another session than its rollback.
-    trial = f"BEGIN; {_format_creation(replace(stream, name=_TRIAL_NAME))}; ROLLBACK"
-    try:
-        run_query(trial)
-    except (EngineError, SqlError) as error:
-        if not error.sqlstate or error.sqlstate.startswith(_TEMPORARY_STATES):
-            raise
-        message = error.text if isinstance(error, EngineError) else error.message
-        cause = f"the database refuses stream {stream.name}: {message.strip()}"
-        raise Refusal(cause, "invalid_option", "Correct its query or options.", resumable=False) from error
 
 
 def _plan_alteration(stream: Stream, query: str, row: Row) -> list[Change]:

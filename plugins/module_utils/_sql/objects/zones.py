@@ -13,6 +13,7 @@ from typing import Any
 from ..._common import values
 from .change import Change, RunQuery, quote_identifier, quote_literal
 from .entry import OptionReader
+from .trial import format_rolled_back, refuse_if_trial_fails
 
 TARGETS = ("database", "table", "range")
 RANGES = ("default", "meta", "liveness", "system", "timeseries")
@@ -41,6 +42,11 @@ class Zone:
     def target_name(self) -> str:
         """The name of the database, table or range, with dots between its parts."""
         return ".".join(self.target[1:])
+
+    @property
+    def database(self) -> str | None:
+        """The database that is or contains the target; None for a range."""
+        return None if self.target[0] == "RANGE" else self.target[1]
 
     @property
     def sql_target(self) -> str:
@@ -119,6 +125,17 @@ def plan_zone_changes(desired: Sequence[Zone], run_query: RunQuery) -> list[Chan
             title, statement = f"{label} inherits its zone again", f"ALTER {zone.sql_target} CONFIGURE ZONE DISCARD"
             changes.append(Change(change_id, title, statement, diff={change_id: ("present", None)}))
     return changes
+
+
+def refuse_invalid_zones(desired: Sequence[Zone], run_query: RunQuery) -> None:
+    """Raise Refusal if the engine rejects the changes of these zones, for example a constraint that no node meets.
+
+    Zones of databases that do not exist yet cannot be tried.
+    """
+    existing = {None, *(row["database_name"] for row in run_query("SHOW DATABASES"))} if desired else set()
+    if changes := plan_zone_changes([zone for zone in desired if zone.database in existing], run_query):
+        trial = format_rolled_back(change.statement for change in changes)
+        refuse_if_trial_fails("a zone", trial, "Correct its target or options.", run_query)
 
 
 def _plan_zone_configuration(zone: Zone, existing: Mapping[str, Any], change_id: str, label: str) -> list[Change]:

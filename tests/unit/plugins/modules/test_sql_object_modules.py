@@ -24,7 +24,7 @@ PLANT = {"db": "plant", "engine": "time_series"}
 @pytest.fixture
 def session(monkeypatch):
     """Give the modules an insecure cluster, and return its session with the `applied` changes and the `login`."""
-    made = SimpleNamespace(pod="kw-0", applied=[], read_text_rows=LIVE.__getitem__)
+    made = SimpleNamespace(pod="kw-0", applied=[], read_text_rows=lambda sql: [] if "EXPLAIN" in sql else LIVE[sql])
     made.apply_change = made.applied.append
 
     def open_session(_client, _names, _pods, login):

@@ -5,6 +5,8 @@
 Ansible itself runs the playbooks. Their kubeconfig does not exist, so a run that is not refused ends there.
 """
 
+import re
+
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
@@ -84,3 +86,13 @@ def test_every_cluster_gets_its_turn_if_all_may_fail(tmp_path):
     """Ansible alone would end the run at the first batch that fails as a whole."""
     output = play(tmp_path, "deploy", {"a": {}, "b": {}}, "-e", "kaiwudb_serial=1 kaiwudb_max_fail_percentage=100")
     assert "failed" in find_row(output, "b")
+
+
+@pytest.mark.parametrize("playbook", ["verify_backup", "recover_table"])
+@pytest.mark.parametrize(("percentage", "failed"), [(100, ["a", "b"]), (0, ["a"])])
+def test_playbooks_that_need_room_go_on_one_by_one_and_still_fail(tmp_path, playbook, percentage, failed):
+    (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"kaiwudb": {"vars": BASE, "hosts": {"a": {}, "b": {}}}}))
+    variables = f"kaiwudb_serial=1 kaiwudb_max_fail_percentage={percentage} kaiwudb_table=shop.orders"
+    done = run_playbook(tmp_path, "-i", "hosts.yml", f"kaiwudb.kubernetes.{playbook}", "-e", variables)
+    assert done.returncode == 2
+    assert re.findall(r"(?m)^(\w) +: ok=.* failed=[1-9]", done.stdout) == failed

@@ -50,6 +50,7 @@ def resize_claim_template(ctx: Context, step: Step) -> None:
 
 
 def request_larger_size(ctx: Context, ordinal: int, *, dry_run: bool = False) -> None:
+    """Let the claim of this pod request the size of the spec."""
     patch = {"spec": {"resources": {"requests": {"storage": ctx.spec.storage_size}}}}
     ctx.client.patch(
         "PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch, dry_run=dry_run

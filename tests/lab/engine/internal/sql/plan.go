@@ -303,6 +303,10 @@ func (p *planner) statement(ast tree.Statement) (*relation, error) {
 		return p.delete(n)
 	case *tree.Truncate:
 		return p.truncate(n)
+	case *tree.Explain:
+		if set, ok := n.Statement.(*tree.SetClusterSetting); ok {
+			return p.explainSetting(set)
+		}
 	}
 	for _, compile := range []func(tree.Statement) (*relation, error){p.series, p.ddl, p.routines, p.databases, p.users, p.privileges, p.show, p.settings} {
 		if rel, err := compile(ast); rel != nil || err != nil {

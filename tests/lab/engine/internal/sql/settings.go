@@ -393,6 +393,16 @@ func (p *planner) clusterSettings(columns [][2]string, all bool) *relation {
 	})
 }
 
+// explainSetting checks the type of the value, as the product does, and stores nothing.
+func (p *planner) explainSetting(n *tree.SetClusterSetting) (*relation, error) {
+	if _, err := p.setCluster(n); err != nil {
+		return nil, err
+	}
+	return listing([][2]string{{"tree", "s"}}, func() ([]tree.Datums, error) {
+		return []tree.Datums{{tree.NewDString("set cluster setting")}}, nil
+	}), nil
+}
+
 func (p *planner) setCluster(n *tree.SetClusterSetting) (*relation, error) {
 	if err := p.adminOnly("SET CLUSTER SETTING"); err != nil {
 		return nil, err

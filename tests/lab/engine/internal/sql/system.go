@@ -155,7 +155,7 @@ func (p *planner) updateHashes(n *tree.Update) (*relation, error) {
 			return nil, err
 		}
 		rel.tag = fmt.Sprintf("UPDATE %d", len(hashes))
-		return nil, p.changeUsers(func(c *catalog) (w []kv.Write, err error) {
+		return nil, p.changeInTxn(func(c *catalog) (w []kv.Write, err error) {
 			for name, hash := range hashes {
 				if old := c.users[name]; old != nil {
 					next := *old

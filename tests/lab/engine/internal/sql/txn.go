@@ -231,8 +231,8 @@ func (p *planner) change(fn func(*catalog) ([]kv.Write, error)) error {
 	return p.sess.srv.cat.change(p.ctx, fn)
 }
 
-// changeUsers edits users and roles, which a transaction may do, too: others see them once it is committed.
-func (p *planner) changeUsers(fn func(*catalog) ([]kv.Write, error)) error {
+// changeInTxn edits users, roles and zones, which a transaction may do, too: others see them once it is committed.
+func (p *planner) changeInTxn(fn func(*catalog) ([]kv.Write, error)) error {
 	if !p.txn.explicit {
 		return p.change(fn)
 	}

@@ -270,7 +270,7 @@ func (p *planner) writeUser(e tree.Expr, opts tree.KVOptions, tag string, fn fun
 		if err != nil {
 			return err
 		}
-		return p.changeUsers(func(c *catalog) ([]kv.Write, error) {
+		return p.changeInTxn(func(c *catalog) ([]kv.Write, error) {
 			u, err := fn(c, name, set)
 			if u == nil || err != nil {
 				return nil, err
@@ -304,7 +304,7 @@ func (p *planner) dropUsers(n *tree.DropRole) (*relation, error) {
 			gone = append(gone, name)
 		}
 		count := 0
-		err := p.changeUsers(func(c *catalog) (w []kv.Write, err error) {
+		err := p.changeInTxn(func(c *catalog) (w []kv.Write, err error) {
 			if on := c.grantedTo(gone); len(on) > 0 {
 				s := pick(len(gone) == 1, "", "s")
 				return nil, pgerror.Newf(pgcode.Grouping, "cannot drop role%s/user%s %s: grants still exist on %s", s, s, strings.Join(gone, ", "), strings.Join(on, ", "))
@@ -358,7 +358,7 @@ func (p *planner) member(roles, members tree.NameList, tag string, fn func(*cata
 		}
 	}
 	return effect(tag, func() error {
-		return p.changeUsers(func(c *catalog) (w []kv.Write, err error) {
+		return p.changeInTxn(func(c *catalog) (w []kv.Write, err error) {
 			for _, m := range members {
 				old := c.users[string(m)]
 				if old == nil {

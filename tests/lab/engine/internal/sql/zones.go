@@ -303,7 +303,7 @@ func (p *planner) configureZone(n *tree.SetZoneConfig) (*relation, error) {
 	}
 	rel := &relation{tag: "CONFIGURE ZONE 1"}
 	rel.rows = func() ([]tree.Datums, error) {
-		err := p.change(func(c *catalog) ([]kv.Write, error) {
+		err := p.changeInTxn(func(c *catalog) ([]kv.Write, error) {
 			next, there := c.zone(chain[0])
 			if discard {
 				if rel.tag = "CONFIGURE ZONE 1"; !there {

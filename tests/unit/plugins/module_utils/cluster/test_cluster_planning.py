@@ -99,7 +99,7 @@ def test_same_name_elsewhere_causes_a_warning_only_in_a_new_namespace(empty_worl
 def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_concern(
     world, monkeypatch, requested, volumes_only, warnings
 ):
-    monkeypatch.setattr(planning.sql_objects, "list_missing_stream_table_warnings", lambda _ctx: ["stream"])
+    monkeypatch.setattr(planning.sql_objects, "warn_of_missing_objects", lambda _ctx: ["stream"])
     monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda _ctx, _plan: ["upgrade"])
     result = run_once(world, options=requested, volumes_only=volumes_only, check=True)
     assert sorted(text for text in result["warnings"] if text in ("stream", "upgrade")) == warnings

@@ -46,7 +46,7 @@ class SqlObjectsWorld(World):
             return [{"create_statement": f"CREATE TS DATABASE {shown[1]} retentions {self.retentions[shown[1]]}s"}]
         if "system.users" in statement:
             return [{"username": "existing", "hashedPassword": None}]
-        if re.search("kwdb_retention|role_options", statement):
+        if re.search("kwdb_retention|role_options|^EXPLAIN", statement):
             return []
         if statement == "SHOW ALL CLUSTER SETTINGS":
             return [{"variable": "audit.enabled"}]
@@ -157,7 +157,7 @@ def test_plan_says_that_a_stream_waits_for_missing_tables():
     query = "SELECT first(ts) AS ts, last(ts) AS until, device AS device FROM plant.m GROUP BY device, time_bucket(ts, '1h')"
     wanted = spec(streams=[{"name": "hourly", "table": "history.hourly", "query": query}])
     ctx = context(None, observed(), wanted)
-    (warning,) = sql_objects.list_missing_stream_table_warnings(ctx)
+    (warning,) = sql_objects.warn_of_missing_objects(ctx)
     assert "history.hourly, plant.m" in warning
     assert list_sql_changes(ctx) == []
 
@@ -166,7 +166,7 @@ def test_one_change_stands_for_all_declared_sql_objects_while_the_database_does_
     wanted = spec(**ASKED, streams=[{"name": "s", "table": "a.b", "query": "SELECT 1 FROM a.c"}])
     ctx = context(None, replace(live(options=wanted), nodes=None), wanted)
     assert [change.id for change in list_sql_changes(ctx)] == ["declared"]
-    assert sql_objects.list_missing_stream_table_warnings(ctx) == ()
+    assert sql_objects.warn_of_missing_objects(ctx) == []
 
 
 def test_run_leaves_a_declared_setting_alone_while_a_maintenance_has_raised_it():

@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import databases, declared
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change, Row
 
@@ -112,9 +113,22 @@ LIVE: Answers = {
 }
 
 
-def plan_changes(answers: Answers | None = None, **options: Any) -> list[Change]:
-    """Return the changes for these options of an inventory. `answers` replaces recorded answers, by query."""
-    return declared.parse_declared_objects(options).plan_changes({**LIVE, **(answers or {})}.__getitem__)
+def plan_changes(
+    answers: Answers | None = None, *, refusal: str = "", nodes_change: bool = False, **options: Any
+) -> list[Change]:
+    """Return the changes for these options of an inventory.
+
+    `answers` replaces recorded answers, by query. `refusal` is the error of the database for every trial.
+    """
+    recorded = {**LIVE, **(answers or {})}
+
+    def run_query(statement: str) -> list[Row]:
+        is_trial = statement.startswith(("EXPLAIN", "BEGIN"))
+        if is_trial and refusal:
+            raise EngineError("sql", f"{refusal} in {statement}", "kw-0", "sql", "23514")
+        return [] if is_trial else recorded[statement]
+
+    return declared.parse_declared_objects(options).plan_changes(run_query, nodes_change=nodes_change)
 
 
 def plan_statements(answers: Answers | None = None, **options: Any) -> list[str]:

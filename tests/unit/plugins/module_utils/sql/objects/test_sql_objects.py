@@ -67,7 +67,7 @@ def test_empty_declaration_sends_no_query():
         ({"zones": [{"table": "shp.orders", "num_replicas": 3}]}, "zone of shp.public.orders", "shp", "shop"),
         ({"settings": {"audit.enabld": True}}, "settings", "audit.enabld", "audit.enabled"),
         (
-            {"databases": [{"name": "gone", "state": "absent"}], "zones": [{"database": "gone", "num_replicas": 3}]},
+            {"zones": [{"database": "gone", "num_replicas": 3}]},
             *("zone of gone", "gone", "defaultdb"),
         ),
     ],
@@ -191,3 +191,8 @@ def test_refused_option_of_a_declared_user_grant_or_database_explains_its_specia
 def test_grant_to_a_user_that_is_declared_absent_is_refused():
     with refuses_option("grants", "app is declared absent"):
         plan_changes(users=[{"name": "app", "state": "absent"}], grants=[GRANT])
+
+
+def test_role_with_a_declared_member_cannot_be_absent():
+    with refuses_option("users"):
+        plan_changes(users=[{"name": "app", "member_of": ["readers"]}, {"name": "readers", "state": "absent"}])

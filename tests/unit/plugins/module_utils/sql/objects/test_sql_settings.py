@@ -3,6 +3,7 @@
 """Changes of cluster settings."""
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
 
 from .recorded_database import plan_changes
 
@@ -36,6 +37,7 @@ def test_only_settings_that_differ_are_written():
         ("d", "1ns", "1ns", "2ns"),
         ("b", "true", "on", "off"),
         ("b", "false", "off", "on"),
+        ("b", "false", "0", "1"),
     ],
 )
 def test_values_of_cluster_settings_are_compared_by_their_meaning(kind, stored, same, other):
@@ -43,3 +45,25 @@ def test_values_of_cluster_settings_are_compared_by_their_meaning(kind, stored, 
     answers = {'SELECT name, value, "valueType" FROM system.settings': [row]}
     assert not plan_changes(answers, settings={"new.one": same})
     assert plan_changes(answers, settings={"new.one": other})
+
+
+def test_database_checks_a_value_before_anything_changes_but_never_sees_a_secret_in_a_statement():
+    with pytest.raises(Refusal, match=r"refuses setting new\.one: no number in EXPLAIN SET CLUSTER SETTING new\.one"):
+        plan_changes(refusal="no number", settings={"new.one": "many"})
+    assert len(plan_changes(refusal="no number", settings={"cluster.secret": "new", "audit.enabled": None})) == 2
+
+
+@pytest.mark.parametrize(
+    ("kind", "right", "wrong", "form"),
+    [
+        ("z", "1,000 kb", "fast", "a size such as 16MiB"),
+        ("e", "Leases and Replicas", "leases and", "one of off, leases, leases and replicas"),
+        ("e", "2", "3", "one of off, leases, leases and replicas"),
+    ],
+)
+def test_sizes_and_choices_are_checked_without_the_database(kind, right, wrong, form):
+    description = "whether to rebalance [off = 0, leases = 1, leases and replicas = 2]"
+    answers = {"SHOW ALL CLUSTER SETTINGS": [{"variable": "new.one", "setting_type": kind, "description": description}]}
+    assert plan_changes(answers, settings={"new.one": right})
+    with pytest.raises(Refusal, match=f"'{wrong}' is not {form}"):
+        plan_changes(answers, settings={"new.one": wrong})

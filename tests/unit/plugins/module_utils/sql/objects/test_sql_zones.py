@@ -2,8 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Changes of zone configurations."""
 
-
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 from .recorded_database import plan_changes, plan_statements
@@ -55,3 +55,16 @@ def test_diff_of_a_zone_has_its_old_and_new_values():
 def test_invalid_zone_option_is_refused(given, option):
     with refuses_option(f"zones[0].{option}"):
         plan_changes(zones=[{"database": "shop", "num_replicas": 3, **given}])
+
+
+def test_database_tries_all_zones_together_in_a_transaction_that_is_rolled_back():
+    given = [{"range": "default", "num_replicas": 5}, {"table": "shop.nope", "gc_ttlseconds": 600}]
+    with pytest.raises(Refusal, match=r"refuses a zone: no table in BEGIN; ALTER RANGE .*; ALTER TABLE .*; ROLLBACK"):
+        plan_changes(refusal="no table", zones=given)
+
+
+def test_zone_is_not_tried_if_the_run_creates_its_database_or_changes_the_nodes_for_its_constraints():
+    assert plan_changes(
+        refusal="no database", databases=[{"name": "new"}], zones=[{"database": "new", "num_replicas": 3}]
+    )
+    assert plan_changes(refusal="no node", nodes_change=True, zones=[{"database": "shop", "constraints": ["+ssd"]}])
