@@ -52,6 +52,8 @@ bugfixes:
   - >-
     kaiwudb_stream - a stream is tried before the old one is dropped, also in check mode. Streams into relational tables get options that they allow.
   - >-
+    kaiwudb_cluster - pods start with a ``pod_security_context`` that has no ``fsGroup``, and after a ``container_security_context`` that ran them as root.
+  - >-
     settings and zones - the database checks new values before anything changes, also in check mode. A boolean given as ``0`` or ``1`` is no longer set in
     every run. A login Secret that names a missing database gets a warning.
   - >-

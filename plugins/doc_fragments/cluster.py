@@ -294,6 +294,7 @@ options:
   pod_security_context:
     description:
       - Security context of the pods.
+      - If they run as root, give a C(fsGroup) other than 1000. Otherwise their files stay closed to a later O(run_as=restricted).
       - A change restarts the nodes, one by one.
     type: raw
   container_security_context:

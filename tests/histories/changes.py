@@ -52,7 +52,7 @@ VALUES_BY_OPTION = {
     "env": [{"A": "one"}, {"B": "two"}, {}],
     "node_selector": [{"kubernetes.io/os": "linux"}, {}],
     "tolerations": [[{"key": "one", "operator": "Exists"}], []],
-    "pod_security_context": [{"supplementalGroups": [7]}, {}],
+    "pod_security_context": [{"supplementalGroups": [7], "fsGroup": 2000}, {}],
     "container_security_context": [{"allowPrivilegeEscalation": False}, {}],
     "priority_class": ["system-cluster-critical"],
     "pod_overrides": [{"spec": {"enableServiceLinks": True}}, {}],

@@ -7,6 +7,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.o
     FORGETTABLE,
     OPERATIONS,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.volumes import is_smaller
 from hypothesis import currently_in_test_context, note, strategies
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule
 
@@ -200,7 +201,14 @@ class History(RuleBasedStateMachine):
         self.options = {name: value for name, value in options.items() if name not in FLEETING or name in in_force}
         if "storage_limit" in in_force:  # then the size is only the initial one
             self.inventory = {**inventory, "storage_size": in_force["storage_size"]}
+            if is_smaller(in_force["storage_limit"], in_force["storage_size"]):
+                self.raise_limit_to_size()
         self.options |= self.inventory
+
+    def raise_limit_to_size(self):
+        """Volumes do not shrink to a lower limit, and no new cluster could be compared with such a one."""
+        self.inventory["storage_limit"] = self.inventory["storage_size"]
+        assert self.play(self.with_permissions(self.inventory)), "law 5: the limit cannot be raised again"
 
     def accept_what_a_stopped_cluster_has_taken(self, inventory, forget):
         in_force = self.site.options_in_force()

@@ -74,6 +74,7 @@ HISTORIES = {
     "a setting has a value of another type": [
         refused(settings={"ts.wal.wal_level": 1, "kv.rangefeed.enabled": "maybe"})
     ],
+    "the limit falls below the size": [{"storage_size": "20Gi"}, left_out("storage_size"), {"storage_limit": "5Gi"}],
     "a boolean is written as a number": [{"settings": {"kv.rangefeed.enabled": "0"}}],
     "a user with grants is dropped": [USERS, {"grants": [READ_ALL]}, refused(users=logins(None, "writer"))],
 }

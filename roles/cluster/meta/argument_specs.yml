@@ -341,6 +341,8 @@ argument_specs:
       kaiwudb_pod_security_context:
         description:
           - Security context of the pods.
+          - If they run as root, give a C(fsGroup) other than 1000. Otherwise their files stay closed to a later
+            O(kaiwudb_run_as=restricted).
           - A change restarts the nodes, one by one.
         type: raw
       kaiwudb_container_security_context:

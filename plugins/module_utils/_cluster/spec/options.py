@@ -373,7 +373,13 @@ OPTIONS: tuple[Option, ...] = (
         choices=("restricted", "image"),
         scope="template",
     ),
-    _build_option("pod_security_context", "dict", "Security context of the pods.", scope="template"),
+    _build_option(
+        "pod_security_context",
+        "dict",
+        "Security context of the pods.",
+        "If they run as root, give a C(fsGroup) other than 1000. Otherwise their files stay closed to a later O(run_as=restricted).",
+        scope="template",
+    ),
     _build_option(
         "container_security_context", "dict", "Security context of the database container.", scope="template"
     ),

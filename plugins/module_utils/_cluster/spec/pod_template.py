@@ -50,6 +50,8 @@ def _was_written_by_earlier_release(field: str, live: t.Any, desired: t.Any) -> 
         return bool(live == start_command.remove_log_deletion_from_script(desired or ""))
     if field == "spec.securityContext":
         return not live and desired == ROOT_SECURITY
+    if field == "spec.securityContext.fsGroup" and live == POD_SECURITY["fsGroup"]:  # root in an own container context
+        return bool(desired == ROOT_SECURITY["fsGroup"])
     return field in _EARLIER_VALUES and bool(live == _EARLIER_VALUES[field])
 
 
@@ -108,6 +110,20 @@ def _uses_restricted_pod_security(spec: Spec, profile: Profile) -> bool:
     return spec.run_as == "restricted" or (spec.run_as is None and spec.is_secure and not profile.privileged)
 
 
+def _build_pod_security_context(spec: Spec, profile: Profile) -> Manifest:
+    """Return the user's own context, or the one whose group suits the user of the container.
+
+    An own context gets no group unless user 1000 needs it, because OpenShift chooses that group itself.
+    """
+    own, container = spec.pod_security_context, _build_container_security_context(spec, profile)
+    is_restricted = _uses_restricted_pod_security(spec, profile)
+    if own:
+        lacks_group = is_restricted and not spec.container_security_context and "fsGroup" not in own
+        return {**POD_SECURITY, **own} if lacks_group else dict(own)
+    is_root = not (container.get("runAsUser") or container.get("runAsNonRoot"))
+    return POD_SECURITY if is_restricted and not is_root else ROOT_SECURITY
+
+
 def _build_container_security_context(spec: Spec, profile: Profile) -> Manifest:
     default_context = (
         CONTAINER_SECURITY
@@ -160,8 +176,7 @@ def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: b
             nodeSelector={key: _format_as_kubernetes_text(value) for key, value in (spec.node_selector or {}).items()},
             tolerations=[_build_toleration(item) for item in spec.tolerations or ()],
             imagePullSecrets=[{"name": name} for name in spec.image_pull_secrets],
-            securityContext=spec.pod_security_context
-            or (POD_SECURITY if _uses_restricted_pod_security(spec, profile) else ROOT_SECURITY),
+            securityContext=_build_pod_security_context(spec, profile),
             priorityClassName=spec.priority_class,
         ),
     }

@@ -325,3 +325,17 @@ def test_journal_configmap_lock_lease_and_namespace_have_the_expected_manifests(
     assert made["spec"] == {"holderIdentity": "ann/1", **times, "leaseDurationSeconds": 20}
     made_for = {"name": "db", "annotations": {"kaiwudb.kubernetes/made-for": "kw"}}
     assert manifests.build_namespace(spec()) == {"apiVersion": "v1", "kind": "Namespace", "metadata": made_for}
+
+
+@pytest.mark.parametrize(
+    ("options", "group"),
+    [
+        ({"pod_security_context": {"supplementalGroups": [7]}}, 1000),  # user 1000 could not read its key without it
+        ({"pod_security_context": {"fsGroup": 7}}, 7),
+        ({"pod_security_context": {"runAsNonRoot": True}, "run_as": "image"}, None),
+        ({"container_security_context": {"runAsUser": 7}}, 1000),
+        ({"container_security_context": {"allowPrivilegeEscalation": False}}, 0),  # it runs as root
+    ],
+)
+def test_group_of_the_files_suits_the_user_of_the_container(options, group):
+    assert pod_spec(security="generated", **options)["securityContext"].get("fsGroup") == group
