@@ -7,6 +7,7 @@ from collections import defaultdict
 from contextlib import nullcontext
 from datetime import datetime, timezone
 from decimal import Decimal
+from functools import cache
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
@@ -20,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import served_certificate
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates, served_certificate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import parse_certificates
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
     Clock,
@@ -237,6 +238,7 @@ def simulate_clock_and_connections(patch):
     patch.setattr(password_hashes, "is_hash_of_password", lambda password, stored: stored == f"${password}")
     patch.setattr(Engine, "reload_certificates", lambda *_arguments: True)
     patch.setattr(served_certificate, "read_served_fingerprint", read_served_fingerprint)
+    patch.setattr(certificates, "_build_certificate_facts", cache(certificates._build_certificate_facts))
     patch.setattr(backups, "open_destination", lambda _options: None)
     patch.setattr(packing, "build_archive", str.encode)
     patch.setattr(packing, "hash_collection_code", lambda: "version")
