@@ -310,8 +310,8 @@ releases:
         collection, whose update would delete the backup.
       - kaiwudb_cluster - a ``storage_size`` that a quota or the storage class refuses
         changes nothing, and a size that the volumes have not reached can be taken
-        back. ``start`` checks the quota first, and so do a restart with smaller requests
-        and a scale in that erases data.
+        back. ``start`` checks the quota first, and so do every restart, a change
+        of volumes and a scale in that erases data.
       - kaiwudb_cluster - a run that brings the database back also creates the declared
         users and other SQL objects. It needed a second run.
       - kaiwudb_cluster - it refuses more than 500 ``replicas``, and a ``cache`` or
@@ -319,6 +319,8 @@ releases:
         copies shell expressions into these two.
       - kaiwudb_cluster - overlapping ``grants`` are merged first. An excepted table
         was granted and revoked again in every run.
+      - kaiwudb_cluster - pods start with a ``pod_security_context`` that has no ``fsGroup``,
+        and after a ``container_security_context`` that ran them as root.
       - kaiwudb_cluster - scheduled backups no longer need ``six`` or ``typing_extensions``
         if the installed libraries do without them.
       - kaiwudb_cluster - streams run on all nodes again after a restart, upgrade,

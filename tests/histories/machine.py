@@ -55,7 +55,7 @@ class History(RuleBasedStateMachine):
     @initialize(
         subjects=changes.subjects(),
         security=strategies.sampled_from(["generated", "insecure"]),
-        storage=strategies.sampled_from(["local", "dynamic"]),
+        storage=strategies.sampled_from(["local", "dynamic", "fixed"]),
         users=strategies.sampled_from([None, changes.VALUES["users"][0]]),
         quota=strategies.sampled_from([{}, {"requests.storage": "10Gi"}]),
     )

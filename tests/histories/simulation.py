@@ -64,6 +64,8 @@ class Sandbox(LivingWorld):
         old = _usage([self.objects.get((item["kind"], item["metadata"]["name"]))])
         used, new = _usage(self.objects.values()), _usage([item])
         for name, limit in self.objects.get(("ResourceQuota", "team"), {}).get("spec", {}).get("hard", {}).items():
+            if item["kind"] == "Pod" and name == "requests.memory" and not new[name]:
+                raise KubeError(403, "Forbidden", f"is forbidden: failed quota: team: must specify {name} for: kaiwudb")
             more = new[name] - old[name]
             if more > 0 and used[name] + more > parse_quantity(limit):
                 amounts = f"requested: {name}={more}, used: {name}={used[name]}, limited: {name}={limit}"
@@ -164,6 +166,10 @@ class Sandbox(LivingWorld):
         super()._schedule_pods()
 
     def _run_helper_pod(self, pod):
+        command = pod["spec"]["containers"][0]["command"]
+        if command[4:] == ["/claim", ""] and "nodeName" in pod["spec"]:  # the directory stays, but is emptied
+            ordinal = int(pod["metadata"]["name"].rpartition("-")[2])
+            command[5] = self._volume(ordinal)["spec"]["local"]["path"]
         return super()._run_helper_pod(pod) if "nodeName" in pod["spec"] else finished_status()  # it mounts a claim
 
     def _run_finalizers(self):
@@ -258,7 +264,8 @@ class SimulatedSite(Site):
         return Sandbox(self.clock)
 
     def defaults(self, storage):
-        self.client.provisions = storage == "dynamic"
+        self.client.provisions = storage != "local"
+        self.client.objects["StorageClass", "standard"]["allowVolumeExpansion"] = storage != "fixed"
         return super().defaults(storage)
 
     def next_second(self):

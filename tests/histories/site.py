@@ -81,9 +81,10 @@ class Site:
     # ---- what differs between sites
 
     def defaults(self, storage):
-        """Return the first inventory of a history."""
+        """Return the first inventory of a history. Storage "fixed" is a class that cannot expand its volumes."""
+        volumes = {"storage": "dynamic", "replicas": 4} if storage == "fixed" else {"storage": storage}
         small = {"storage_size": "1Gi", "resources": {"requests": {"memory": "64Mi"}}, "wait_timeout": 120}
-        return {"image": self.images[0], "storage": storage, **small}
+        return {"image": self.images[0], **volumes, **small}
 
     def next_second(self):
         """Let a second pass, and return the time."""

@@ -75,6 +75,19 @@ HISTORIES = {
         refused(settings={"ts.wal.wal_level": 1, "kv.rangefeed.enabled": "maybe"})
     ],
     "the limit falls below the size": [{"storage_size": "20Gi"}, left_out("storage_size"), {"storage_limit": "5Gi"}],
+    "a new quota demands requests that the pods lack": [
+        {"resources": {}},
+        ("set_quota", QUOTA),
+        refused(restart_id="one"),
+        ("deploy_if_possible", {"storage_size": "2Gi"}),
+        ("stop", QUOTA),
+        ("start",),
+    ],
+    "a directory of an administrator is wiped": [
+        {"local_pv_prepare": "ssh", "replicas": 4},
+        {"replicas": 3},
+        {"replicas": 4},
+    ],
     "a boolean is written as a number": [{"settings": {"kv.rangefeed.enabled": "0"}}],
     "a user with grants is dropped": [USERS, {"grants": [READ_ALL]}, refused(users=logins(None, "writer"))],
 }
@@ -94,6 +107,9 @@ class KnownHistory(History):
     def refuse(self, options):
         assert not self.deploy(self.with_changes(options))
 
+    def deploy_if_possible(self, options):
+        self.deploy(self.with_changes(options))
+
     def leave_out(self, name):
         assert self.deploy({other: value for other, value in self.inventory.items() if other != name})
 
@@ -110,6 +126,14 @@ def history(request):
 def test_history_breaks_no_law(history, moves):
     for move in moves:
         history.make_move(move)
+
+
+def test_no_node_leaves_for_a_larger_volume_if_a_quota_would_refuse_its_next_pod():
+    history = KnownHistory(SimulatedSite)
+    history.begin({**history.site.defaults("fixed"), "security": "generated"})
+    for move in [("set_quota", QUOTA), refused(storage_size="2Gi"), ("set_quota", {}), {"storage_size": "2Gi"}]:
+        history.make_move(move)
+    history.teardown()
 
 
 @pytest.mark.parametrize("back", [{}, {"storage_limit": "1Gi"}])

@@ -109,6 +109,9 @@ def run(
                 return process.wait(min(seconds, deadline - time.monotonic()))
             except subprocess.TimeoutExpired:
                 file.write(b"\nended: it took too long\n")
+                process.send_signal(signal.SIGINT)  # pytest then prints the failures that it has seen
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(60)
                 return 124
             finally:
                 _end_process_group(process)

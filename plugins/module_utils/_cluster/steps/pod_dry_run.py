@@ -17,6 +17,8 @@ if t.TYPE_CHECKING:
     from ..spec.names import Manifest, Names
 
 NAME_SUFFIX = "-dry-run"  # for names that no real object has
+# Of a quota, a LimitRange and Pod Security. Running pods may be older than such a rule.
+_BROKEN_RULES = ("failed quota", " per Pod is ", " per Container is ", "violates PodSecurity")
 
 
 def build_dry_run_pod(names: Names, template: Object) -> Manifest:
@@ -46,7 +48,7 @@ def _build_pod_from_template(names: Names, name: str, template: Object, **change
 
 
 def find_quota_error_by_dry_run(ctx: Context, pods: t.Collection[str], template: Object) -> str:
-    """Test by a dry run whether the quota has room for these pods. Return the API server's message if not, else "".
+    """Test by a dry run whether the namespace admits these pods. Return the API server's message if not, else "".
 
     Pods that exist already will be replaced, so what they use counts as free.
     """
@@ -57,6 +59,8 @@ def find_quota_error_by_dry_run(ctx: Context, pods: t.Collection[str], template:
         except KubeError as error:
             if error.is_outcome_unknown or error.unsent:
                 raise
+            if pods_at_once == 1 and any(words in error.message for words in _BROKEN_RULES):
+                return error.message.split("is forbidden: ")[-1].rstrip(".")
             if "exceeded quota" not in error.message:
                 continue  # such as a LimitRange's largest amount for a pod
             if not quota.has_quota_for_pods(error.message, len(pods), replaced_pods, pods_at_once):

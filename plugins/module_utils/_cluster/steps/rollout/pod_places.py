@@ -56,6 +56,13 @@ def check_pods_could_be_rescheduled(
     return disruption.build_gate_from_restart_obstacles(obstacles, causing_option)
 
 
+def check_quota_admits_pod_again(ctx: Context, pod: str) -> Gate:
+    """Return the same gate for a pod that gets a new volume, and is therefore tied to no Kubernetes node."""
+    live = ctx.observed.statefulset
+    quota_error = live and pod_dry_run.find_quota_error_by_dry_run(ctx, [pod], live["spec"]["template"])
+    return disruption.build_gate_from_restart_obstacles({pod: ("", quota_error)} if quota_error else {})
+
+
 def _find_rescheduling_obstacle(
     ctx: Context, pod: str, restarted_pods: t.Collection[str], template: Object
 ) -> tuple[str, str] | None:

@@ -16,7 +16,7 @@ from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
 from .. import adopt, decommission, scale
 from ..objects import delete_object_by_uid
-from ..rollout import statefulset
+from ..rollout import pod_places, statefulset
 from . import claims, identity
 from .binding import read_claim, read_volume
 
@@ -116,7 +116,9 @@ def _delete_claim_if_small(ctx: Context, ordinal: int) -> bool:
 
 def gates_before_decommission_for_resize(ctx: Context, step: Step) -> list[Gate]:
     """Return the gates before a node is decommissioned to get a larger volume; [] if it has one already."""
-    return decommission.gates_for_leaving_pod(ctx, step) if _was_claim_too_small(ctx, step) else []
+    if not _was_claim_too_small(ctx, step):
+        return []
+    return [*decommission.gates_for_leaving_pod(ctx, step), pod_places.check_quota_admits_pod_again(ctx, step.pod)]
 
 
 def decommission_node_for_resize(ctx: Context, step: Step) -> None:
