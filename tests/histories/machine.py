@@ -203,6 +203,9 @@ class History(RuleBasedStateMachine):
             self.inventory = {**inventory, "storage_size": in_force["storage_size"]}
             if is_smaller(in_force["storage_limit"], in_force["storage_size"]):
                 self.raise_limit_to_size()
+        absent = [user["name"] for user in inventory.get("users", ()) if user.get("state") == "absent"]
+        if "grants" in self.options:  # those that were left out end with their user
+            self.options["grants"] = [grant for grant in self.options["grants"] if grant["roles"] not in absent]
         self.options |= self.inventory
 
     def raise_limit_to_size(self):

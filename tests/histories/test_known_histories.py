@@ -88,6 +88,13 @@ HISTORIES = {
         {"replicas": 3},
         {"replicas": 4},
     ],
+    "resources no longer override the memory": [{"memory": "256Mi"}, left_out("resources")],
+    "a user is dropped after its grant was left out": [
+        USERS,
+        {"grants": [READ_ALL]},
+        left_out("grants"),
+        {"users": logins(None, "writer")},
+    ],
     "a boolean is written as a number": [{"settings": {"kv.rangefeed.enabled": "0"}}],
     "a user with grants is dropped": [USERS, {"grants": [READ_ALL]}, refused(users=logins(None, "writer"))],
 }

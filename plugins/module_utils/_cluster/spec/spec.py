@@ -125,7 +125,8 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
         changed,
         requested.get("storage_limit") or values["storage_limit"],
     )
-    values.update(dict.fromkeys(_list_options_without_meaning(requested, values)))
+    ended = {name for name in _list_options_without_meaning(requested, values) if values[name] is not None}
+    values.update(dict.fromkeys(ended))
     values.update(changed)
     if requested.get("env"):
         values["env"] = escape_environment_variables(requested["env"], (remembered or {}).get("env") or {})
@@ -135,7 +136,7 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
     values["storage"] = values["storage"] or "local"
     if values["storage"] == "local" and values["storage_class"] is None:
         values["storage_class"] = LOCAL_CLASS
-    return Spec(frozenset(requested) | forgotten, values)
+    return Spec(frozenset(requested) | forgotten | ended, values)
 
 
 def _list_options_without_meaning(requested: Options, in_force: Options) -> t.Iterator[str]:

@@ -59,7 +59,7 @@ GATES = {
     "decommission": (LEAVING, ()),
     "reclaim": ((*HEALTH_GATES, "place_kept"), ()),
     "rebind": ((*HEALTH_GATES, "place_kept"), (*HEALTH_GATES, "place_kept")),
-    "renew": (LEAVING, ("emptied",)),
+    "renew": ((*LEAVING, "place_kept"), ("emptied",)),
     "reuse": (("emptied",), ()),
     "drop": (("emptied",), ()),
     "decommission_lost": (LOST, ()),
