@@ -366,6 +366,9 @@ releases:
         For an unknown pair, waive ``rolling_proven`` or ``series_readable``.
       minor_changes:
       - all modules - they no longer write their arguments to the system log.
+      - backup - with ``kaiwudb_backup_key``, backups have the CA and the passwords,
+        encrypted. ``status`` says what a loss would cost, and ``verify_backup`` opens
+        them and estimates the time of a rebuild.
       - deploy - it changes the options of the pods of a stopped cluster. With a node
         down, ``stop`` needs only the gate ``nodes_live`` waived.
       - kaiwudb_cluster - all pods run under OpenShift's ``restricted-v2`` (``run_as=openshift``,
@@ -377,6 +380,10 @@ releases:
         says how to turn them off in existing clusters.
       - kaiwudb_cluster - the next ``deploy`` adds the keys ``username``, ``fqdn-uri``
         and ``fqdn-jdbc-uri`` to login Secrets.
+      - rebuild - this new playbook makes a lost cluster again from its backups. Clients
+        write before the history of time series is back.
+      - restore - time series load faster. It names each existing user who keeps another
+        password than the saved one.
       - roles - ``local_pv``, ``statefulset``, ``init``, ``scale`` and ``upgrade``
         work in one play, also twice and in check mode (``examples/site.yml``). Each
         leaves the work of the others as ``remaining`` instead of refusing it (option
@@ -393,4 +400,5 @@ releases:
         ``outside_sources`` limits the clients' addresses.
     fragments:
     - 1.3.0.yml
+    modules: []
     release_date: '2026-12-28'

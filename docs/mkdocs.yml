@@ -58,6 +58,7 @@ nav:
           - docs/en/cloud.md
           - docs/en/maintenance.md
           - docs/en/backup.md
+          - docs/en/rebuild.md
           - docs/en/lost-node.md
           - docs/en/many-clusters.md
           - docs/en/awx.md
@@ -94,6 +95,7 @@ nav:
           - docs/zh/cloud.md
           - docs/zh/maintenance.md
           - docs/zh/backup.md
+          - docs/zh/rebuild.md
           - docs/zh/lost-node.md
           - docs/zh/many-clusters.md
           - docs/zh/awx.md

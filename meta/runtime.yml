@@ -18,6 +18,7 @@ action_groups:
     - kaiwudb_node_replace
     - kaiwudb_port_forward
     - kaiwudb_privs
+    - kaiwudb_rebuild
     - kaiwudb_restore
     - kaiwudb_setting
     - kaiwudb_sql

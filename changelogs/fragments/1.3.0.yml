@@ -76,6 +76,13 @@ security_fixes:
     run. ``outside_sources`` limits the clients' addresses.
 minor_changes:
   - >-
+    rebuild - this new playbook makes a lost cluster again from its backups. Clients write before the history of time series is back.
+  - >-
+    backup - with ``kaiwudb_backup_key``, backups have the CA and the passwords, encrypted. ``status`` says what a loss would cost, and ``verify_backup``
+    opens them and estimates the time of a rebuild.
+  - >-
+    restore - time series load faster. It names each existing user who keeps another password than the saved one.
+  - >-
     kaiwudb_cluster - new clusters know their zones also on volumes of a storage class; existing ones after a run with ``locality=node``. The plan and
     ``status`` say whether a cluster survives the loss of a zone (``docs/en/cloud.md``).
   - >-

@@ -193,22 +193,31 @@ kaiwudb_awx_job_templates:
     playbook: verify_backup.yml
     description: Restores the newest backup into a cluster that is made for it and removed again
     survey: [*clusters]
+  - name: KaiwuDB rebuild
+    playbook: rebuild.yml
+    description: Makes a lost cluster again from its backups; clients write before the history is back
+    survey:
+      - *clusters
+      - &backup
+        question_name: Backup
+        question_description: Its name, or the beginning of it, as the job "KaiwuDB backups" lists them; blank is the newest
+        variable: kaiwudb_restore_backup
+        type: text
+        required: false
+      - &backed_up
+        question_name: Of which cluster
+        question_description: Blank is the cluster itself
+        variable: kaiwudb_restore_cluster
+        type: text
+        required: false
   - name: KaiwuDB restore
     playbook: restore.yml
     description: A backup comes back beside what there is; nothing that exists is written over
     extra_vars: *careful
     survey:
       - *clusters
-      - question_name: Backup
-        question_description: Its name, or the beginning of it, as the job "KaiwuDB backups" lists them; blank is the newest
-        variable: kaiwudb_restore_backup
-        type: text
-        required: false
-      - question_name: Of which cluster
-        question_description: Blank is the cluster itself
-        variable: kaiwudb_restore_cluster
-        type: text
-        required: false
+      - *backup
+      - *backed_up
       - question_name: Databases
         question_description: Such as shop=shop_of_yesterday; blank is all of them, into an empty cluster
         variable: kaiwudb_restore_databases

@@ -13,6 +13,7 @@
     keep: "{{ kaiwudb_backup_keep | default(omit, true) }}"
     max_age: "{{ kaiwudb_backup_max_age | default(omit, true) }}"
     keep_for: "{{ kaiwudb_backup_keep_for | default(omit, true) }}"
+    key: "{{ kaiwudb_backup_key | default(omit, true) }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]

@@ -11,6 +11,7 @@
     tables: "{{ kaiwudb_restore_tables | default(omit, true) }}"
     include: "{{ kaiwudb_restore_include | default(omit, true) }}"
     accept_differences: "{{ kaiwudb_restore_accept_differences | default(omit, true) }}"
+    key: "{{ kaiwudb_backup_key | default(omit, true) }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]

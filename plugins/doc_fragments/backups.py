@@ -13,7 +13,7 @@ options:
     description:
       - Where backups are stored, a directory on the machine that runs the module, or V(s3://BUCKET/PREFIX). Several clusters can use the same location.
       - You can also give the location of a single backup, as the results show it. M(kaiwudb.kubernetes.kaiwudb_restore) then restores this backup.
-      - Only their owner can read files in a directory. The collection does not encrypt backups, so use the encryption of the disk or bucket.
+      - Only their owner can read files in a directory. The collection does not encrypt rows, so use the encryption of the disk or bucket.
     type: str
     required: true
 """
@@ -81,4 +81,15 @@ options:
       - Number of database sessions that work at the same time. Fewer sessions leave more power to applications.
     type: int
     default: 2
+"""
+
+    KEY = r"""
+options:
+  key:
+    description:
+      - Key for the cluster's identity in its backups, a random text of at least 20 characters. Keep it in a vault, outside Kubernetes.
+      - The identity is the CA, the certificates, the passwords and secret cluster settings. A backup saves it only with this key, in the file
+        C(identity.vault), which C(ansible-vault) can open, too.
+    type: str
+    version_added: 1.3.0
 """

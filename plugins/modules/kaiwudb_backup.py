@@ -42,6 +42,7 @@ options:
   passwords:
     description:
       - Whether the backup contains the hashes of passwords. Everybody who can read the backup can then try to guess the passwords.
+      - Prefer O(key), which saves them encrypted.
     type: bool
     default: false
   reread:
@@ -70,6 +71,7 @@ extends_documentation_fragment:
   - kaiwudb.kubernetes.backups
   - kaiwudb.kubernetes.backups.store
   - kaiwudb.kubernetes.backups.parallel
+  - kaiwudb.kubernetes.backups.key
   - kaiwudb.kubernetes.attributes
   - kaiwudb.kubernetes.attributes.actiongroup_kaiwudb
 attributes:

@@ -312,6 +312,14 @@ journal:
     of its C(gates). C(interrupted) means that no run is working on the present operation.
   returned: success
   type: dict
+rebuild:
+  description:
+    - An unfinished rebuild; V(null) if there is none.
+    - Has the folder of its C(backup), whether the cluster is C(open) for clients, whether a run is C(loading) the history, the C(percent) that are loaded,
+      the time back to which the data C(reaches), and an estimate of the C(seconds_left).
+  returned: success
+  type: dict
+  version_added: 1.3.0
 backup:
   description: >-
     The backups that the cluster knows of. C(schedule) is the schedule. C(last) is the last backup, with its time C(at), C(where) it is stored, C(rows) and

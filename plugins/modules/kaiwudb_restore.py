@@ -44,7 +44,7 @@ options:
   include:
     description:
       - What to restore in addition to databases. Existing users stay as they are. Grants are restored for users who exist.
-      - Restored users have no passwords, unless the backup contains them.
+      - Restored users have no passwords, unless the backup contains them. Encrypted ones need O(key).
     type: list
     elements: str
     choices: [users, grants, zones, settings]
@@ -62,6 +62,7 @@ extends_documentation_fragment:
   - kaiwudb.kubernetes.backups
   - kaiwudb.kubernetes.backups.store
   - kaiwudb.kubernetes.backups.parallel
+  - kaiwudb.kubernetes.backups.key
   - kaiwudb.kubernetes.attributes
   - kaiwudb.kubernetes.attributes.actiongroup_kaiwudb
 attributes:
@@ -190,6 +191,21 @@ took:
   returned: success
   type: str
   sample: 1 min 17 s
+identity:
+  description: Whether the backup has the cluster's identity and O(key) has V(opened) it, or it stayed V(closed) without a key, or there is V(none).
+  returned: success
+  type: str
+  version_added: 1.3.0
+seconds:
+  description: Duration of the run.
+  returned: success, except in check mode
+  type: float
+  version_added: 1.3.0
+history_seconds:
+  description: The part of RV(seconds) for checking files and loading time series. M(kaiwudb.kubernetes.kaiwudb_rebuild) lets clients in before that.
+  returned: success, except in check mode
+  type: float
+  version_added: 1.3.0
 server:
   description: URL of the Kubernetes API server.
   returned: success
@@ -199,7 +215,7 @@ reason:
     - Code of the failure, one of those of M(kaiwudb.kubernetes.kaiwudb_sql) or one of the following.
     - V(exists) means that a database or table already exists, V(damaged) that a file of the backup has changed, V(differs) that a table differs from the
       backup, V(unfinished) that the backup is incomplete, V(locked) that another run is working on the cluster, V(destination) that the backup cannot be read,
-      V(not_found) that something does not exist, V(invalid_option) that an option is wrong.
+      V(not_found) that something does not exist, V(invalid_option) that an option is wrong, V(wrong_key) that O(key) does not open the identity.
   returned: failure
   type: str
 """

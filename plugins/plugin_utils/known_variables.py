@@ -31,6 +31,7 @@ KNOWN = frozenset(
         "kaiwudb_backup_image",
         "kaiwudb_backup_keep",
         "kaiwudb_backup_keep_for",
+        "kaiwudb_backup_key",
         "kaiwudb_backup_location",
         "kaiwudb_backup_max_age",
         "kaiwudb_backup_max_verified_age",

@@ -188,6 +188,37 @@ def format_minute(minute: int) -> str:
     return time.strftime("%Y-%m-%d %H:%M", time.gmtime(minute * 60))
 
 
+def create_series(side: Any) -> None:
+    side.run(
+        "CREATE TS DATABASE big",
+        "CREATE TABLE big.rows (ts TIMESTAMPTZ(3) NOT NULL, a FLOAT8, b FLOAT8, c INT8, d INT4, e BOOL)"
+        " TAGS (device INT4 NOT NULL, place VARCHAR(30)) PRIMARY TAGS (device)",
+    )
+
+
+def format_rows_of_minute(start: int, minute: int) -> str:
+    """Return one line of CSV for each device."""
+    moment, changing = format_minute(start + minute), str(minute % 7 == 0).lower()
+    return "".join(
+        f"{moment},{20 + (minute * 7 + device) % 1000 / 97:.3f},{device * minute % 9973 / 8},{minute * device},"
+        f"{minute % 100},{changing},{device},hall\n"
+        for device in range(_DEVICES)
+    )
+
+
+def import_minutes(cluster: Cluster, start: int, minutes: range) -> float:
+    """Load the rows of these minutes by IMPORT from the node's own disk, and return the seconds of the statements."""
+    seconds = 0.0
+    folder = cluster.nodes[1].store / "extern" / "rows"
+    for first in range(0, len(minutes), 10_000):
+        folder.mkdir(parents=True)
+        with (folder / "rows.csv").open("w") as file:
+            file.writelines(format_rows_of_minute(start, minute) for minute in minutes[first : first + 10_000])
+        seconds += time_of(lambda: cluster.sql("IMPORT INTO big.rows CSV DATA ('nodelocal://1/rows')", seconds=_LONG))
+        shutil.rmtree(folder)
+    return seconds
+
+
 def series(bench: Bench) -> list[Figure]:
     """Compare a full backup of a time series with the database's EXPORT, and with an incremental backup of one hour."""
     program = require_product()
@@ -195,32 +226,8 @@ def series(bench: Bench) -> list[Figure]:
     with Cluster(program, bench.home / "series") as cluster:
         cluster.form(1)
         side, start = connect(cluster), int(time.time()) // 60 - minutes - 60
-        side.run(
-            "CREATE TS DATABASE big",
-            "CREATE TABLE big.rows (ts TIMESTAMPTZ(3) NOT NULL, a FLOAT8, b FLOAT8, c INT8, d INT4, e BOOL) TAGS (device INT4 NOT NULL, place VARCHAR(30))"
-            " PRIMARY TAGS (device)",
-        )
-
-        def build_rows_of_minute(minute: int) -> list[str]:
-            """Return one row of each device for this minute."""
-            changing = str(minute % 7 == 0).lower()
-            return [
-                f"{format_minute(start + minute)},{20 + (minute * 7 + device) % 1000 / 97:.3f},{device * minute % 9973 / 8},{minute * device},{minute % 100},"
-                f"{changing},{device},hall"
-                for device in range(_DEVICES)
-            ]
-
-        def import_minutes(first: int, last: int) -> None:
-            """Insert the rows of these minutes by IMPORT, which is many times faster than INSERT."""
-            folder = cluster.nodes[1].store / "extern" / f"from-{first}"
-            folder.mkdir(parents=True)
-            with (folder / "rows.csv").open("w") as file:
-                file.writelines(f"{row}\n" for minute in range(first, last) for row in build_rows_of_minute(minute))
-            cluster.sql(f"IMPORT INTO big.rows CSV DATA ('nodelocal://1/{folder.name}')", seconds=_LONG)
-            shutil.rmtree(folder)
-
-        for first in range(0, minutes, 10_000):
-            import_minutes(first, min(first + 10_000, minutes))
+        create_series(side)
+        import_minutes(cluster, start, range(minutes))
         turns = itertools.count()
 
         def run_backup() -> None:
@@ -231,7 +238,7 @@ def series(bench: Bench) -> list[Figure]:
 
         times, place = measure_both(run_backup, run_export), bench.home / "series-hourly"
         whole_size, whole_time = back_up(side, place), times["backup"]
-        import_minutes(minutes, minutes + 60)
+        import_minutes(cluster, start, range(minutes, minutes + 60))
         began = time.monotonic()
         added = back_up(side, place)
         hour = time.monotonic() - began

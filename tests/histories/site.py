@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import parse_option
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import OPTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import IDENTITY, OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import BY_NAME
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -116,7 +116,9 @@ class Site:
         if value == ALL_NODES:
             return {name: [node["metadata"]["name"] for node in self.client.list("Node")[0]]}
         if name == "backup_schedule":
-            return {name: value, "backup_options": {"location": "s3://backups/kw", "s3_endpoint": "http://127.0.0.1:1"}}
+            bucket = {"location": "s3://backups/kw", "s3_endpoint": "http://127.0.0.1:1"}
+            key = {"key": "a key for the identity"} if value.startswith("daily") else {}
+            return {name: value, "backup_options": bucket | key}
         return {name: self.next_second() if value == NOW else value}
 
     def run(self, arguments, *, check=False, kill_at=0):
@@ -212,6 +214,7 @@ def _describe_secret(name, texts):
 def _describe_object(item):
     annotations = dict(item["metadata"].get("annotations") or {})
     annotations.pop(BY_HAND, None)
+    annotations[IDENTITY] = IDENTITY in annotations  # each cluster has its own certificates
     annotations.pop(OPTIONS, None)  # law 1 checks them
     spec = {key: value for key, value in item.get("spec", {}).items() if key not in INCIDENTAL_FIELDS}
     if item["kind"] == "Service":

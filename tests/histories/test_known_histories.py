@@ -183,6 +183,24 @@ def test_helper_pod_of_a_killed_run_does_not_count_against_the_quota_of_the_next
     history.make_move({"image": 1})
 
 
+def test_running_backup_counts_against_the_quota_of_a_helper_pod(history):
+    history.make_move({"resources": SMALL})
+    pod = history.site.client["Pod/kw-0"]
+    labels = {**pod["metadata"]["labels"], "app.kubernetes.io/component": "backup"}
+    history.site.client.create(
+        {**pod, "metadata": {"name": "night", "namespace": history.site.namespace, "labels": labels}}
+    )
+    history.set_quota({"requests.memory": "128Mi"})
+    history.make_move(refused(image=1))
+
+
+def test_each_new_ca_or_password_starts_a_backup_and_nothing_else_does(history):
+    history.make_move(SCHEDULE)
+    for options in (history.with_changes(USERS), history.with_changes({"ca_since": NOW}), {"operations": ["finalize"]}):
+        assert "schedule/kw-backups" in history.site.run(options).result["steps"]
+        assert history.site.run(options).result["steps"] == []
+
+
 def test_finalize_is_refused_while_a_login_lacks_the_new_ca(history):
     history.make_move(USERS)
     old = history.site.client["Secret/reader"]["data"]["ca.crt"]

@@ -8,6 +8,7 @@
     cluster: "{{ __kaiwudb_backed_up }}"
     accept_differences: true
     backup: "{{ kaiwudb_restore_backup | default(omit, true) }}"
+    key: "{{ kaiwudb_backup_key | default(omit, true) }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]

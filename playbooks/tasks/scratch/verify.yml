@@ -31,6 +31,10 @@
     - name: Create a test cluster
       ansible.builtin.import_tasks: make.yml
 
+    - name: Remember how long that took
+      ansible.builtin.set_fact:
+        __kaiwudb_creation_seconds: "{{ kaiwudb_result.seconds }}"
+
     - name: Restore the backup
       ansible.builtin.import_tasks: restore.yml
       when: not ansible_check_mode # there is no cluster then to restore into
@@ -45,8 +49,18 @@
 
 - name: Show the result
   kaiwudb.kubernetes.kaiwudb_show:
-    lines: "{{ __kaiwudb_proof.status }}"
+    lines: "{{ __kaiwudb_proof.status + [__kaiwudb_identity[__kaiwudb_proof.identity], __kaiwudb_forecast] }}"
   when: __kaiwudb_proof is defined
+  vars:
+    __kaiwudb_identity:
+      opened: "identity: kaiwudb_backup_key opens it"
+      closed: "identity: NOT VERIFIED, because kaiwudb_backup_key is not set"
+      none: "identity: this backup was made without kaiwudb_backup_key, so a rebuild would bring back neither CA nor passwords"
+    __kaiwudb_seconds: "{{ __kaiwudb_creation_seconds | float + __kaiwudb_proof.seconds }}"
+    __kaiwudb_forecast: >-
+      rebuild: at the speed of this single node, open for clients within
+      {{ ((__kaiwudb_seconds | float - __kaiwudb_proof.history_seconds) / 60) | round(0, 'ceil') | int }} min,
+      and complete within {{ (__kaiwudb_seconds | float / 60) | round(0, 'ceil') | int }} min
 
 - name: Fail if a table differs
   kaiwudb.kubernetes.kaiwudb_show:

@@ -10,6 +10,7 @@ Every backup has a folder C(CLUSTER/BACKUP) with these files:
 - C(manifest.json) is written last and describes the whole backup. Without it the backup is unfinished. It also names
   the files in folders of older backups that this backup reuses, because their rows have not changed.
 - C(summary.json) has what lists of backups show.
+- C(identity.vault) has the CA and the passwords, if the user has given a key.
 """
 
 from __future__ import annotations

@@ -57,7 +57,7 @@ class Catalogue:
     users: Rows = field(default_factory=list)  # as C(_read_users) returns them
     grants: Rows = field(default_factory=list)  # as C(_read_grants) returns them
     zones: Rows = field(default_factory=list)  # as C(_read_zone_configurations) returns them
-    settings: Rows = field(default_factory=list)  # as C(_read_cluster_settings) returns them
+    settings: Rows = field(default_factory=list)  # as C(read_cluster_settings) returns them
     programs: tuple[StoredProgram, ...] = ()
     mark: str = ""  # the result of C(_query_checksum_of_definitions); empty if an earlier release made the backup
 
@@ -173,7 +173,7 @@ def read_catalogue(
         _read_users(run_query, include_passwords),
         _read_grants(run_query, saved_names),
         _read_zone_configurations(run_query),
-        _read_cluster_settings(run_query),
+        read_cluster_settings(run_query),
         programs,
         checksum,
     )
@@ -418,10 +418,10 @@ def _read_zone_configurations(run_query: RunQuery) -> Rows:
     ]
 
 
-def _read_cluster_settings(run_query: RunQuery) -> Rows:
-    """Read the cluster settings, except secrets and those that cannot be copied to another cluster."""
+def read_cluster_settings(run_query: RunQuery, *, secret: bool = False) -> Rows:
+    """Read either the public or the secret cluster settings, except those that cannot be copied to another cluster."""
     return [
         {"name": row["name"], "value": row["value"]}
         for row in run_query("SELECT name, value FROM system.settings ORDER BY name")
-        if row["name"] not in _SETTINGS_OF_ONE_CLUSTER and not settings.is_secret_setting(row["name"])
+        if row["name"] not in _SETTINGS_OF_ONE_CLUSTER and settings.is_secret_setting(row["name"]) == secret
     ]

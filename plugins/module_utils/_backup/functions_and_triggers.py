@@ -20,8 +20,9 @@ from .._sql.table_names import list_table_names
 from .items import Item, RunQuery, format_object_name, group_rows_by_columns
 from .reconnecting_session import REFUSAL_REASONS
 
-# In the order in which a restore creates them. Programs that write rows by themselves come last.
-KINDS = ("function", "procedure", "trigger", "audit", "stream", "schedule")
+# A restore creates functions first, and then the other kinds in this order.
+PASSIVE_KINDS = ("procedure", "trigger", "audit")
+ACTIVE_KINDS = ("stream", "schedule")  # they read and write rows by themselves
 
 _ORDER = re.compile(r'( FOR EACH ROW )(?:FOLLOWS|PRECEDES) (?:"(?:[^"]|"")+"|\S+)')
 # Types of function arguments, by the engine's number. Text types also have a length.
@@ -36,7 +37,7 @@ _WHILE_RUNNING = {"WAIT": "wait", "NO_WAIT": "start", "SKIP": "skip"}
 class StoredProgram:
     """A function, procedure, trigger, audit, stream or schedule."""
 
-    kind: str  # one of KINDS
+    kind: str  # function, or one of PASSIVE_KINDS and ACTIVE_KINDS
     name: str
     databases: tuple[str, ...]  # that it uses, its own first; empty: it belongs to the whole cluster
     create: str  # the CREATE statement; of a schedule: the statement that it runs
@@ -97,7 +98,7 @@ def read_stored_programs(
 def read_unsaved_pipes_and_publications(run_query: RunQuery) -> dict[str, str]:
     """Return the names of the cluster's pipes and publications, each with a note that backups do not contain it.
 
-    Only commercial releases have them (KWDB/docs, pipe-sql.md and pub-sql.md). Other releases answer with an error,
+    Commercial releases have them, and KWDB from 3.3 on (KWDB/docs, pipe-sql.md). Other releases answer with an error,
     which also ends the transaction.
     """
     left_out: dict[str, str] = {}

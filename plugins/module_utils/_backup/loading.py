@@ -88,45 +88,42 @@ class TableLoader:
     open_session: OpenSession
     destination: Destination
     backup: Backup
-    parts: list[TablePart]
     session_count: int  # number of parallel sessions
     say: t.Callable[[str], None]
     refused: dict[int, str] = field(default_factory=dict)  # by table id: why the database first refused a row
     required_tags: dict[int, Devices] = field(default_factory=dict)  # by table id: tags that are NOT NULL
 
-    def insert_rows(self, partly_loaded_tables: t.Container[int]) -> None:
-        """Insert the rows of all parts, and the tags of devices. Never replace an existing row.
+    def insert_device_tags(self, time_series: t.Sequence[RestoredItem]) -> None:
+        """Insert the tags of all devices. Do so before the rows, because a device keeps the tags of its first INSERT."""
 
-        Rows that the database refuses are left out, and C(refused) gets the reasons.
+        def insert_tags_of_table(session: RetryingSession, table: RestoredItem) -> None:
+            devices = replace(table, item=tags.build_device_table(table.item))
+            self.insert_rows(session, devices, self._read_device_tags(table))
+            progress.add_to_done_count()
+
+        progress = Progress(self.say, len(time_series), "table", "with their devices")
+        self._process_in_parallel(time_series, insert_tags_of_table, progress)
+
+    def load_and_compare(
+        self, tables: t.Sequence[RestoredItem], partly_loaded_tables: t.Container[int]
+    ) -> dict[int, TableComparison]:
+        """Insert the rows of new tables, and compare them with the backup. Return the results by table id.
 
         Args:
             partly_loaded_tables: The ids of tables that may have some rows already, from an interrupted restore.
         """
-        progress = Progress(self.say, sum(part.rows for _table, part, _after in self.parts), "row", "loaded")
-
-        def insert_device_tags(session: RetryingSession, table: RestoredItem) -> None:
-            primary, _secondary, required = tags.parse_tag_columns(table.item)
-            item, devices = tags.build_device_table(table.item), list(self._read_device_tags(table))
-            if required:
-                positions = [item.columns.index(column) for column in required]
-                self.required_tags[table.item.id] = {
-                    tuple(row[: len(primary)]): [row[position] for position in positions] for row in devices
-                }
-            for statement, rows in table_csv.build_insert_statements(item, table.temporary_sql_name, devices):
-                self._insert_rows_skipping_refused(session, replace(table, item=item), statement, rows)
+        parts = list_table_parts(self.backup, tables)
+        progress = Progress(self.say, sum(part.rows for _table, part, _after in parts), "row", "loaded")
 
         def insert_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
             if table_part.table.item.id in partly_loaded_tables and has_same_rows_as_backup(session, table_part):
                 progress.add_to_done_count(table_part.part.rows)
                 return
-            item, saved = self._read_rows_with_required_tags(table_part)
-            for statement, rows in table_csv.build_insert_statements(item, table_part.table.temporary_sql_name, saved):
-                self._insert_rows_skipping_refused(session, replace(table_part.table, item=item), statement, rows)
-                progress.add_to_done_count(len(rows))
+            item, saved = self.read_rows_to_insert(table_part)
+            self.insert_rows(session, replace(table_part.table, item=item), saved, progress.add_to_done_count)
 
-        # Insert the tags before the rows, because the database keeps the tags with which a device was first inserted.
-        self._process_in_parallel(self._time_series_tables, insert_device_tags, progress)
-        self._process_in_parallel(self.parts, insert_rows_of_part, progress)
+        self._process_in_parallel(parts, insert_rows_of_part, progress)
+        return self._compare_tables(tables, parts)
 
     def _process_in_parallel(
         self, tasks: t.Iterable[T], process: t.Callable[[RetryingSession, T], None], progress: Progress
@@ -135,43 +132,48 @@ class TableLoader:
             self.open_session, TaskQueue(tasks), self.session_count, process, progress.report_progress
         )
 
-    @property
-    def _tables_by_id(self) -> dict[int, RestoredItem]:
-        return {table.item.id: table for table, _part, _after in self.parts}
-
-    @property
-    def _time_series_tables(self) -> list[RestoredItem]:
-        return [table for table in self._tables_by_id.values() if table.item.series]
-
-    def _read_rows_with_required_tags(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
+    def read_rows_to_insert(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
         """Return the columns and the rows of a part, with the NOT NULL tags of its device added to each row."""
         item, rows = table_part.without_secondary_tags, self._read_saved_rows(table_part)
-        devices = self.required_tags.get(item.id)
-        if devices is None:
-            return item, rows
         primary, _secondary, required = tags.parse_tag_columns(table_part.table.item)
+        if not item.series or not required:
+            return item, rows
+        if item.id not in self.required_tags:
+            self.required_tags[item.id] = self._read_required_tags(table_part.table)
+        devices = self.required_tags[item.id]
         positions = [item.columns.index(column) for column in primary]
         unknown: list[str | None] = [None] * len(required)
         return replace(item, columns=item.columns + required), (
             [*row, *devices.get(tuple(row[position] for position in positions), unknown)] for row in rows
         )
 
-    def _insert_rows_skipping_refused(
-        self, session: RetryingSession, table: RestoredItem, statement: str, rows: t.Sequence[Row]
-    ) -> None:
-        """Insert rows. If the database refuses some of them, insert the others."""
-        if not (error_message := _insert_or_return_error(session, table, statement)):
-            return
-        if len(rows) == 1:
-            self.refused.setdefault(table.item.id, error_message)
-            return
-        for half in (rows[: len(rows) // 2], rows[len(rows) // 2 :]):
-            for insert, batch in table_csv.build_insert_statements(table.item, table.temporary_sql_name, half):
-                self._insert_rows_skipping_refused(session, table, insert, batch)
+    def _read_required_tags(self, table: RestoredItem) -> Devices:
+        primary, secondary, required = tags.parse_tag_columns(table.item)
+        positions = [len(primary) + secondary.index(column) for column in required]
+        return {
+            tuple(row[: len(primary)]): [row[position] for position in positions]
+            for row in self._read_device_tags(table)
+        }
 
-    def compare_tables(self) -> dict[int, TableComparison]:
-        """Compare the rows of the backup with those in the cluster. Return the result for each table, by table id."""
-        progress = Progress(self.say, len(self.parts), "part", "compared")
+    def insert_rows(
+        self,
+        session: RetryingSession,
+        table: RestoredItem,
+        rows: t.Iterable[Row],
+        count_rows: t.Callable[[int], None] = lambda _count: None,
+    ) -> None:
+        """Insert rows. If the database refuses some of them, insert the others, and record the reason in refused."""
+        for statement, batch in table_csv.build_insert_statements(table.item, table.temporary_sql_name, rows):
+            error_message = _insert_or_return_error(session, table, statement)
+            if error_message and len(batch) == 1:
+                self.refused.setdefault(table.item.id, error_message)
+            elif error_message:
+                self.insert_rows(session, table, batch[: len(batch) // 2])
+                self.insert_rows(session, table, batch[len(batch) // 2 :])
+            count_rows(len(batch))
+
+    def _compare_tables(self, tables: t.Sequence[RestoredItem], parts: list[TablePart]) -> dict[int, TableComparison]:
+        progress = Progress(self.say, len(parts), "part", "compared")
         differences: dict[int, list[Differences]] = {}
 
         def compare_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
@@ -192,12 +194,11 @@ class TableLoader:
             tag_differences = Differences(tags=devices.missing + devices.changed + devices.added, keys=devices.keys)
             differences.setdefault(table.item.id, []).append(tag_differences)
 
-        self._process_in_parallel(self.parts, compare_rows_of_part, progress)
-        self._process_in_parallel(self._time_series_tables, compare_device_tags, progress)
-        tables = self._tables_by_id
+        self._process_in_parallel(parts, compare_rows_of_part, progress)
+        self._process_in_parallel([table for table in tables if table.item.series], compare_device_tags, progress)
         return {
-            table_id: self._build_table_comparison(tables[table_id], sum(of_parts, Differences()))
-            for table_id, of_parts in differences.items()
+            table.item.id: self._build_table_comparison(table, sum(differences[table.item.id], Differences()))
+            for table in tables
         }
 
     def _build_table_comparison(self, table: RestoredItem, differences: Differences) -> TableComparison:
@@ -224,7 +225,7 @@ class TableLoader:
         [now] = session.run_sql("SELECT cluster_logical_timestamp()::STRING AS moment")
         return session.stream_query_result(
             table_csv.build_slice_query(item, now["moment"], after, last),
-            lambda rows: comparison.compare_rows(item, read_saved_rows(), _convert_rows_to_backup_format(item, rows)),
+            lambda rows: comparison.compare_rows(item, read_saved_rows(), convert_rows_to_backup_format(item, rows)),
         )
 
     def _read_saved_rows(self, table_part: TablePart) -> t.Iterator[Row]:
@@ -265,6 +266,6 @@ def _insert_or_return_error(session: RetryingSession, table: RestoredItem, state
     return error_message
 
 
-def _convert_rows_to_backup_format(item: Item, values: TextRows) -> t.Iterator[Row]:
+def convert_rows_to_backup_format(item: Item, values: TextRows) -> t.Iterator[Row]:
     while rows := list(itertools.islice(values, _ROWS_AT_A_TIME)):
         yield from zip(*table_csv.convert_rows_to_text(item, rows), strict=True)

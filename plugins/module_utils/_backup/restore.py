@@ -24,6 +24,7 @@ from .._sql.statements import split_statements
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from . import backup_files, check_constraints, loading, restore_obstacles, users_and_settings
 from .destination import Destination
+from .functions_and_triggers import ACTIVE_KINDS
 from .items import join_first_few
 from .loading import TableComparison, TableLoader
 from .pace import Progress
@@ -47,11 +48,17 @@ class RestoreResult:
 
     tables: tuple[TableComparison, ...]
     left_out: dict[str, str]  # what could not be restored, and why
+    history_seconds: float = 0  # the time for the rows of time series
 
 
 def refuse_damaged_files(destination: Destination, plan: RestorePlan, thread_count: int, say: Say) -> None:
     """Read all files that the restore needs, and raise Refusal (damaged) if one is missing or has changed."""
-    parts = [part for table in plan.tables for part in plan.backup.parts[table.item.id]]
+    parts = [
+        part
+        for table in plan.tables
+        for part in plan.backup.parts[table.item.id]
+        if not (plan.history_later and table.item.series and part.devices is None)  # checked when it is loaded
+    ]
     damaged: list[str] = []
     progress = Progress(say, len(parts), "part", "checked")
 
@@ -93,10 +100,15 @@ def restore_backup(
         refused = _create_databases_and_tables(session, plan, leftovers)
         created = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
         unfinished_tables = [table for table in created.tables if table.item.id not in leftovers.completed]
-        parts = loading.list_table_parts(plan.backup, unfinished_tables)
-        loader = TableLoader(open_session, destination, plan.backup, parts, session_count, say)
-        loader.insert_rows(leftovers.partly_loaded)
-        compared = loader.compare_tables()
+        loader = TableLoader(open_session, destination, plan.backup, session_count, say)
+        series = [table for table in unfinished_tables if table.item.series]
+        relational = [table for table in unfinished_tables if not table.item.series]
+        compared = loader.load_and_compare(relational, leftovers.partly_loaded)
+        loader.insert_device_tags(series)
+        history_began = time.monotonic()
+        if not plan.history_later:
+            compared |= loader.load_and_compare(series, leftovers.partly_loaded)
+        history_seconds = time.monotonic() - history_began
         for table in plan.tables:
             if error_message := refused.get(table.item.id):
                 compared[table.item.id] = loading.build_comparison_of_refused_table(plan.backup, table, error_message)
@@ -109,10 +121,12 @@ def restore_backup(
         missing = {
             table.name_in_backup for table in plan.tables if table in differing_tables or table.item.id in refused
         }
-        left_out |= _finish_restore(session, created, leftovers, differing_tables, missing, say)
+        left_out |= _open_for_clients(session, created, leftovers, differing_tables, missing, say)
+        if not plan.history_later:
+            left_out |= finish_after_last_row(session, created, differing_tables)
     if differing_tables:
         raise _build_tables_differ_error(differing_tables, compared, refused, left_out)
-    return RestoreResult(tuple(compared.values()), left_out)
+    return RestoreResult(tuple(compared.values()), left_out, history_seconds)
 
 
 def _build_tables_differ_error(
@@ -204,7 +218,7 @@ def _restore_sequence_value(session: RetryingSession, target: RestoredItem) -> N
         session.run_sql(f"SELECT setval({quote_literal(target.temporary_sql_name)}, {target.item.value}, {called})")
 
 
-def _finish_restore(
+def _open_for_clients(
     session: RetryingSession,
     plan: RestorePlan,
     leftovers: Leftovers,
@@ -212,11 +226,10 @@ def _finish_restore(
     missing: set[SavedName],
     say: Say,
 ) -> dict[str, str]:
-    """Complete a restore. Return what could not be restored, and the reasons.
+    """Make the restored tables usable. Return what could not be restored, and the reasons.
 
     1. Add foreign keys, give tables their final names, and create views.
     2. Restore users, privileges and settings.
-    3. Restore the comments of the databases, which have marked the unfinished restore until now.
 
     Args:
         differing_tables: The tables that keep their temporary names, because they differ from the backup.
@@ -232,8 +245,6 @@ def _finish_restore(
     for table in plan.tables:
         if table not in differing_tables:
             left_out |= _add_indexes_partitions_and_comments(session, table)
-            if table.item.series and (retention := _RETENTIONS.search(table.item.create)):
-                left_out |= _restore_retention(session, table, retention[1])
     for view in plan.targets:
         if view.item.kind == "view" and view.item.id not in leftovers.completed:
             left_out |= _create_view(session, plan, view, missing)
@@ -246,10 +257,29 @@ def _finish_restore(
     left_out |= users_and_settings.restore_users_and_settings(
         session, _omit_grants_and_zones_of_missing_tables(plan, missing)
     )
-    for database in databases:
-        if database.name not in {table.item.database for table in differing_tables}:
+    return left_out
+
+
+def finish_after_last_row(
+    session: RetryingSession, plan: RestorePlan, differing_tables: t.Sequence[RestoredItem] = ()
+) -> dict[str, str]:
+    """Restore what needs all rows: retentions, streams and schedules. Return what could not be restored, and why.
+
+    Last come the comments of the databases, which have marked the unfinished restore until now.
+    """
+    left_out: dict[str, str] = {}
+    for table in plan.tables:
+        retention = _RETENTIONS.search(table.item.create)
+        if retention and table.item.series and table not in differing_tables:
+            with catch_and_record_refusal(left_out, f"retentions of {table.display_name}", ("not_found",)):
+                left_out |= _restore_retention(session, table, retention[1])
+    left_out |= users_and_settings.create_stored_programs(session, plan, ACTIVE_KINDS)
+    complete = plan.databases.keys() - {table.item.database for table in differing_tables}
+    for database in plan.backup.catalogue.databases:
+        if database.name in complete:
             comment = quote_literal(database.comment) if database.comment else "NULL"
-            session.run_sql(f"COMMENT ON DATABASE {quote_identifier(plan.databases[database.name])} IS {comment}")
+            with ignore_failures("not_found"):  # a user has dropped it while the history was loading
+                session.run_sql(f"COMMENT ON DATABASE {quote_identifier(plan.databases[database.name])} IS {comment}")
     return left_out
 
 

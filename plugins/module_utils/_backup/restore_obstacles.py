@@ -18,7 +18,7 @@ from .._sql.objects.change import quote_identifier, quote_literal
 from .catalogue import SYSTEM_NAMES
 from .loading import has_same_rows_as_backup, list_table_parts
 from .reconnecting_session import RetryingSession
-from .restore_plan import LOADING_COMMENT, RENAMING_COMMENT, RestoredItem, RestorePlan
+from .restore_plan import LOADING_COMMENT, REBUILD_COMMENT, RENAMING_COMMENT, RestoredItem, RestorePlan
 
 _TEMPORARY_NAME = re.compile(r"(.+) \d{8}T\d{6}Z-[0-9a-f]{4}")
 
@@ -110,7 +110,7 @@ def _was_renamed_by_interrupted_restore(
 
 def _build_database_exists_error(name: str, comment: str, saved_name: str) -> TaskError:
     for prefix in (LOADING_COMMENT, RENAMING_COMMENT):
-        if comment.startswith(prefix):
+        if comment.startswith(prefix) and not comment.endswith(REBUILD_COMMENT):
             folder, backup_name = comment.removeprefix(prefix), comment.rpartition("/")[2]
             return _build_exists_error(
                 f"database {name} is only half restored: a restore of backup {folder} was interrupted.",

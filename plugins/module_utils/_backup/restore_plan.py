@@ -21,6 +21,7 @@ _MAX_TEMPORARY_NAME_LENGTH = 100  # names of time series can have 128 characters
 # The comment of a database during its restore begins with one of these texts. The backup's folder follows.
 LOADING_COMMENT = "kaiwudb.kubernetes restores "
 RENAMING_COMMENT = "kaiwudb.kubernetes finishes "
+REBUILD_COMMENT = " in a rebuild"  # ends both comments, until the history is back
 
 SavedName = tuple[str, str, str]  # database, schema and name of a table in the backup
 
@@ -68,6 +69,7 @@ class RestorePlan:
     targets: tuple[RestoredItem, ...]  # in the order in which they can be created
     left_out: dict[str, str]  # what is not restored, and why
     include: tuple[str, ...] = ()
+    history_later: bool = False  # whether time series get their rows only when the cluster is in use
 
     @property
     def tables(self) -> list[RestoredItem]:
@@ -76,12 +78,12 @@ class RestorePlan:
     @property
     def comment_while_loading(self) -> str:
         """The comment that marks a database while its tables are loaded under temporary names."""
-        return f"{LOADING_COMMENT}{self.backup.folder}"
+        return f"{LOADING_COMMENT}{self.backup.folder}{REBUILD_COMMENT if self.history_later else ''}"
 
     @property
     def comment_while_renaming(self) -> str:
         """The comment that marks a database while its tables get their final names."""
-        return f"{RENAMING_COMMENT}{self.backup.folder}"
+        return f"{RENAMING_COMMENT}{self.backup.folder}{REBUILD_COMMENT if self.history_later else ''}"
 
     @cached_property
     def _tables_by_name_in_backup(self) -> dict[SavedName, RestoredItem]:

@@ -44,13 +44,13 @@ def remove_old_backups(
     for explanation in unreadable.values():
         warn(explanation)
     backups = [backup for backup in backups if backup.cluster["id"] == new_backup.cluster["id"]]
-    removed = [
-        backup
-        for backup in _find_outdated_backups(backups, new_backup, keep_count, keep_seconds)
-        if not _is_being_restored(destination, backup)
-    ]
-    for backup in removed:
-        backup_files.mark_as_removed(destination, backup)
+    removed = []
+    for backup in _find_outdated_backups(backups, new_backup, keep_count, keep_seconds):
+        if _is_being_restored(destination, backup):
+            warn(f"backup {backup.name} stays until an unfinished restore of it has ended, or for a week.")
+        else:
+            backup_files.mark_as_removed(destination, backup)
+            removed.append(backup)
     delete_unneeded_files(destination, new_backup.cluster_folder)
     return [backup.name for backup in removed]
 
@@ -90,7 +90,8 @@ def protect_from_removal(destination: Destination, backup: Backup, target_cluste
         destination.write_file(marker_file, io.BytesIO())
     yield
     with suppress(TaskError):
-        destination.delete_files([marker_file])
+        markers = destination.list_files(f"{backup.folder}/restores/")  # also those of earlier attempts
+        destination.delete_files([name for name in markers if name.rpartition("Z-")[2] == target_cluster])
 
 
 def _is_being_restored(destination: Destination, backup: AnyBackup) -> bool:

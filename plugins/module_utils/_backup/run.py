@@ -8,15 +8,17 @@ import re
 import time
 import typing as t
 
-from .._common.errors import InputError, TaskError
+from .._common.errors import InputError, Refusal, TaskError
+from .._common.identity_secrets import Secrets
 from .._common.times import parse_duration
-from . import readable_period, retention, take
+from . import identity, readable_period, retention, take
 from .as_of import parse_past_moment
-from .backup_files import Backup
+from .backup_files import Backup, mark_as_begun
 from .destination import Destination
 from .items import normalize_table_name
 from .moving_ranges import wait_for_settled_ranges
 from .reconnecting_session import OpenSession, RetryingSession
+from .restore_plan import REBUILD_COMMENT
 
 # Values of options that are not set.
 DEFAULTS: t.Mapping[str, t.Any] = {
@@ -24,6 +26,7 @@ DEFAULTS: t.Mapping[str, t.Any] = {
     "tables": None,
     "as_of": None,
     "passwords": False,
+    "key": None,
     "reread": False,
     "keep": None,
     "keep_for": None,
@@ -49,6 +52,7 @@ def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
             )
     if params["keep"] is not None and params["keep"] < 1:
         raise InputError("keep", f"{params['keep']} is not allowed. Keep at least 1 backup.")
+    identity.refuse_short_key("key", params["key"])
     return take.BackupRequest(
         {"name": params["name"], "namespace": params["namespace"]},
         tuple(params["databases"]) if params["databases"] else None,
@@ -75,9 +79,13 @@ def make_backup(
     params: t.Mapping[str, t.Any],
     say: t.Callable[[str], None],
     *,
+    secrets: Secrets | None = None,
     check_mode: bool = False,
 ) -> BackupResult:
-    """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it."""
+    """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
+
+    The cluster's secrets are saved only if the options have a key.
+    """
     request, keep_seconds = parse_backup_request(params), parse_duration_option("keep_for", params["keep_for"])
     with RetryingSession(open_session) as session:
         try:
@@ -89,10 +97,17 @@ def make_backup(
             raise readable_period.add_readable_period_to_error(
                 error, session, tables, request.as_of, params["as_of"], time.time(), gc_seconds
             ) from error
+    _refuse_half_rebuilt_databases(backup)
     if check_mode:
         return BackupResult(backup, is_begun, [], [])
     if is_begun:
         say(f"continuing the interrupted backup of {backup.formatted_time}")
+    if params["key"]:
+        if not is_begun:  # only then is the folder removed if this backup is never finished
+            mark_as_begun(destination, backup)
+        with RetryingSession(open_session) as session:
+            own_identity = identity.query_identity(session.run_sql, secrets or {})
+        identity.write_identity(destination, backup.folder, own_identity, params["key"])
     warnings: list[str] = []
     with wait_for_settled_ranges(open_session, backup, say, warnings.append):
         backup = take.save_planned_backup(
@@ -100,3 +115,13 @@ def make_backup(
         )
     removed = retention.remove_old_backups(destination, backup, params["keep"], keep_seconds, warnings.append)
     return BackupResult(backup, is_begun, removed, warnings)
+
+
+def _refuse_half_rebuilt_databases(backup: Backup) -> None:
+    """Raise Refusal while a rebuild is unfinished. Single tables may be saved, because they count as no full backup."""
+    if backup.asked.get("tables"):
+        return
+    for database in backup.catalogue.databases:
+        if database.comment.endswith(REBUILD_COMMENT):
+            problem = f"database {database.name} is being rebuilt, so a backup would lack a part of the history"
+            raise Refusal(problem, "rebuilding", "Wait for playbook rebuild, or run it again if it was interrupted.")

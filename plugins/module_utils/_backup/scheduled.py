@@ -20,7 +20,9 @@ from contextlib import AbstractContextManager, suppress
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
+from .._common import identity_secrets
 from .._common.errors import TaskError
+from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
 from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
@@ -36,6 +38,7 @@ if t.TYPE_CHECKING:
 
 SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 CERTIFICATES = Path("/certificates")
+IDENTITY = Path(identity_secrets.MOUNT_PATH)
 CLAIM = Path("/backups")
 TERMINATION_LOG = Path("/dev/termination-log")
 _MAX_AGE_OF_CONTINUED = 3600  # seconds; after completing an interrupted backup of an older moment, make another one
@@ -114,10 +117,11 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     if CA_FILE.exists():
         params["s3_ca_cert"] = str(CA_FILE)
     destination = open_destination(params)
-    result = run.make_backup(destination, build_session_opener(settings), params, say)
+    secrets = _read_mounted_secrets() if params["key"] else {}
+    result = run.make_backup(destination, build_session_opener(settings), params, say, secrets=secrets)
     if result.continued and time.time() - result.backup.seconds > _MAX_AGE_OF_CONTINUED:
         say(f"completed the interrupted backup of {result.backup.formatted_time}; now a new one begins")
-        second = run.make_backup(destination, build_session_opener(settings), params, say)
+        second = run.make_backup(destination, build_session_opener(settings), params, say, secrets=secrets)
         result = second._replace(removed=result.removed + second.removed, warnings=result.warnings + second.warnings)
     backup = result.backup
     for line in (*backup.catalogue.left_out_warnings, *result.warnings):
@@ -130,6 +134,14 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
         **{name: len(backup.asked.get(name) or ()) for name in ("databases", "tables")},  # 0: all
         "where": f"{settings.get('claim') or destination.url}/{backup.folder}",
         "removed": len(result.removed),
+        "identity": identity_secrets.fingerprint(secrets),
+    }
+
+
+def _read_mounted_secrets() -> identity_secrets.Secrets:
+    return {
+        ending: {file.name: decode_text(file.read_bytes()) for file in (IDENTITY / ending).glob("[!.]*")}
+        for ending in identity_secrets.ENDINGS
     }
 
 

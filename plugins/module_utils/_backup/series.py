@@ -168,16 +168,17 @@ def choose_time_window_end(
     backup_start: float,
     remaining_rows: RowEstimate | None = None,
 ) -> WindowEnd:
-    """Choose where the time window that begins with C(after) ends, so that it has about C(ROWS_PER_SLICE) rows.
+    """Choose where the time window that begins with C(after) ends, so that it has about as many rows as a slice.
 
     Args:
         until: The end of the window in the previous backup.
         remaining_rows: The estimate that this function returned for the window before.
     """
-    aggregates, max_rows, previous_end = None, (2 if until else 1) * table_csv.ROWS_PER_SLICE, until
+    slice_rows = table_csv.count_rows_per_slice(table)
+    aggregates, max_rows, previous_end = None, (2 if until else 1) * slice_rows, until
     if remaining_rows is None or remaining_rows.rows <= 2 * max_rows:
         aggregates = query_aggregates(session, table, after, until)
-        seconds = (aggregates.last - aggregates.first) * table_csv.ROWS_PER_SLICE / max(1, aggregates.rows)
+        seconds = (aggregates.last - aggregates.first) * slice_rows / max(1, aggregates.rows)
         remaining_rows = RowEstimate(aggregates.rows, aggregates.first, aggregates.last, seconds)
     if until is None and remaining_rows.rows:
         # All windows end at a whole second. Otherwise one could end where it begins.
@@ -193,8 +194,8 @@ def choose_time_window_end(
         window = query_aggregates(session, table, after, (format_utc(end_time),))
         if not window.rows and aggregates is None:  # a gap in the data: the estimate is not usable
             return choose_time_window_end(session, table, after, previous_end, backup_start)
-        if seconds <= 1 or window.rows <= 2 * table_csv.ROWS_PER_SLICE:
-            seconds *= min(4, table_csv.ROWS_PER_SLICE / max(1, window.rows))
+        if seconds <= 1 or window.rows <= 2 * slice_rows:
+            seconds *= min(4, slice_rows / max(1, window.rows))
             return WindowEnd(
                 (format_utc(end_time),),
                 window,

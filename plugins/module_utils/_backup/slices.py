@@ -55,7 +55,7 @@ def divide_into_slices(table: Item, previous_parts: t.Sequence[Part]) -> list[Sl
     """
     slices: list[Slice] = []
     after = None
-    for group in _combine_small_parts(previous_parts) or [[]]:
+    for group in _combine_small_parts(previous_parts, table_csv.count_rows_per_slice(table)) or [[]]:
         until = group[-1].last if group else None
         part = group[0] if len(group) == 1 and group[0].has_files else None
         slices.append(Slice(table, (len(slices) + 1, 0), after, until, part))
@@ -68,11 +68,11 @@ def build_device_tags_slice(table: Item, previous_parts: t.Sequence[Part]) -> Sl
     return Slice(tags.build_device_table(table), TAGS, older=part)
 
 
-def _combine_small_parts(parts: t.Sequence[Part]) -> list[list[Part]]:
+def _combine_small_parts(parts: t.Sequence[Part], most_rows: int) -> list[list[Part]]:
     """Return lists of parts that become one slice each: many small adjacent parts together, all others alone."""
     groups: list[list[Part]] = []
     for part in (part for part in parts if part.devices is None):
-        if not groups or sum(other.rows for other in groups[-1]) + part.rows > table_csv.ROWS_PER_SLICE:
+        if not groups or sum(other.rows for other in groups[-1]) + part.rows > most_rows:
             groups.append([])
         groups[-1].append(part)
     combined: list[list[Part]] = []

@@ -20,7 +20,9 @@ from . import changed_rows, tags
 from .items import Column, Item
 
 ROWS_PER_SLICE = 100_000  # rows; the engine's own EXPORT writes as many to a file
-_MOST_INSERTED_ROWS = 500  # most rows in an INSERT; more are not faster
+_MOST_VALUES_PER_SLICE = 5_000_000  # a slice of a time series is sorted in memory
+_MOST_INSERTED_ROWS = 500  # most rows in an INSERT into a relational table; more are not faster
+_MOST_INSERTED_VALUES = 70_000  # the same for time series, where each device in a statement has a cost of its own
 _MOST_INSERTED_BYTES = 1 << 20  # approximate limit of its size in bytes
 _MOST_RANGES = 500  # most key ranges in a condition; the engine needs more than seven seconds to plan 3000
 # Aggregates of 200 columns cost a node 0.1 GiB, and those of 1,000 more than 2 GiB (sparse tables of KWDB 3.2.2).
@@ -50,6 +52,8 @@ _BOOLS = {"t": "true", "f": "false"}  # as C(::STRING) writes them
 # The separator of values and the text for NULL in the checksum of a row. A real value that contains them is as unlikely
 # as two equal checksums. Searching for them in every text would cost the database a tenth more.
 _SEPARATOR, _NULL = "|Qm5vX2kd|", "|N8hZt4wc|"
+_SIMPLE_FIELD = r'(?:"[^",]*"|[^",\r\n]*)'
+_SIMPLE_LINE = re.compile(rf"{_SIMPLE_FIELD}(?:,{_SIMPLE_FIELD})*\n")  # it can be split at its commas
 _FIELD = re.compile(r'(?:"([^"]*(?:""[^"]*)*)"|([^",\r\n]*))(,|\r?\n|\Z)')
 
 
@@ -65,6 +69,14 @@ def _build_sql_for_csv_field(column: Column) -> str:
     if not _PLAIN.fullmatch(column.type):
         text = f"""'"' || replace({text}, '"', '""') || '"'"""
     return f"COALESCE({text}, '')"
+
+
+def count_rows_per_slice(table: Item) -> int:
+    return min(ROWS_PER_SLICE, _MOST_VALUES_PER_SLICE // len(table.columns)) if table.series else ROWS_PER_SLICE
+
+
+def count_rows_per_insert(table: Item) -> int:
+    return max(1, _MOST_INSERTED_VALUES // len(table.columns)) if table.series else _MOST_INSERTED_ROWS
 
 
 def format_csv_header(table: Item) -> str:
@@ -305,6 +317,9 @@ def parse_csv_rows(lines: Iterable[str]) -> Iterator[list[str | None]]:
     pending_lines: list[str] = []
     is_quoted = False  # whether the text so far ends inside a quoted value
     for line in lines:
+        if not is_quoted and _SIMPLE_LINE.fullmatch(line):
+            yield [field.strip('"') if field else None for field in line[:-1].split(",")]
+            continue
         pending_lines.append(line)
         if line.count('"') % 2:
             is_quoted = not is_quoted
@@ -352,15 +367,17 @@ def build_insert_statements(
     texts: list[str] = []
     rows: list[Sequence[str | None]] = []
     size = 0
+    most_rows = count_rows_per_insert(table)
+    positions = [(number, is_bare) for (number, _column), is_bare in zip(stored, bare, strict=True)]
     for row in values:
-        constants = (
+        constants = [
             "NULL" if (value := row[number]) is None else value if is_bare else quote_literal(value)
-            for (number, _column), is_bare in zip(stored, bare, strict=True)
-        )
+            for number, is_bare in positions
+        ]
         texts.append(f"({', '.join(constants)})")
         rows.append(row)
         size += len(texts[-1])
-        if len(texts) >= _MOST_INSERTED_ROWS or size >= _MOST_INSERTED_BYTES:
+        if len(texts) >= most_rows or size >= _MOST_INSERTED_BYTES:
             yield f"{head}{', '.join(texts)}{end}", rows
             texts, rows, size = [], [], 0
     if texts:

@@ -20,7 +20,7 @@ from .._sql.objects.users import User
 from .._sql.psycopg_session import WireSession
 from .._sql.table_names import list_table_names
 from . import functions_and_triggers
-from .functions_and_triggers import KINDS, StoredProgram
+from .functions_and_triggers import PASSIVE_KINDS, StoredProgram
 from .items import Item
 from .reconnecting_session import RetryingSession, execute_sql
 from .refusals import catch_and_record_refusal, ignore_failures
@@ -57,11 +57,11 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
             _create_user(session, row)
             existing.add(row["name"])
     # Before the grants, because a new procedure inherits those of its database.
-    left_out |= create_stored_programs(session, plan, KINDS[1:])
+    left_out |= create_stored_programs(session, plan, PASSIVE_KINDS)
     left_out |= {
-        f"password of {user['name']}": "the user already existed without a password; set one"
+        f"password of {user['name']}": "the user already existed, with another password or none"
         for user in saved_users
-        if decode_password_hash(user.get("hash")) and not hashes.get(user["name"], "new")
+        if user["name"] in hashes and decode_password_hash(user.get("hash")) not in ("", hashes[user["name"]])
     }
     if "grants" in plan.include:
         left_out |= _grant_privileges(session, plan, existing | {"public"})
@@ -125,8 +125,7 @@ def _create_user(retrying_session: RetryingSession, saved_user: dict[str, t.Any]
         for change in users.plan_user_changes((_convert_saved_user(saved_user),), answer_query_as_new_cluster)
     ]
     if decode_password_hash(saved_user.get("hash")):
-        hashed = f'"hashedPassword" = {quote_literal(saved_user["hash"])}::BYTES'
-        statements.append((f"UPDATE system.users SET {hashed} WHERE username = {quote_literal(name)}", ()))
+        statements.append((format_password_update(name, saved_user["hash"]), ()))
     for role in saved_user.get("admin_of", ()):
         statements.append((f"GRANT {quote_identifier(role)} TO {quote_identifier(name)} WITH ADMIN OPTION", ()))
 
@@ -138,6 +137,11 @@ def _create_user(retrying_session: RetryingSession, saved_user: dict[str, t.Any]
 
     with ignore_failures("exists"):  # the response to COMMIT was lost, or somebody has created the user meanwhile
         retrying_session.run_with_retries(run_in_transaction)
+
+
+def format_password_update(user: str, saved_hash: str) -> str:
+    hashed = f'"hashedPassword" = {quote_literal(saved_hash)}::BYTES'
+    return f"UPDATE system.users SET {hashed} WHERE username = {quote_literal(user)}"
 
 
 def correct_zone_statement(statement: str) -> str:

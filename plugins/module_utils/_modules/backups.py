@@ -15,6 +15,7 @@ from .._backup import backup_files
 from .._backup.backup_files import Backup
 from .._backup.bucket import S3_ARGS
 from .._backup.destination import Destination, open_destination
+from .._backup.identity import refuse_short_key
 from .._backup.items import join_first_few
 from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 from .._backup.run import parse_duration_option
@@ -35,7 +36,13 @@ from .kaiwudb_sql import list_running_pods_or_fail
 
 LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required": True}, **S3_ARGS}
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
+KEY: dict[str, dict[str, t.Any]] = {"key": {"type": "str", "no_log": True}}
 _MAX_PARALLEL = 32
+
+
+def refuse_invalid_session_count(count: int) -> None:
+    if not 1 <= count <= _MAX_PARALLEL:
+        raise InputError("parallel", f"{count} is not allowed. Use 1 to {_MAX_PARALLEL} sessions.")
 
 
 def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenSession:
@@ -43,8 +50,7 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
 
     Raise SqlError if no pod is running.
     """
-    if not 1 <= params["parallel"] <= _MAX_PARALLEL:
-        raise InputError("parallel", f"{params['parallel']} is not allowed. Use 1 to {_MAX_PARALLEL} sessions.")
+    refuse_invalid_session_count(params["parallel"])
     names = Names(params["name"], params["namespace"])
     login = sql_objects.build_admin_login(params)
 
@@ -81,6 +87,7 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
         return {name: value for name, value in requested.items() if name != "backup_options"}
     for option in ("keep_for", "max_age"):
         parse_duration_option(f"backup_{option}", options.get(option))
+    refuse_short_key("backup_key", options.get("key"))
     location, claim = options.get("location", ""), requested.get("backup_claim")
     if claim and "://" in location:
         raise InputError("backup_claim", f"backups cannot go to both {claim} and {location}. Set only one of them.")

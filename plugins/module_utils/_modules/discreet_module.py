@@ -30,7 +30,7 @@ _NAME = re.compile(r"[\w.-]+")  # of a user that is declared by its name alone; 
 # For each option that is a dictionary: a function that returns whether an entry may be shown.
 _IS_PUBLIC: dict[str, t.Callable[[str, t.Any], bool]] = {
     "settings": lambda name, _value: not is_secret_setting(name),
-    "backup_options": lambda name, _value: name not in ("s3_secret_key", "s3_session_token"),
+    "backup_options": lambda name, _value: name not in ("key", "s3_secret_key", "s3_session_token"),
     "env": is_harmless_variable,
 }
 

@@ -19,8 +19,9 @@ from .._backup.backup_files import Backup
 from .._backup.destination import open_destination
 from .._backup.run import parse_backup_request, parse_duration_option
 from .._cluster.spec import manifests
-from .._cluster.spec.names import Names
+from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
+from .._common import identity_secrets
 from .._common.call import ModuleCall
 from .._common.errors import Refusal
 from .._common.paths import refuse_path_in_installed_collection
@@ -30,7 +31,8 @@ from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError
-from .backups import CLUSTER, LOCATION, backup_to_dict, build_session_opener
+from .._kube.secrets import decode_secret
+from .backups import CLUSTER, KEY, LOCATION, backup_to_dict, build_session_opener
 from .module import ArgumentSpec, Module, Result
 
 ARGUMENTS: ArgumentSpec = {
@@ -55,15 +57,17 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     location = open_destination(params)
     refuse_path_in_installed_collection("location", location.url)
     client = Client(read_connection_options(module))
+    names = Names(params["name"], params["namespace"])
     if not (params["tables"] or params["as_of"]):  # these are for recovering a table, which must not wait
-        refuse_during_scheduled_backup(client, Names(params["name"], params["namespace"]))
+        refuse_during_scheduled_backup(client, names)
     open_session = build_session_opener(client, params)
+    secrets = _read_identity_secrets(client, names) if params["key"] else {}
     backup, was_continued, removed, warnings = run.make_backup(
-        location, open_session, params, call.show, check_mode=module.check_mode
+        location, open_session, params, call.show, secrets=secrets, check_mode=module.check_mode
     )
     url = f"{location.url}/{backup.folder}"
     if not module.check_mode and backup_files.find_newest_backup_of_whole_databases([backup]):
-        _record_backup_in_lease(client, backup, url, max_age)
+        _record_backup_in_lease(client, backup, url, max_age, identity_secrets.fingerprint(secrets))
     return {
         "changed": True,
         "backup": backup_to_dict(backup.summary),
@@ -78,6 +82,15 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     }
 
 
+def _read_identity_secrets(client: Client, names: Names) -> identity_secrets.Secrets:
+    secrets = {}
+    for ending in identity_secrets.ENDINGS:
+        secret = client.get("Secret", f"{names.name}-{ending}", names.namespace)
+        if secret and has_cluster_labels(secret, names):
+            secrets[ending] = decode_secret(secret)
+    return secrets
+
+
 def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
     """Raise Refusal if a scheduled backup of the cluster is running."""
     pods = client.list("Pod", names.namespace, labels=names.backup_selector)[0]
@@ -87,7 +100,9 @@ def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
         raise Refusal(explanation, "backup_running", "Wait until playbook status shows that it is complete.")
 
 
-def _record_backup_in_lease(client: Client, backup: Backup, location: str, max_age: float | None) -> None:
+def _record_backup_in_lease(
+    client: Client, backup: Backup, location: str, max_age: float | None, identity: str
+) -> None:
     """Write time and location of a backup to the cluster's Lease, for playbook C(status) and for Prometheus.
 
     A partial backup does not replace a full one that is not overdue, which it is after C(max_age) seconds. Ignore
@@ -102,7 +117,7 @@ def _record_backup_in_lease(client: Client, backup: Backup, location: str, max_a
             return  # otherwise nobody would notice when the next backup of everything is overdue
         client.apply(
             manifests.build_backup_lease(
-                names, backup.seconds, max_age and backup.seconds + max_age, location, selection
+                names, backup.seconds, max_age and backup.seconds + max_age, location, selection, identity
             )
         )
 
@@ -118,7 +133,7 @@ def format_result_message(backup: Backup, url: str, removed_backups: t.Sequence[
 
 
 MODULE = Module(
-    {**AUTH_ARGS, **CLUSTER, **LOCATION, **ARGUMENTS},
+    {**AUTH_ARGS, **CLUSTER, **LOCATION, **KEY, **ARGUMENTS},
     run_module,
     rules={"mutually_exclusive": [("databases", "tables")]},
 )

@@ -13,12 +13,12 @@ from contextlib import nullcontext, suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup import backup_files, restore, restore_obstacles, restore_plan, retention, users_and_settings
+from .._backup import backup_files, identity, restore, restore_obstacles, restore_plan, retention, users_and_settings
 from .._backup.backup_files import Backup
 from .._backup.destination import Destination, open_destination, split_off_backup_folder
 from .._backup.reconnecting_session import OpenSession, RetryingSession
 from .._backup.summary import Summary
-from .._cluster.run.lock import Lock
+from .._cluster.run.lock import Lock, wrap_show_with_lock_check
 from .._cluster.spec.names import Names
 from .._common import values
 from .._common.call import ModuleCall
@@ -30,6 +30,7 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .backups import (
     CLUSTER,
+    KEY,
     LOCATION,
     backup_to_dict,
     build_session_opener,
@@ -181,18 +182,6 @@ def plan_restore(
         raise
 
 
-def wrap_show_with_lock_check(lock: Lock, cluster_name: str, show: Show) -> Show:
-    """Return a function that shows a progress line, but raises TaskError if another run has taken the lock."""
-
-    def show_or_raise_if_lock_is_lost(line: str) -> None:
-        if taker := lock.read_who_took_lock_away():
-            explanation = f"{taker} has taken over the lock of {cluster_name}, so this run stops"
-            raise TaskError(explanation, "lock_lost", "Run again when the other run has ended: the restore continues.")
-        show(line)
-
-    return show_or_raise_if_lock_is_lost
-
-
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params = module.params
     databases, tables = (parse_old_and_new_names(option, params[option]) for option in ("databases", "tables"))
@@ -200,13 +189,19 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     client = Client(read_connection_options(module))
     own_id = read_cluster_id(client, Names(params["name"], params["namespace"]))
     backup = read_chosen_backup(location, *choose_cluster_and_backup(params), module.warn, own_id)
+    saved_identity = identity.read_identity(location, backup.folder, params["key"]) if params["key"] else None
+    if saved_identity:
+        backup = saved_identity.add_to(backup)
     plan = plan_restore(location, backup, databases, tables, params["include"])
     open_session = build_session_opener(client, params)
     with RetryingSession(open_session) as session:
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan)
     target_cluster = f"{params['namespace']}-{params['name']}"
     with nullcontext() if module.check_mode else retention.protect_from_removal(location, backup, target_cluster):
-        return _check_files_and_restore(module, call, client, open_session, location, plan, leftovers.of_others)
+        result = _check_files_and_restore(module, call, client, open_session, location, plan, leftovers.of_others)
+    if saved_identity:
+        return result | {"identity": "opened"}
+    return result | {"identity": "closed" if identity.has_identity(location, backup.folder) else "none"}
 
 
 def _check_files_and_restore(
@@ -224,11 +219,12 @@ def _check_files_and_restore(
     """
     params, backup, began = module.params, plan.backup, time.monotonic()
     restore.refuse_damaged_files(location, plan, params["parallel"], call.show)
+    check_seconds = time.monotonic() - began
     result: Result = {
         "changed": True,
         "backup": backup_to_dict(backup.summary),
         "left_out": plan.left_out,
-        "warnings": _format_not_restored_warnings(plan.left_out),
+        "warnings": format_not_restored_warnings(plan.left_out),
         "server": client.server,
     }
     if leftover_tables:
@@ -270,15 +266,17 @@ def _check_files_and_restore(
     return result | {
         "tables": compared,
         "left_out": plan.left_out | restored.left_out,
-        "warnings": [*result["warnings"], *_format_not_restored_warnings(restored.left_out), *differences],
+        "warnings": [*result["warnings"], *format_not_restored_warnings(restored.left_out), *differences],
         "status": [msg, *lines],
+        "seconds": round(time.monotonic() - began, 1),
+        "history_seconds": round(check_seconds + restored.history_seconds, 1),
         "did": f"{pluralize(len(compared), 'table')}, {rows}",
         "took": format_duration(time.monotonic() - began),
         "msg": msg,
     }
 
 
-def _format_not_restored_warnings(left_out: t.Mapping[str, str]) -> list[str]:
+def format_not_restored_warnings(left_out: t.Mapping[str, str]) -> list[str]:
     return [f"not restored: {name} ({explanation})" for name, explanation in left_out.items()]
 
 
@@ -303,7 +301,7 @@ def _save_comparison_in_backup(
 
 
 MODULE = Module(
-    {**AUTH_ARGS, **CLUSTER, **LOCATION, **ARGUMENTS},
+    {**AUTH_ARGS, **CLUSTER, **LOCATION, **KEY, **ARGUMENTS},
     run_module,
     rules={"mutually_exclusive": [("databases", "tables")]},
 )

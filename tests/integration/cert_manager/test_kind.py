@@ -82,6 +82,18 @@ def test_renewed_certificate_reaches_every_pod_without_a_restart(running_cert_ma
     assert place.uids(NAME) == pods and read_rows_as_application(place, tmp_path) == [(1,)]
 
 
+def test_rebuilt_cluster_keeps_the_ca_that_cert_manager_made(running_cert_manager, place, tmp_path):
+    backups = {"location": str(tmp_path / "backups"), "key": "the key of this test's backups"}
+    login, ca = place.secret(f"{NAME}-app"), place.secret(f"{NAME}-ca-tls")
+    place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_backup", **backups)
+    place.remove(NAME, security=None, volumes="wipe")
+    place.good(NAME, module="kaiwudb.kubernetes.kaiwudb_rebuild", **place.defaults | SECURITY | backups)
+    assert place.secret(f"{NAME}-ca-tls") == ca
+    assert place.secret(f"{NAME}-app") == login
+    assert read_rows_as_application(place, tmp_path) == [(1,)]
+    place.assert_settled(NAME, **SECURITY)
+
+
 def test_cluster_removal_deletes_its_cert_manager_objects(running_cert_manager, place):
     """No Certificate may remain, because cert-manager would create its Secret again."""
     place.remove(NAME, security=None, volumes="wipe")

@@ -11,6 +11,7 @@ import itertools
 import random
 import threading
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
     changed_rows,
+    history,
     loading,
     restore,
     restore_plan,
@@ -138,6 +140,18 @@ class ClusterUnderTest:
         )
         restore.refuse_damaged_files(place, plan, 2, print)
         return list(restore.restore_backup(self.session, place, plan, 2, print, wanted.get("accept", False)).tables)
+
+    def open_without_history(self, place: Destination, backup: Backup, **names: str) -> restore_plan.RestorePlan:
+        """Do the first half of a rebuild, with new names for the databases."""
+        plan = replace(restore_plan.plan_restore(backup, names, None, ()), history_later=True)
+        restore.refuse_damaged_files(place, plan, 2, print)
+        restore.restore_backup(self.session, place, plan, 2, print)
+        return plan
+
+    def load_history(self, place: Destination, plan: restore_plan.RestorePlan, *earlier: Any) -> history.Position:
+        rows = history.History(loading.TableLoader(self.session, place, plan.backup, 2, print), plan, *earlier)
+        rows.load(lambda: None)
+        return rows.position
 
 
 def start_cluster(kwbase: Path, root: Path, *nodes: int) -> Iterator[ClusterUnderTest]:

@@ -16,7 +16,10 @@ from job import Job
 OLDEST, NEWEST = "1.28.15", "1.37.3"  # the oldest Kubernetes that the README names, and the newest available one
 KILL_SHARES = 4
 NETWORK_FAULTS = "409- or 429- or 500- or reset- or slow- or far- or -cut-"
-HOURLY, RESTORES = "test_hourly.py", "test_restore.py or test_released.py or test_series"  # in tests/lab/backup
+HOURLY, RESTORES = (
+    "test_hourly.py",
+    "test_restore.py or test_released.py or test_series or test_history.py",
+)  # in tests/lab/backup
 # Files of tests/integration/kind. The part `connections` runs all that no other part names, so a new one is not missed.
 FILES = {
     "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
@@ -24,8 +27,9 @@ FILES = {
     "manual": ("docs",),
     "fleets": ("awx", "rollout", "adopt", "update"),
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
+    "rebuild-logins": ("rebuild",),
 }
-ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series")
+ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series", "rebuild_with_devices")
 COMPILES = "the first run compiles for 10 to 30 minutes"
 PRODUCT = "needs the product's images"
 BINARY = "needs the product's binary: KAIWUDB_KWBASE=PATH"
@@ -111,6 +115,7 @@ PARTS = (
         for name, words in (("restarts", "not node"), ("nodes", "node"))
     ),
     on_cluster("failing-pair", partial(stages.on_product, name="failing_pair"), not_by_commit=PRODUCT),
+    on_cluster("rebuild-devices", stages.rebuild_with_devices, not_by_commit=PRODUCT),
     on_cluster("devices", stages.devices, not_by_commit=PRODUCT),
 )
 

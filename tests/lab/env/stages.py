@@ -360,13 +360,23 @@ def on_product(job: Job, name: str, words: str = "") -> None:
     job.pytest(KIND_TESTS / f"test_{name}.py", "-k", words, env=_load_product(job), seconds=PART_SECONDS)
 
 
-def devices(job: Job) -> None:
-    """Run 3,000 simulated devices that write through the real Telegraf, during an upgrade and the loss of a node."""
-    env = {**ws.ansible_env(ws.first()), **_load_product(job)}
+def _install_telegraf(job: Job) -> None:
     job.install_package("mosquitto", "mosquitto")
     job.install_package("psql", "postgresql-client")
     plugins = "custom,outputs.exec,inputs.mqtt_consumer,parsers.json,serializers.json"
     job.install_go_program("github.com/influxdata/telegraf/cmd/telegraf@v1.37.2", f"-tags={plugins}")
+
+
+def rebuild_with_devices(job: Job) -> None:
+    _install_telegraf(job)
+    job.install_go_program(S3_SERVER)
+    on_product(job, "rebuild_with_devices")
+
+
+def devices(job: Job) -> None:
+    """Run 3,000 simulated devices that write through the real Telegraf, during an upgrade and the loss of a node."""
+    env = {**ws.ansible_env(ws.first()), **_load_product(job)}
+    _install_telegraf(job)
     job.check("3,000 devices", ws.first().bin / "python", LAB / "devices" / "run", env=env, seconds=3600)
 
 

@@ -50,6 +50,7 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
     cluster, ranges = (cluster_info.get(name) or {} for name in ("cluster", "ranges"))
     if cluster.get("stopped"):
         return [build_concern(HINT, "asleep", "start")]
+    rebuild = cluster_info.get("rebuild")
     concerns = [
         *_find_stuck_upgrade_concerns(cluster),
         *_find_stuck_range_concerns(ranges),
@@ -59,7 +60,7 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
         *_find_silent_table_concerns(cluster_info.get("time_series") or ()),
         *_find_stream_concerns(cluster_info),
         *_find_disk_forecast_concerns(cluster_info.get("disks") or {}, nodes),
-        *_find_backup_concerns(cluster_info.get("backup") or {}),
+        *(_find_rebuild_concerns(rebuild) if rebuild else _find_backup_concerns(cluster_info.get("backup") or {})),
         *_find_certificate_concerns(cluster),
     ]
     # During an operation the difference is only what it has still to do.
@@ -180,6 +181,17 @@ def _find_disk_forecast_concerns(disks: Data, nodes: t.Sequence[Data]) -> t.Iter
     if days is not None and days < _DISK_WARNING_DAYS:
         remedy = _suggest_scale_out_playbook(nodes)
         yield build_concern(WARNING, "disks_fill", remedy, days=days, day=disks["full_at"][:10])
+
+
+def _find_rebuild_concerns(rebuild: Data) -> t.Iterator[Concern]:
+    if not rebuild["loading"]:
+        yield build_concern(WARNING, "rebuild_unfinished", "rebuild", percent=rebuild["percent"])
+    elif rebuild["seconds_left"]:
+        yield build_concern(WARNING, "history_loads", percent=rebuild["percent"], left=rebuild["seconds_left"])
+    else:
+        yield build_concern(WARNING, "history_begins")
+    if rebuild["reaches"]:
+        yield build_concern(WARNING, "history_reaches", reaches=rebuild["reaches"])
 
 
 def _find_backup_concerns(backup: Data) -> t.Iterator[Concern]:

@@ -86,6 +86,16 @@ WORDS: dict[str, tuple[str, str]] = {
     ),
     "tables_silent": ("{tables} more tables receive nothing", "另有 {tables} 张表没有收到数据"),
     "disks_fill": ("the disks are full in {days:day}, on {day}", "磁盘将在 {days} 天后（{day}）写满"),
+    "rebuild_unfinished": (
+        "the rebuild is not complete: {percent} % of the history is loaded",
+        "重建尚未完成：历史数据已加载 {percent}%",
+    ),
+    "history_begins": ("the history is being loaded from the backup", "正在从备份加载历史数据"),
+    "history_loads": (
+        "{percent} % of the history is loaded from the backup; about {left:span} left",
+        "已从备份加载 {percent}% 的历史数据，还需约 {left:span}",
+    ),
+    "history_reaches": ("time series have all values back to {reaches}", "时序数据已完整回溯到 {reaches}"),
     "backup_overdue": ("a new backup is {late:span} overdue", "新的备份已逾期 {late:span}"),
     "backup_failed": ("the last backup failed {since:ago}: {why}", "最近一次备份于 {since:ago}失败：{why}"),
     "no_backup": (

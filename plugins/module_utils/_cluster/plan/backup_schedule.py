@@ -12,7 +12,7 @@ from ..._common.stored_format import parse_json_dict
 from ..._common.wording import user_option_name
 from ..._kube.secrets import encode_secret
 from ..spec import backup_schedule
-from ..spec.names import STOPPED, annotations_of
+from ..spec.names import IDENTITY, STOPPED, annotations_of
 from .step import ObjectStep, ScheduleStep, plan_deletions
 
 if t.TYPE_CHECKING:
@@ -55,11 +55,34 @@ def _read_stored_settings(observed: Observed) -> dict[str, t.Any]:
     return parse_json_dict(texts.get(backup_schedule.SETTINGS))
 
 
+def _find_options_in_force(spec: Spec, observed: Observed) -> t.Mapping[str, t.Any]:
+    """Return the options that scheduled backups have after this run."""
+    if spec.backup_options is not None:
+        return spec.backup_options
+    return _read_stored_settings(observed).get("options") or {}
+
+
+def saves_identity(spec: Spec, observed: Observed) -> bool:
+    """Return whether scheduled backups get the Secrets with the CA and the passwords."""
+    if spec.backup_options is None and observed.secret_denied:
+        return bool(_find_recorded_fingerprint(observed))
+    return spec.is_secure and bool(_find_options_in_force(spec, observed).get("key"))
+
+
+def fingerprint_identity_to_save(spec: Spec, observed: Observed) -> str:
+    """Return the fingerprint of the identity that a scheduled backup would save now; "" if it saves none."""
+    if not saves_identity(spec, observed):
+        return ""
+    return observed.identity_fingerprint or _find_recorded_fingerprint(observed)
+
+
+def _find_recorded_fingerprint(observed: Observed) -> str:
+    return annotations_of(observed.objects["CronJob"].get(observed.names.scheduled_backups)).get(IDENTITY, "")
+
+
 def warn_of_expiring_token(spec: Spec, observed: Observed) -> list[str]:
     """Return a warning if scheduled backups log in with a session token, which AWS ends after 36 hours at the latest."""
-    options = spec.backup_options
-    if options is None:
-        options = _read_stored_settings(observed).get("options") or {}
+    options = _find_options_in_force(spec, observed)
     has_token = options.get("s3_session_token") or (options.get("env") or {}).get("AWS_SESSION_TOKEN")
     if not spec.backup_schedule or not has_token:
         return []
@@ -75,15 +98,24 @@ def plan_backup_program_update(
 ) -> list[Step]:
     """Return the step that installs the current backup program for the CronJob; [] if it is up to date.
 
-    If one of C(earlier_steps) changes the settings of backups, the step also starts a backup to test them.
+    If one of C(earlier_steps) changes the settings of backups, or the identity in them, the step also starts a backup.
     """
     name = observed.names.scheduled_backups
     cronjob = observed.objects["CronJob"].get(name) or {}
     if not spec.backup_schedule or is_cronjob_unreadable_and_unchanged(spec, observed):
         return []
     is_changed = any(_changes_backup_pods(step, name) for step in earlier_steps if isinstance(step, ObjectStep))
-    annotations = backup_schedule.build_cronjob_annotations(spec, program_version)
+    identity = fingerprint_identity_to_save(spec, observed)
+    annotations = backup_schedule.build_cronjob_annotations(spec, program_version, identity)
     is_outdated = any(annotations_of(cronjob).get(key) != value for key, value in annotations.items())
+    identity_steps = [
+        step for step in earlier_steps if _changes_identity(step, observed) and step.operation in spec.operations
+    ]
+    if identity and not is_changed and (identity_steps or identity != _find_recorded_fingerprint(observed)):
+        title = "a backup begins, to save the new certificates and passwords"
+        # Playbook finalize may do nothing but its own operation, which replaces certificates.
+        operation = "finalize" if spec.operations == ("finalize",) else "reconfigure"
+        return [ScheduleStep(f"schedule/{name}", title, operation, starts_backup=True)]
     if not (is_changed or is_outdated):
         return []
     starts_backup = is_changed or not (cronjob.get("status") or {}).get("lastSuccessfulTime")
@@ -92,6 +124,11 @@ def plan_backup_program_update(
     )
     operation = "create" if observed.statefulset is None else "reconfigure"
     return [ScheduleStep(f"schedule/{name}", title, operation, starts_backup=starts_backup)]
+
+
+def _changes_identity(step: Step, observed: Observed) -> bool:
+    removes_password = step.subject == f"{observed.names.namespace}/{observed.names.users}"
+    return removes_password or step.id.startswith(("certificates/", "issuance/", "account/", "sql/user/"))
 
 
 def _changes_backup_pods(step: ObjectStep, schedule_name: str) -> bool:

@@ -51,8 +51,9 @@ def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[
         _refuse_unusable_ca(CertificateAndKey(spec.ca_certificate, spec.ca_key), observed.at)
     changes[secret] = ("(not shown)", "(hidden, changed)") if current_files else (None, "created")
     steps: list[Step] = []
+    has_clients = not is_new_cluster or observed.rebuild is not None
     for phase in phases:
-        phase_operation = "finalize" if phase.needs_finalize and not is_new_cluster else operation
+        phase_operation = "finalize" if phase.needs_finalize and has_clients else operation
         steps.append(CertificateStep(f"certificates/{phase.name}", phase.title, phase_operation, files=external_files))
     return steps
 

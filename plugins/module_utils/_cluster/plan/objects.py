@@ -14,6 +14,7 @@ from ..._common.errors import Refusal
 from ..._common.stored_format import parse_json_dict
 from ..._common.wording import user_option_name
 from ..spec import diff, manifests
+from ..spec.backup_schedule import mount_identity
 from ..spec.cert_manager import KINDS as CERT_MANAGER_KINDS
 from ..spec.monitoring import MONITORS
 from ..spec.names import OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
@@ -49,6 +50,8 @@ def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Chan
     for desired in desired_objects:
         if observed.secret_denied and desired["metadata"]["name"] == observed.names.app:
             continue  # an account that may not read this Secret cannot compare it; C(warn_of_unreadable_app_secret) says so
+        if desired["kind"] == "CronJob" and backup_schedule.saves_identity(spec, observed):
+            mount_identity(desired, spec.name)
         earlier = earlier_objects.get((desired["kind"], desired["metadata"]["name"]))
         steps += _plan_creation_or_repair(desired, earlier, observed, operation, changes)
     steps += [_plan_pod_relabeling(observed, name, pod, operation) for name, pod in sorted(observed.strays.items())]

@@ -18,6 +18,7 @@ from ..._kube.answers import may_retry_succeed
 from ..._kube.errors import KubeError
 from ..plan.step import AdoptStep, ObjectStep, PullImageStep, RestartStep, VolumeStep
 from ..spec import manifests, volume_manifests
+from ..spec.names import COMPONENT
 from ..spec.options import OPTIONS
 from ..state import quota
 from ..steps import helper_pods, objects, pod_dry_run
@@ -122,13 +123,17 @@ def _refuse_helper_pod_without_quota(
         _send_dry_run(ctx, pod)
     except KubeError as error:
         pods = ctx.client.list("Pod", ctx.names.namespace, labels=ctx.names.selector)[0]
-        # Helper pods of an interrupted run are replaced.
-        ended = [live for live in pods if live["metadata"]["name"] in leaving or helper_pods.is_helper_pod(live)]
+        ended = [live for live in pods if live["metadata"]["name"] in leaving or _is_left_by_a_run(live)]
         lacks_requests = "failed quota" in error.message
         if lacks_requests or not quota.has_quota_for_pods(error.message, 1, ended):
             cause = f"no pod could {purpose}: {_extract_error_cause(error)}"
             remedy = f"Change the quota (kubectl describe quota), or {way_around}."
             raise Refusal(cause, "api_refused", remedy) from error
+
+
+def _is_left_by_a_run(pod: Object) -> bool:
+    """Return whether a pod is a helper of an interrupted run, which this run replaces. A backup goes on."""
+    return pod["metadata"]["labels"].get(COMPONENT) not in ("database", "backup")
 
 
 def _adds_pods(step: Step) -> bool:

@@ -255,3 +255,15 @@ def hold_lock(ctx: Context) -> t.Iterator[None]:
         else:
             lock.release()
             ctx.handover.locked = False
+
+
+def wrap_show_with_lock_check(lock: Lock, cluster_name: str, show: t.Callable[[str], None]) -> t.Callable[[str], None]:
+    """Return a function that shows a progress line, but raises TaskError if another run has taken the lock."""
+
+    def show_or_raise_if_lock_is_lost(line: str) -> None:
+        if taker := lock.read_who_took_lock_away():
+            explanation = f"{taker} has taken over the lock of {cluster_name}, so this run stops"
+            raise TaskError(explanation, "lock_lost", "Run again when the other run has ended: the restore continues.")
+        show(line)
+
+    return show_or_raise_if_lock_is_lost

@@ -12,6 +12,7 @@ from ..._tls import expiry
 from ..plan.exposure import warn_of_open_insecure_cluster
 from ..plan.step_kinds import STEP_KINDS, format_step_summary, kind_of_step
 from ..plan.volumes.resize import warn_of_small_file_systems
+from ..state.rebuild import warn_of_waiting_options
 from ..state.stuck_ranges import find_stuck_ranges
 from .connection_commands import format_sql_shell_command
 
@@ -38,7 +39,11 @@ def build_plan_result(plan: Plan) -> Result:
 
 def list_standing_warnings(ctx: Context) -> list[str]:
     """Return the warnings that every run and the status repeat, until their cause is gone."""
-    return [*warn_of_open_insecure_cluster(ctx.spec), *warn_of_small_file_systems(ctx.observed)]
+    return [
+        *warn_of_open_insecure_cluster(ctx.spec),
+        *warn_of_small_file_systems(ctx.observed),
+        *warn_of_waiting_options(ctx.spec.name, ctx.observed.rebuild),
+    ]
 
 
 def build_run_result(

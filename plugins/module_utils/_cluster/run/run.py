@@ -34,6 +34,7 @@ from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
 from ..state import look, sleep
 from ..state.no_cluster import build_missing_cluster_error
+from ..state.rebuild import omit_options_that_wait
 from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
 from ..state.run_progress import RunProgress
@@ -120,6 +121,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     )
     if not task.may_create and observed.has_no_cluster:
         raise build_missing_cluster_error(client, task.names)
+    requested = omit_options_that_wait(requested, observed.rebuild)
     remembered = task.options_in_force(observed)
     if remembered and not observed.initialized and "cluster_domain" in requested:
         # Before the initialisation, the domain can still be corrected.

@@ -25,6 +25,7 @@ from ..state.engine_health import may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.no_cluster import explain_missing_cluster
 from ..state.not_serving import describe_kube_node_problem, describe_start_failure_and_restarts
+from ..state.rebuild import omit_options_that_wait
 from ..state.volumes import kube_node_of
 from . import figures, lock, memory_maps, planning
 from .growth import increase_storage_size_if_nearly_full
@@ -65,6 +66,7 @@ def read_cluster_info(
             "ranges": None,
             "journal": None,
             "backup": None,
+            "rebuild": None,
             "streams": [],
             **figures.build_statistics_result(figures.Figures(), None, 0.0),
             "cluster": {"name": names.name, "namespace": names.namespace},
@@ -192,6 +194,7 @@ def build_cluster_info(
             **{name: dict(getattr(journal, name)) or None for name in ("unfinalized", "window", "replacing")},
         },
         "backup": backup.to_dict(),
+        "rebuild": observed.rebuild.to_result(now) if observed.rebuild else None,
         "plan": dict(plan_result),
         "drift": drift,
         "status": lines,
@@ -206,6 +209,7 @@ def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
     """
     if ctx.observed.stopped_since:
         return {"headline": sleep.build_stopped_refusal(ctx.observed).msg, **NO_PLAN}
+    requested = omit_options_that_wait(requested, ctx.observed.rebuild)
     all_options = {**requested, "confirm": ctx.spec.name, **({"paused": True} if ctx.observed.paused_by else {})}
     if requested.get("backup_schedule") and not backup_schedule.is_backup_location_known(ctx.observed):
         # The status does not know where backups are stored, but can still say that a schedule is missing.

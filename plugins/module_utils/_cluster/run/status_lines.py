@@ -65,6 +65,8 @@ def format_status_lines(
         *_format_zone_loss(ctx, nodes, health),
         *_format_ca_replacement(ctx),
         *backups.format_backup_state(backup, observed.at.timestamp()),
+        *backups.format_cost_of_loss(backup, observed.identity_fingerprint),
+        *([f"  rebuild  {observed.rebuild.describe(observed.at.timestamp())}"] if observed.rebuild else []),
         *(f"  volume   {line}" for line in claims.list_terminating_volume_warnings(observed)),
         *(f"  warning  {line}" for line in list_standing_warnings(ctx)),
         *data_lines,

@@ -11,12 +11,13 @@ from __future__ import annotations
 import json
 import typing as t
 
+from ..._common import identity_secrets
 from ..._common.errors import InputError
 from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._kube import secrets
 from . import certificates, cron, helper_pods
 from .allowed_values import parse_option
-from .names import EXCERPT, PROGRAM, drop_empty_fields
+from .names import EXCERPT, IDENTITY, PROGRAM, drop_empty_fields
 from .options import Option, Options
 
 if t.TYPE_CHECKING:
@@ -32,6 +33,7 @@ OPTIONS = {
     "databases": "strings",
     "tables": "strings",
     "passwords": "bool",
+    "key": "str",
     "reread": "bool",
     "keep": "int",
     "keep_for": "str",
@@ -67,7 +69,9 @@ def parse_backup_options(given: Options, s3_arguments: t.Collection[str]) -> dic
             problem = "is not for scheduled backups" if name in _REFUSED else "is not an option of kaiwudb_backup"
             raise InputError("backup_options", f"{name} {problem}. Choose from {', '.join(sorted(allowed))}")
         if value not in (None, []) and str(value).strip():
-            if name in OPTIONS:
+            if name == "key":  # the messages of parse_option repeat the value
+                options_given[name] = refuse_unquoted_number("backup_key", value).strip()
+            elif name in OPTIONS:
                 options_given[name] = parse_option(Option(f"backup_{name}", OPTIONS[name], ()), value)
             else:  # YAML changes a key that consists of digits
                 options_given[name] = refuse_unquoted_number(name, value).strip()
@@ -91,15 +95,27 @@ def build_backup_objects(spec: Spec) -> list[Manifest]:
     ]
 
 
-def build_cronjob_annotations(spec: Spec, version: str) -> dict[str, str | None]:
-    """Return the CronJob's annotations: the version of the backup program, and the size of a partial backup.
+def build_cronjob_annotations(spec: Spec, version: str, identity: str) -> dict[str, str | None]:
+    """Return the CronJob's annotations: the program's version, the identity's fingerprint, the size of a partial backup.
 
-    None removes an annotation. If this run does not set C(backup_options), only the version is returned.
+    None removes an annotation. If this run does not set C(backup_options), the size is left out.
     """
+    annotations = {PROGRAM: version, IDENTITY: identity or None}
     if spec.backup_options is None:
-        return {PROGRAM: version}
+        return annotations
     counts = {key: len(spec.backup_options[key]) for key in ("databases", "tables") if spec.backup_options.get(key)}
-    return {PROGRAM: version, EXCERPT: json.dumps(counts) if counts else None}
+    return {**annotations, EXCERPT: json.dumps(counts) if counts else None}
+
+
+def mount_identity(cronjob: Manifest, cluster_name: str) -> None:
+    """Add the Secrets of the cluster's identity to the pods of the CronJob. No cluster has all of them."""
+    pod = cronjob["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    for ending in identity_secrets.ENDINGS:
+        name = f"identity-{ending}"
+        secret = {"secretName": f"{cluster_name}-{ending}", "defaultMode": 0o400, "optional": True}
+        pod["volumes"].append({"name": name, "secret": secret})
+        mount = {"name": name, "mountPath": f"{identity_secrets.MOUNT_PATH}/{ending}"}
+        pod["containers"][0]["volumeMounts"].append(mount)
 
 
 def _build_settings_secret(spec: Spec, given: Options) -> Manifest:

@@ -32,6 +32,19 @@ def _tls_secret_name(certificate_name: str) -> str:
     return f"{certificate_name}-tls"
 
 
+def _self_signed_issuer_name(names: Names) -> str:
+    return f"{names.ca}-itself"
+
+
+def build_own_ca_annotations(names: Names) -> dict[str, str]:
+    """Return the annotations with which cert-manager takes a restored Secret for its own, and keeps the CA in it."""
+    return {
+        f"{GROUP}/issuer-name": _self_signed_issuer_name(names),
+        f"{GROUP}/issuer-kind": "Issuer",
+        f"{GROUP}/issuer-group": GROUP,
+    }
+
+
 def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
     """Return the objects for cert-manager in the order of their creation; [] if the cluster does not use it."""
     if spec.security != "cert_manager":
@@ -54,7 +67,7 @@ def build_cert_manager_objects(spec: Spec) -> list[RequestedObject]:
 
     issuer, own_ca = spec.issuer or f"Issuer/{names.ca}", []
     if not spec.issuer:
-        self_signed_issuer, common_name = f"{names.ca}-itself", f"{names.namespace}/{names.name}"[:64]
+        self_signed_issuer, common_name = _self_signed_issuer_name(names), f"{names.namespace}/{names.name}"[:64]
         own_ca = [
             ("Issuer", self_signed_issuer, {"selfSigned": {}}),
             build_certificate(

@@ -15,7 +15,17 @@ from ..._common.times import format_lease_time
 from ..._kube import secrets
 from . import backup_schedule, cert_manager, certificates, monitoring, pod_template
 from .connection_secret import AppConnection
-from .names import BACKUP, CLAIM_TEMPLATE_NAME, EXCERPT, KEPT_BY_ARGO, MADE_FOR, OPTIONS, Names, drop_empty_fields
+from .names import (
+    BACKUP,
+    CLAIM_TEMPLATE_NAME,
+    EXCERPT,
+    IDENTITY,
+    KEPT_BY_ARGO,
+    MADE_FOR,
+    OPTIONS,
+    Names,
+    drop_empty_fields,
+)
 
 if t.TYPE_CHECKING:
     from ..._engine.profiles import Profile
@@ -23,8 +33,8 @@ if t.TYPE_CHECKING:
     from .spec import Spec
 
 
-def build_namespace(spec: Spec) -> Manifest:
-    metadata = {"name": spec.namespace, "annotations": {MADE_FOR: spec.name}}
+def build_namespace(cluster: Spec | Names) -> Manifest:
+    metadata = {"name": cluster.namespace, "annotations": {MADE_FOR: cluster.name}}
     return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
 
 
@@ -237,16 +247,24 @@ def build_journal_configmap(names: Names, data: t.Mapping[str, str]) -> Manifest
 
 
 def build_backup_lease(
-    names: Names, data_time: float, next_due: float | None, location: str, excerpt: t.Mapping[str, int] | None = None
+    names: Names,
+    data_time: float,
+    next_due: float | None,
+    location: str,
+    excerpt: t.Mapping[str, int] | None = None,
+    identity: str = "",
 ) -> Manifest:
     """Return the Lease that records the newest backup, from which Prometheus can tell when a backup is overdue.
 
     C(data_time) is the time of the data in the backup, and C(next_due) when the next backup is expected, both in
-    seconds since 1970. For a partial backup, C(excerpt) has the number of its databases or tables.
+    seconds since 1970. For a partial backup, C(excerpt) has the number of its databases or tables. The identity is the
+    fingerprint of the certificates and passwords that the backup has.
     """
     times = {"acquireTime": data_time, **drop_empty_fields(renewTime=next_due)}
     body = {"holderIdentity": "kaiwudb_backup", **{key: format_lease_time(time) for key, time in times.items()}}
     annotations = {BACKUP: location} | ({EXCERPT: json.dumps(excerpt)} if excerpt else {})
+    if identity:
+        annotations[IDENTITY] = identity
     return names.build_manifest("Lease", names.backup, annotations=annotations, spec=body)
 
 

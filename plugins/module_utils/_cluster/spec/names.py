@@ -37,6 +37,9 @@ OPENS = f"{MANAGER}/opens"  # on Secrets of declared users: namespace and name o
 BACKUP = f"{MANAGER}/backup"  # on the Lease of the newest backup: the location of the backup
 PROVED = f"{MANAGER}/proved"  # on the same Lease: when a restore last proved that a backup is usable
 PROGRAM = f"{MANAGER}/program"  # on the CronJob for backups: the version of the program in its pods
+IDENTITY = (
+    f"{MANAGER}/identity"  # on Lease and CronJob: the fingerprint of the certificates and passwords in the backup
+)
 EXCERPT = f"{MANAGER}/excerpt"  # on Lease and CronJob, if not all is backed up: the number of databases or tables
 WIPING = f"{MANAGER}/wiping"  # on claims: since when their data is being erased; database pods must not use them
 ARCHIVED = f"{MANAGER}/archived"  # on volumes of a storage class: since when they are archived, without a claim
@@ -85,6 +88,7 @@ class Names:
     outside = _ObjectName("-outside")  # the Service that opens SQL to clients outside Kubernetes
     budget = _ObjectName("-budget")
     journal = _ObjectName("-journal")
+    rebuild = _ObjectName("-rebuild")  # the ConfigMap that records how far playbook rebuild has come
     lock = _ObjectName("-lock")
     topology = _ObjectName("-topology")  # the ConfigMap that tells each pod the zone of its volume
     dashboard = _ObjectName("-dashboard")

@@ -19,7 +19,7 @@ from ..._common.wording import pluralize
 from ..._kube.errors import KubeError
 from ..spec import backup_schedule, cron
 from ..spec.backup_schedule import CONTAINER
-from ..spec.names import BACKUP, EXCERPT, PROVED, annotations_of
+from ..spec.names import BACKUP, EXCERPT, IDENTITY, PROVED, annotations_of
 from .pods import find_condition
 
 if t.TYPE_CHECKING:
@@ -41,6 +41,7 @@ class NewestBackup:
     # Numbers of databases and tables if it contains only some of them; 0 if it contains everything.
     databases: int = 0
     tables: int = 0
+    identity: str = ""  # fingerprint of the certificates and passwords that it contains
 
 
 @dataclass(frozen=True)
@@ -115,13 +116,15 @@ def build_backup_state(
     manual_extent = stored_format.parse_json_dict(notes.get(EXCERPT))
     manual, proved = None, notes.get(PROVED, "")
     if at is not None:
-        manual = _build_newest_backup({**manual_extent, "at": format_utc(at), "where": notes.get(BACKUP, "")})
+        facts = {"at": format_utc(at), "where": notes.get(BACKUP), "identity": notes.get(IDENTITY)}
+        manual = _build_newest_backup(manual_extent | facts)
     if cronjob is None:
         return BackupState("", manual, proved, overdue=max(0.0, now - due) if due else 0)
     spec, status = cronjob["spec"], cronjob.get("status") or {}
     succeeded_at = status.get("lastSuccessfulTime") or ""
     scheduled_extent = stored_format.parse_json_dict(annotations_of(cronjob).get(EXCERPT))
-    scheduled = _build_newest_backup({**scheduled_extent, "at": succeeded_at}) if succeeded_at else None
+    facts = {"at": succeeded_at, "identity": annotations_of(cronjob).get(IDENTITY)}
+    scheduled = _build_newest_backup(scheduled_extent | facts) if succeeded_at else None
     ended = sorted(filter(None, map(_find_end_time_and_report, pods)), key=lambda item: item[0])
     if reports := [report for _when, report in ended if "at" in report]:
         scheduled = _build_newest_backup(reports[-1])  # the pods' messages say more than the CronJob
@@ -192,6 +195,22 @@ def format_backup_state(backups: BackupState, now: float) -> list[str]:
         state, why = ("waiting", f": {backups.waits}") if backups.waits else ("running", "")
         lines.append(f"  backup   one has been {state} for {format_age(backups.running)}{why}")
     return lines
+
+
+def format_cost_of_loss(backups: BackupState, identity: str) -> list[str]:
+    """Return the status line that says what clients would need after a rebuild, for a secure cluster with a backup.
+
+    The identity is the fingerprint of the cluster's certificates and passwords.
+    """
+    if not backups.last or not identity:
+        return []
+    if backups.last.identity == identity:
+        line = "it has the CA and the passwords, encrypted: after a loss, clients need no change"
+    elif backups.last.identity:
+        line = "certificates or passwords have changed since: after a loss, the old ones would return. Make a backup"
+    else:
+        line = "it lacks the CA and the passwords: after a loss, every client needs new ones. Set kaiwudb_backup_key"
+    return [f"  backup   {line}"]
 
 
 def _is_pending_or_running(pod: Object) -> bool:

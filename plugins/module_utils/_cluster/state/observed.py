@@ -13,12 +13,14 @@ from datetime import datetime, timezone
 
 from ..._common import stored_format
 from ..._common.errors import TaskError
+from ..._common.identity_secrets import ENDINGS, fingerprint
 from ..._engine.profiles import START_SINGLE_REPLICA
 from ..._kube.masking import restore_env_secrets
 from ..._kube.secrets import decode_secret
 from ..spec.names import MADE_FOR, OPTIONS, PAUSED, STOPPED, annotations_of, ordinal_in_name
 from . import store_identity
 from .pods import find_database_container, is_pod_ready, may_database_be_running
+from .rebuild import Phase, Rebuild
 from .volumes import kube_node_of, ordinals_of
 
 if t.TYPE_CHECKING:
@@ -84,6 +86,17 @@ class Observed:
     def decoded_secret_data(self, name: str) -> dict[str, str]:
         """Return the decoded entries of one of the cluster's Secrets; an empty dictionary if it does not exist."""
         return decode_secret(self.objects["Secret"].get(name))
+
+    @property
+    def identity_fingerprint(self) -> str:
+        """The fingerprint of the cluster's certificates and passwords; "" if it has none, or they may not be read."""
+        return fingerprint({ending: self.decoded_secret_data(f"{self.names.name}-{ending}") for ending in ENDINGS})
+
+    @property
+    def rebuild(self) -> Rebuild | None:
+        """The state of an unfinished rebuild."""
+        rebuild = Rebuild.from_configmap(self.objects["ConfigMap"].get(self.names.rebuild))
+        return rebuild if rebuild and rebuild.phase is not Phase.DONE else None
 
     @property
     def pods(self) -> t.Mapping[str, Object]:

@@ -9,6 +9,7 @@ import typing as t
 
 from ..._backup import packing
 from ..._kube.errors import KubeError
+from ..plan.backup_schedule import fingerprint_identity_to_save
 from ..spec import backup_schedule
 from ..spec.names import COMPONENT, MANAGED_BY, MANAGER
 from . import pod_dry_run
@@ -33,10 +34,12 @@ def install_backup_program(ctx: Context, step: ScheduleStep) -> None:
     for archive_name in backup_schedule.list_required_program_archives(ctx.spec):
         ctx.raise_if_lock_lost()
         client.apply(_build_program_configmap(ctx, archive_name, owner))
-    annotations = backup_schedule.build_cronjob_annotations(ctx.spec, packing.hash_collection_code())
-    client.patch("CronJob", name, namespace, {"metadata": {"annotations": annotations}})
+    ctx.refresh_objects()
+    identity = fingerprint_identity_to_save(ctx.spec, ctx.observed)
     if step.starts_backup:
         _start_first_backup(ctx, cronjob, owner)
+    annotations = backup_schedule.build_cronjob_annotations(ctx.spec, packing.hash_collection_code(), identity)
+    client.patch("CronJob", name, namespace, {"metadata": {"annotations": annotations}})
 
 
 def _build_program_configmap(ctx: Context, archive_name: str, owner: Object) -> dict[str, t.Any]:

@@ -58,7 +58,10 @@ class Zone:
         return f"{self.target[0]} {self.target_name}".replace('"', "")
 
     def without_constraints(self, prefixes: tuple[str, ...]) -> Zone:
-        """Return a copy with only the constraints that begin with none of the prefixes."""
+        """Return a copy with only the constraints that begin with none of the prefixes.
+
+        Constraints for single replicas, given as a dictionary, are all dropped if one of them has such a prefix.
+        """
         words = [word for key in self.constraints or () for word in key.split(",")]
         others = [word for word in words if not word.startswith(prefixes)]
         if others == words:

@@ -6,7 +6,7 @@ import re
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import loading, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import loading
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
@@ -37,9 +37,8 @@ class StrictDatabase:
 
     def insert(self, row_count):
         """Insert rows with the keys from 0 on, and return the errors of refused rows."""
-        loader = loading.TableLoader(None, None, None, [], 1, print)
-        for statement, rows in table_csv.build_insert_statements(TABLE, "t", ([str(key)] for key in range(row_count))):
-            loader._insert_rows_skipping_refused(self, ORDERS, statement, rows)
+        loader = loading.TableLoader(None, None, None, 1, print)
+        loader.insert_rows(self, ORDERS, ([str(key)] for key in range(row_count)))
         return loader.refused.get(TABLE.id, "")
 
 

@@ -5,6 +5,7 @@
 Tests with a database: tests/lab/backup/test_hourly.py.
 """
 
+import io
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -79,6 +80,20 @@ def test_cleanup_keeps_a_backup_that_is_being_restored(directory):
     [marker] = Path(directory.url, four.folder, "restores").iterdir()
     marker.rename(marker.with_name("20200101T000000Z-shop-copy"))
     assert retention.remove_old_backups(directory, five, 1, None) == [four.name]
+
+
+def test_successful_restore_ends_the_protection_of_its_failed_attempts_only(directory):
+    one, *_more, four = create_backup_chain(directory)
+    earlier = backup_files.format_backup_time(time.time() - 60)
+    for cluster in ("shop-copy", "copy"):
+        directory.write_file(f"{one.folder}/restores/{earlier}-{cluster}", io.BytesIO())
+    for cluster in ("copy", "shop-copy"):
+        warnings = []
+        with retention.protect_from_removal(directory, one, cluster):
+            pass
+        removed = retention.remove_old_backups(directory, four, 1, None, warnings.append)
+        assert (one.name in removed) == (cluster == "shop-copy")
+        assert (f"{one.name} stays" in str(warnings)) == (cluster == "copy")
 
 
 def test_concurrent_cleanups_keep_all_files_that_are_needed(directory):

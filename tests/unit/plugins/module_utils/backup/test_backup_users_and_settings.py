@@ -10,7 +10,10 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import users_and_settings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import (
+    ACTIVE_KINDS,
+    StoredProgram,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from .factories import Killed
@@ -49,7 +52,8 @@ class Database:
     def run_sql(self, statement):
         if not statement.startswith(("GRANT", "UPDATE")):
             made = [re.findall(r'^CREATE \w+ "(\w+)"', text) for text in self.committed]
-            known = [{"username": name, "hashedPassword": "$2a$10$x"} for names in made for name in names]
+            hashes = {user["name"]: user["hash"] for user in (ANN, BEN)}
+            known = [{"username": name, "hashedPassword": hashes.get(name)} for names in made for name in names]
             return known if "system.users" in statement else []
         self.apply_change(SimpleNamespace(statement=statement, arguments=None))
         return []
@@ -86,9 +90,10 @@ def test_restore_after_a_killed_run_creates_all_users_with_password_and_roles(st
     assert sorted(killed.committed) == sorted(uninterrupted.committed)
 
 
-def test_existing_user_without_the_saved_password_is_reported():
+@pytest.mark.parametrize("present", [None, "$2a$10$another"])
+def test_existing_user_without_the_saved_password_is_reported(present):
     """A run may have been killed between creating the user and setting the password. Existing users are not changed."""
-    hashes = {"root": None, "ann": "$2a$10$x", "ben": None, "z": None}
+    hashes = {"root": None, "ann": "$2a$10$x", "ben": present, "z": None}
     rows = [{"username": name, "hashedPassword": kept} for name, kept in hashes.items()]
     session = SimpleNamespace(query_as_text=lambda statement: rows if "system.users" in statement else [])
     plan = build_plan("users", users=[ANN, BEN, ROLES[1]])
@@ -163,17 +168,18 @@ def test_restore_grants_privileges_and_creates_programs_only_in_restored_databas
     )
     plan = build_plan("users", "grants", databases={"shop": "copy"}, users=[BEN], grants=grants, programs=programs)
     database = Database()
-    assert list(users_and_settings.restore_users_and_settings(database, plan)) == ["stream shop.cpu"]
+    assert users_and_settings.restore_users_and_settings(database, plan) == {}
+    assert list(users_and_settings.create_stored_programs(database, plan, ACTIVE_KINDS)) == ["stream shop.cpu"]
     assert database.committed == [
         'CREATE USER "ben" WITH CREATEROLE',
         "UPDATE system.users SET \"hashedPassword\" = '$2a$10$y'::BYTES WHERE username = 'ben'",
         "in copy: CREATE PROCEDURE pay",
-        "in copy: CREATE SCHEDULE \"s1\" FOR SQL 'DELETE FROM t' RECURRING '@hourly'",
-        "in copy: PAUSE SCHEDULE s1",
         'GRANT SELECT ON DATABASE "copy" TO "ben"',
         'GRANT SELECT ON TABLE "copy"."public"."t" TO "public"',
         'in copy: GRANT SELECT ON SCHEMA "archive" TO "ben"',
         'in copy: GRANT EXECUTE ON PROCEDURE "pay" TO "ben"',
+        "in copy: CREATE SCHEDULE \"s1\" FOR SQL 'DELETE FROM t' RECURRING '@hourly'",
+        "in copy: PAUSE SCHEDULE s1",
     ]
 
 

@@ -111,7 +111,7 @@ def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled
     server = Server(clock, scheduled_world["CronJob/kw-backups"], scheduled_world["Job/kw-backups-now"])
     server.deletes_slowly = True
     backup_schedule.install_backup_program(context(server), ScheduleStep("schedule/kw-backups", "", starts_backup=True))
-    assert server.writes[-2:] == ["delete Job/kw-backups-now", "create Job/kw-backups-now"]
+    assert server.writes[-3:] == ["delete Job/kw-backups-now", "create Job/kw-backups-now", "patch CronJob/kw-backups"]
 
 
 def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world, clock):

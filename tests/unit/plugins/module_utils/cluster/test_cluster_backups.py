@@ -100,7 +100,7 @@ def test_partial_backup_does_not_replace_a_full_one_that_is_not_overdue(first, d
     client = SimpleNamespace(get=lambda *_what: lease[-1], apply=lease.append)
     about = {"name": NAMES.name, "namespace": NAMES.namespace}
     backup = SimpleNamespace(cluster=about, seconds=now, asked={"databases": ["crm"], "tables": None})
-    kaiwudb_backup._record_backup_in_lease(client, backup, "some", 93600)
+    kaiwudb_backup._record_backup_in_lease(client, backup, "some", 93600, "")
     [line] = backups.format_backup_state(backups.build_backup_state(lease[-1], None, [], now), now)
     assert f"old{', only 1 database' if where == 'some' else ''}, in {where}" in line
     scheduled = backups.build_backup_state(lease[-1], cronjob(lastSuccessfulTime=format_utc(now - 60)), [], now).last

@@ -1,0 +1,196 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The module kaiwudb_rebuild, which makes a lost cluster again from its options and its backups."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+from dataclasses import replace
+from functools import partial
+
+from ansible.module_utils.basic import AnsibleModule
+
+from .._backup import backup_files, identity, restore, restore_plan, retention, users_and_settings
+from .._backup.backup_files import Backup
+from .._backup.destination import Destination, open_destination
+from .._backup.identity import Identity
+from .._cluster.run.run import run_task
+from .._cluster.spec import manifests
+from .._cluster.spec.allowed_values import parse_requested_options
+from .._cluster.spec.names import Names
+from .._cluster.spec.options import Options, argument_spec
+from .._cluster.state import look
+from .._cluster.state.observed import Observed
+from .._cluster.state.rebuild import Phase, Rebuild
+from .._common.call import Handover, ModuleCall
+from .._common.errors import InputError, Refusal, TaskError
+from .._common.times import format_duration
+from .._common.wording import pluralize, user_option_name
+from .._kube.client import Client
+from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._rebuild import old_cluster
+from .._rebuild.logins import plan_logins
+from .._rebuild.run import RebuildRun, refuse_foreign_secrets
+from .._sql.objects.declared import parse_declared_objects
+from .._sql.psycopg_session import import_psycopg
+from . import backups, kaiwudb_restore, sql_objects
+from .kaiwudb_cluster import ClusterTask
+from .module import ArgumentSpec, Module, Result
+
+ARGUMENTS: ArgumentSpec = {
+    **backups.LOCATION,
+    **backups.KEY,
+    **{name: kaiwudb_restore.ARGUMENTS[name] for name in ("backup", "cluster", "accept_differences")},
+    "parallel": backups.CLUSTER["parallel"],
+}
+_OPERATIONS = ("create", "initialize", "reconfigure")
+_ROOT_LOGIN = {name: facts.get("default") for name, facts in sql_objects.LOGIN_ARGUMENTS.items()}
+
+
+def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
+    params = module.params
+    requested = _parse_cluster_options(module)
+    backups.refuse_invalid_session_count(params["parallel"])
+    import_psycopg()
+    names = Names(requested["name"], requested["namespace"])
+    location = open_destination(params)
+    client = Client(read_connection_options(module))
+    observed = look.read_cluster_objects(client, names, requested, needs_volumes=None)
+    state = _find_rebuild_to_continue(observed)
+    if state and state.phase is Phase.DONE:
+        return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
+    backup = _choose_backup(module, location, state)
+    if state is None:
+        old_cluster.refuse_answering_old_cluster(client, backup, requested)
+    saved_identity = _open_identity(location, backup, params)
+    if saved_identity:
+        backup = saved_identity.add_to(backup)
+    kept_passwords = {} if state else observed.decoded_secret_data(names.users)
+    logins = plan_logins(names, requested, backup, saved_identity or Identity(), kept_passwords)
+    plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
+    checked = _deploy(
+        client, requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True)
+    )
+    if observed.namespace is not None:
+        refuse_foreign_secrets(client, names, logins.secrets)
+    if state is None or state.phase is Phase.SCHEMA:
+        restore.refuse_damaged_files(location, plan, params["parallel"], call.show)
+    for change in logins.changes:
+        call.show(change)
+    content = f"{pluralize(len(plan.tables), 'table')}, {pluralize(backup.row_count, 'row')}"
+    origin = f"from backup {backup.folder}, as of {backup.formatted_time}: {content}"
+    clients = "some logins change" if logins.changes else "clients need no change"
+    result = {"changed": True, "backup": backups.backup_to_dict(backup.summary), "logins": logins.changes}
+    if call.check:
+        msg = f"{names.name}: would {'continue the ' if state else ''}rebuild {origin}; {clients}"
+        warnings = kaiwudb_restore.format_not_restored_warnings(plan.left_out)
+        return result | {
+            "did": f"would: {content}",
+            "diff": checked["diff"],
+            "left_out": plan.left_out,
+            "msg": msg,
+            "plan_lines": [msg],
+            "warnings": warnings,
+        }
+    if observed.namespace is None:
+        client.create(manifests.build_namespace(names))
+    elif state is None:
+        client.delete("ConfigMap", names.rebuild, names.namespace)  # that of an earlier cluster
+    run = RebuildRun(
+        client=client,
+        names=names,
+        call=call,
+        state=state or Rebuild(backup.folder),
+        location=location,
+        plan=plan,
+        secrets=logins.secrets,
+        root_hash=saved_identity.hashes.get("root") if saved_identity else None,
+        deploy=partial(_deploy, client, requested, call),
+        connect=partial(backups.build_session_opener, client, _ROOT_LOGIN | params),
+        session_count=params["parallel"],
+        accept_differences=params["accept_differences"],
+        left_out=dict(plan.left_out),
+    )
+    deployed = _run_phases(module, run)
+    call.show(f"rebuilt {origin}; {clients}")
+    return result | {
+        "cluster": deployed["cluster"],
+        "did": content,
+        "left_out": run.left_out,
+        "msg": f"{names.name}: rebuilt {origin}; {clients}",
+        "took": format_duration(time.time() - call.handover.began),
+        "warnings": [*deployed["warnings"], *(f"{names.name}: {change}" for change in logins.changes)],
+    }
+
+
+def _parse_cluster_options(module: AnsibleModule) -> Options:
+    requested = backups.prepare_options_for_backup_pods(parse_requested_options(module.params))
+    for option in ("max_runtime", "operations"):
+        if requested.pop(option, None):
+            module.warn(f"{user_option_name(option)} has no effect on a rebuild, which runs until all is back.")
+    return {**requested, "operations": _OPERATIONS}
+
+
+def _adapt_to_empty_cluster(requested: Options, backup: Backup) -> Options:
+    """Return the options that can be checked before the restore. The others may name what only the backup has."""
+    options = {name: value for name, value in requested.items() if name not in ("grants", "zones", "streams")}
+    declared = parse_declared_objects(requested).users
+    undeclared_roles = {role for user in declared for role in user.member_of or ()} - {user.name for user in declared}
+    restored_roles = [{"name": user["name"]} for user in backup.catalogue.users if user["name"] in undeclared_roles]
+    return options | {"users": (*restored_roles, *requested.get("users", ()))}
+
+
+def _deploy(client: Client, requested: Options, call: ModuleCall) -> Result:
+    return run_task(ClusterTask(requested), client, replace(call, seconds=None, handover=Handover()))
+
+
+def _run_phases(module: AnsibleModule, run: RebuildRun) -> Result:
+    try:
+        with retention.protect_from_removal(run.location, run.plan.backup, f"{run.names.namespace}-{run.names.name}"):
+            return run.run()
+    except TaskError as error:
+        error.facts["changed"] = True
+        raise
+    finally:
+        for warning in kaiwudb_restore.format_not_restored_warnings(run.left_out):
+            module.warn(warning)
+
+
+def _find_rebuild_to_continue(observed: Observed) -> Rebuild | None:
+    """Return the record of this cluster's rebuild; None if there is no cluster. Raise Refusal for any other cluster."""
+    state = Rebuild.from_configmap(observed.objects["ConfigMap"].get(observed.names.rebuild))
+    if state and state.cluster_id in ("", observed.cluster_id):
+        is_lost_again = state.phase is Phase.DONE and not observed.ready_pods
+        if not is_lost_again:
+            return state
+    old_cluster.refuse_existing_cluster(observed)
+    return None
+
+
+def _choose_backup(module: AnsibleModule, location: Destination, state: Rebuild | None) -> Backup:
+    """Return the backup that the user has chosen. An interrupted rebuild keeps its own."""
+    cluster, name = kaiwudb_restore.choose_cluster_and_backup(module.params)
+    if state:
+        cluster, _slash, begun = state.backup.partition("/")
+        if name != kaiwudb_restore.LATEST and not begun.startswith(name.rstrip("/").rpartition("/")[2]):
+            problem = f"the unfinished rebuild uses backup {begun}, not {name}"
+            raise InputError("backup", f"{problem}. Leave it out to continue, or remove the cluster to begin again.")
+        name = begun
+    return kaiwudb_restore.read_chosen_backup(location, cluster, name, module.warn, "")
+
+
+def _open_identity(location: Destination, backup: Backup, params: t.Mapping[str, t.Any]) -> Identity | None:
+    """Return the cluster's newest saved identity. That is what clients have, whichever backup is restored."""
+    folders = (other.folder for other in backup_files.list_backups(location, backup.cluster_folder).backups)
+    folder = next((folder for folder in folders if identity.has_identity(location, folder)), None)
+    if folder and params["key"]:
+        return identity.read_identity(location, folder, params["key"])
+    if folder and params["confirm"] != params["name"]:
+        problem = f"backup {folder} has the CA and the passwords, but {user_option_name('key')} is not set"
+        remedy = f"Set it. If it is lost, accept new logins with {user_option_name('confirm')}={params['name']}."
+        raise Refusal(problem, "wrong_key", remedy, resumable=False)
+    return None
+
+
+MODULE = Module({**AUTH_ARGS, **argument_spec(), **ARGUMENTS}, run_module)

@@ -1,0 +1,166 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The phases of a rebuild. Each can be repeated, and a ConfigMap records which one is next.
+
+1. Schema: create the saved Secrets and the cluster. Restore everything but the rows of time series. Clients can write.
+2. History: apply the inventory's users and other SQL objects. Load the rows of time series, the newest first.
+3. Deploy: apply the whole inventory, with streams and the backup schedule.
+"""
+
+from __future__ import annotations
+
+import time
+import typing as t
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field, replace
+
+from .._backup import restore
+from .._backup.destination import Destination
+from .._backup.history import History
+from .._backup.items import join_first_few
+from .._backup.loading import TableLoader
+from .._backup.pace import MESSAGE_INTERVAL
+from .._backup.reconnecting_session import OpenSession, RetryingSession
+from .._backup.restore_plan import RestorePlan
+from .._backup.users_and_settings import format_password_update
+from .._cluster.run.lock import Lock, wrap_show_with_lock_check
+from .._cluster.spec.names import Manifest, Names, has_cluster_labels
+from .._cluster.state.journal import Journal
+from .._cluster.state.rebuild import Phase, Rebuild
+from .._common.call import ModuleCall
+from .._common.errors import Refusal, TaskError
+from .._common.times import format_duration
+from .._common.wording import pluralize, user_option_name
+from .._kube.client import Client
+from .._kube.errors import KubeError
+
+Say = t.Callable[[str], None]
+
+
+def read_rebuild(client: Client, names: Names) -> Rebuild | None:
+    return Rebuild.from_configmap(client.get("ConfigMap", names.rebuild, names.namespace))
+
+
+def refuse_foreign_secrets(client: Client, names: Names, secrets: t.Iterable[Manifest]) -> None:
+    for name in (secret["metadata"]["name"] for secret in secrets):
+        live = client.get("Secret", name, names.namespace)
+        if live and not has_cluster_labels(live, names):
+            problem = f"Secret {name} exists, but does not belong to {names.name}"
+            raise Refusal(problem, "foreign_object", "Delete it, or choose another namespace.", resumable=False)
+
+
+@dataclass(kw_only=True, repr=False)
+class RebuildRun:
+    """One run of a rebuild, in a namespace that exists."""
+
+    client: Client
+    names: Names
+    call: ModuleCall
+    state: Rebuild
+    location: Destination
+    plan: RestorePlan
+    secrets: t.Sequence[Manifest]
+    root_hash: str | None  # of root's password
+    deploy: t.Callable[[], dict[str, t.Any]]  # applies those options of the inventory that the phase allows
+    connect: t.Callable[[], OpenSession]
+    session_count: int
+    accept_differences: bool
+    left_out: dict[str, str] = field(default_factory=dict)  # what could not be restored, and why
+
+    def run(self) -> dict[str, t.Any]:
+        """Do the remaining phases, and return the result of the last deployment."""
+        if self.state.phase is Phase.SCHEMA:
+            with self._hold_lock():
+                self._create_secrets()
+            self.deploy()
+            with self._hold_lock() as say:
+                self._restore_schema(say)
+        if self.state.phase is Phase.HISTORY:
+            self.deploy()
+            self.call.show(f"open for clients after {format_duration(time.time() - self.call.handover.began)}")
+            with self._hold_lock() as say:
+                self._load_history(say)
+        result = self.deploy()
+        self._record(phase=Phase.DONE)
+        return result
+
+    @contextmanager
+    def _hold_lock(self) -> t.Iterator[Say]:
+        """Hold the cluster's lock. Yield a function that shows progress, and ends the run if the lock is lost."""
+        lock = Lock(self.client, self.names, self.call.lock_holder)
+        lock.take(lambda: "", self.call.show)
+        try:
+            current = read_rebuild(self.client, self.names) or self.state
+            if (current.backup, current.phase) != (self.state.backup, self.state.phase):
+                raise Refusal("another run has continued this rebuild meanwhile", "locked")
+            yield wrap_show_with_lock_check(lock, self.names.name, self.call.show)
+        finally:
+            lock.release()
+
+    def _record(self, **changes: t.Any) -> None:
+        self.state = replace(self.state, **{"recorded": time.time(), **changes})
+        self.client.apply(self.state.to_configmap(self.names))
+
+    def _create_secrets(self) -> None:
+        if read_rebuild(self.client, self.names) is None:  # afterwards a run may have renewed the certificates
+            for secret in self.secrets:
+                self.client.apply(secret)
+            self._record()
+
+    def _restore_schema(self, say: Say) -> None:
+        say(f"restoring users, schema and relational tables of backup {self.plan.backup.folder}")
+        open_session = self.connect()
+        restored = restore.restore_backup(
+            open_session, self.location, self.plan, self.session_count, say, self.accept_differences
+        )
+        self.left_out |= restored.left_out
+        self.left_out |= {f"rows of {table.table}": table.differences for table in restored.tables if not table.whole}
+        if self.root_hash:
+            with RetryingSession(open_session) as session:
+                session.run_sql(format_password_update("root", self.root_hash))
+        journal = Journal.from_configmap(self.client.get("ConfigMap", self.names.journal, self.names.namespace))
+        self._record(phase=Phase.HISTORY, cluster_id=journal.cluster_id)
+
+    def _load_history(self, say: Say) -> None:
+        loader = TableLoader(self.connect(), self.location, self.plan.backup, self.session_count, say)
+        history = History(loader, self.plan, self.state.parts, map(int, self.state.failed))
+        began = time.monotonic()
+        rows_at_start = history.position.rows
+
+        def record_position() -> None:
+            position = history.position
+            rows_per_second = (position.rows - rows_at_start) / (time.monotonic() - began)
+            self._record(
+                parts=position.parts,
+                failed={str(number): why for number, why in position.failed.items()},
+                percent=100 * position.rows // history.rows if history.rows else 100,
+                reaches=position.reaches,
+                seconds_left=round((history.rows - position.rows) / rows_per_second) if rows_per_second else None,
+            )
+
+        def report_progress() -> None:
+            if abs(time.time() - self.state.recorded) >= MESSAGE_INTERVAL:
+                with suppress(KubeError):  # without this record, a later run only repeats some parts
+                    record_position()
+                say(self.state.describe(time.time()))
+
+        say(f"loading {pluralize(history.rows - rows_at_start, 'row')} of time series, the newest first")
+        history.load(report_progress)
+        record_position()
+        if self.state.failed:
+            self._raise_or_accept_gaps()
+        with RetryingSession(loader.open_session) as session:
+            self.left_out |= restore.finish_after_last_row(session, self.plan)
+        self._record(phase=Phase.DEPLOY)
+
+    def _raise_or_accept_gaps(self) -> None:
+        gaps = f"{pluralize(len(self.state.failed), 'part')} of the history"
+        causes = join_first_few(sorted(self.state.failed.values(), key=bool, reverse=True), 3, "; ")
+        if not self.accept_differences:
+            self._record(recorded=0)
+            remedy = (
+                "All other rows are back, and streams and backups wait. Run again to retry, or accept the gaps with "
+                f"{user_option_name('accept_differences')}=true."
+            )
+            raise TaskError(f"{gaps} did not come back whole: {causes}", "differs", remedy)
+        self.left_out[gaps] = causes

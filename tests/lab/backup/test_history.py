@@ -1,0 +1,83 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The two halves of a rebuild: tables open without their history, which then loads beside new rows."""
+
+from pathlib import Path
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import history, restore, run
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
+
+from .test_released import unpack_backups
+from .test_series import create_time_series
+
+
+@pytest.fixture
+def plan(other, place, name):
+    """Return the plan of a copy that is open. Its backup has 60 minutes of four devices."""
+    table = create_time_series(other, name)
+    rows = (
+        f"('2026-01-01 00:{minute:02}:00', {minute}, {device}, 'hall')" for minute in range(60) for device in range(4)
+    )
+    other.run(f"INSERT INTO {table} (ts, watt, device, place) VALUES {', '.join(rows)}")
+    return other.open_without_history(place, other.back_up(place, databases=(name,)), **{name: f"{name}_new"})
+
+
+def read_rows(side, table):
+    return sorted(map(repr, side.run(f"SELECT * FROM {table}")))
+
+
+def test_table_opens_with_its_devices_and_then_gets_all_rows(other, place, name, plan):
+    assert read_rows(other, f"{name}_new.meters") == []
+    assert len(other.run(f"SHOW TAG VALUES FROM {name}_new.meters")) == 4
+    for _repeated_after_a_kill in range(2):
+        restore.restore_backup(other.session, place, plan, 2, print)
+        assert other.load_history(place, plan).rows == 240
+        assert read_rows(other, f"{name}_new.meters") == read_rows(other, f"{name}.meters")
+
+
+def test_old_values_and_tags_replace_no_newer_ones(other, place, name, plan):
+    for table in (f"{name}.meters", f"{name}_new.meters"):
+        for time in ("00:00:00", "00:30:00", "00:30:00.5", "00:59:00", "02:00:00"):
+            other.run(f"INSERT INTO {table} (ts, watt, device, place) VALUES ('2026-01-01 {time}', -1, 2, 'hall')")
+        other.run(f"UPDATE {table} SET place = 'moved' WHERE device = 1")
+    assert other.load_history(place, plan).failed == {}
+    assert read_rows(other, f"{name}_new.meters") == read_rows(other, f"{name}.meters")
+
+
+def test_damaged_part_stops_no_other_and_is_tried_again(other, place, name, plan):
+    damaged = history.list_newest_parts_first(plan)[1].part
+    file = Path(place.url, plan.backup.path_of_data_file(damaged))
+    content = file.read_bytes()
+    file.unlink()
+    position = other.load_history(place, plan)
+    assert position.failed == {1: f"{name}_new.meters: {damaged.file} is missing"}
+    assert position.reaches == damaged.last[0]
+    assert len(read_rows(other, f"{name}_new.meters")) == position.rows == 240 - damaged.rows
+    file.write_bytes(content)
+    assert other.load_history(place, plan, position.parts, position.failed).failed == {}
+    assert read_rows(other, f"{name}_new.meters") == read_rows(other, f"{name}.meters")
+
+
+def test_backups_are_refused_until_the_history_is_back(other, place, name, plan):
+    options = {**run.DEFAULTS, "name": "orders", "namespace": "shop", "databases": [f"{name}_new"]}
+    with fails_with("rebuilding"):
+        run.make_backup(place, other.session, options, print)
+    other.load_history(place, plan)
+    with other.open_retrying_session() as session:
+        restore.finish_after_last_row(session, plan)
+    assert run.make_backup(place, other.session, options, print).backup.row_count == 240
+
+
+@pytest.mark.parametrize(
+    ("release", "database", "table"),
+    [("d5d7d12", "bank", "log"), ("911faa0", "plant", "meters"), ("9149474", "plant", "meters")],
+)
+def test_backup_of_an_earlier_release_gives_the_same_rows_as_a_restore(other, tmp_path, name, release, database, table):
+    place = unpack_backups(release, tmp_path)
+    backup = read_all_backups(place, "orders")[0]
+    other.restore(place, backup, databases={database: name})
+    plan = other.open_without_history(place, backup, **{database: f"{name}_new"})
+    assert other.load_history(place, plan).failed == {}
+    assert read_rows(other, f"{name}_new.{table}") == read_rows(other, f"{name}.{table}") != []
