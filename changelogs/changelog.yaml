@@ -400,5 +400,8 @@ releases:
         ``outside_sources`` limits the clients' addresses.
     fragments:
     - 1.3.0.yml
-    modules: []
+    modules:
+    - description: Make a lost KaiwuDB cluster again from its backups
+      name: kaiwudb_rebuild
+      namespace: ''
     release_date: '2026-12-28'

@@ -62,7 +62,7 @@ def test_documented_interface_that_a_release_records_matches_defaults_and_secret
         for fact in ("default", "required"):
             assert (facts.get(fact) or None) == (documented.get(fact) or None), (option, fact)
         is_secret = last_name in SECRET or option == "key"  # tls.key is only a path
-        assert facts.get("no_log") is (is_secret if last_name in SECRET | HARMLESS else None), option
+        assert facts.get("no_log") is (is_secret if is_secret or last_name in HARMLESS else None), option
 
 
 def test_next_release_has_a_higher_version_than_all_earlier_ones():

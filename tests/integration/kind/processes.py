@@ -124,7 +124,7 @@ class Process:
         self.started = time.monotonic()
         self.log = Path(tempfile.mkstemp(dir=cwd, prefix="run-", suffix=".log")[1])
         self._process: Forked | subprocess.Popen[bytes]
-        if Forked.can(environment):
+        if Path(argv[0]).name == "ansible" and Forked.can(environment):
             self._process = Forked(argv, environment, cwd, self.log)
             return
         with self.log.open("wb") as log:
