@@ -89,7 +89,7 @@ def rebuild(bench: Bench) -> list[Figure]:
             plant.play("backup", backup_location=str(bench.home / size))
         for size in ("short", "long"):
             plant.lose_everything()
-            with plant.rebuilding(backup_location=str(bench.home / size)):
+            with plant.playing("rebuild", backup_location=str(bench.home / size)):
                 times[size] = time_of(lambda: until("a device writes", plant.try_to_write, 600, 0.5))
     what = "rebuild to the first accepted write"
     return [

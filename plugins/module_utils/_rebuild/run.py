@@ -115,6 +115,8 @@ class RebuildRun:
         )
         self.left_out |= restored.left_out
         self.left_out |= {f"rows of {table.table}": table.differences for table in restored.tables if not table.whole}
+        for name, explanation in self.left_out.items():  # at once, because the end of the run may be days away
+            say(f"not restored: {name} ({explanation})")
         if self.root_hash:
             with RetryingSession(open_session) as session:
                 session.run_sql(format_password_update("root", self.root_hash))

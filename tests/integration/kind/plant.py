@@ -53,11 +53,11 @@ class Plant:
         return output
 
     @contextmanager
-    def rebuilding(self, **options):
-        """Run playbook rebuild in the background, and kill it at the end of the block."""
+    def playing(self, playbook, **options):
+        """Run a playbook in the background, and kill it at the end of the block."""
         program = str(Path(self.place.python()).with_name("ansible-playbook"))
         process = Process(
-            [program, *self._list_arguments("rebuild", options)], self.place.environment(), self.place.home
+            [program, *self._list_arguments(playbook, options)], self.place.environment(), self.place.home
         )
         try:
             yield process

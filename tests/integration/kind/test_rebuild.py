@@ -61,7 +61,7 @@ def test_check_mode_and_a_wrong_or_missing_key_change_nothing(plant, place):
 
 
 def test_killed_rebuild_continues_and_lets_in_clients_that_have_only_the_first_ca(plant, place):
-    with plant.rebuilding():
+    with plant.playing("rebuild"):
         until("the pods are being created", lambda: place.pods(NAME), 120)
     place.release_lock(NAME)
     plant.play("rebuild", "-vvv")

@@ -6,9 +6,11 @@ The backups are scheduled ones, in a real S3 server. Each test continues where t
 """
 
 import os
+import re
 import shutil
 import subprocess
 from contextlib import ExitStack
+from urllib.request import urlopen
 
 import psycopg
 import pytest
@@ -111,12 +113,19 @@ def test_scheduled_backups_follow_a_new_password_at_once(plant, history, gateway
 def test_devices_write_before_the_history_is_back(plant, gateway, place):
     plant.lose_everything()
     gateway.start()
-    with plant.rebuilding(backup_parallel=1) as run:
+    with plant.playing("rebuild", backup_parallel=1) as run:
         until("some of the history is back", lambda: plant.read_record().get("reaches") or not run.running, 400, 0.5)
         assert run.running, run.wait(1).output
     place.release_lock(NAME)
     assert "of the history is loaded, all values back to" in plant.play("status")
     until("Telegraf writes", lambda: plant.query("SELECT ts FROM measurements WHERE device = 'device-1'"), 180, 1)
+
+
+def test_live_page_says_how_far_back_the_data_reaches(plant):
+    expected = f"all values back to {plant.read_record()['reaches']}"
+    with plant.playing("ui", ui_seconds=120) as run:
+        url = until("the page is served", lambda: re.search(r"http://127\.0\.0\.1\S+", run.output))[0]
+        until(expected, lambda: expected in urlopen(url + NAME, timeout=10).read().decode(), 60, 1)
 
 
 def test_recorded_time_is_true_and_nothing_takes_the_half_for_the_whole(plant, history, place):
