@@ -86,3 +86,20 @@ def test_backup_without_identity_is_rebuilt_after_a_removal_and_names_the_new_lo
         plant.connect()
     plant.hand_out_logins()
     assert plant.query("SELECT temperature FROM measurements") == [(7,)]
+
+
+def test_old_logins_return_after_the_cluster_with_new_ones_is_archived(plant, place):
+    plant.play("remove", confirm=NAME, deletion_protection=False, volumes="retain")
+    assert "the volumes of plant" in plant.play("rebuild", fails=True)
+    plant.play("remove", confirm=NAME, deletion_protection=False, volumes="archive")
+    until(
+        "its namespace is not being deleted",
+        lambda: "Terminating" not in str(place.get("namespace", place.namespace)),
+        120,
+        1,
+    )
+    replaced = plant.passwords["writer"]
+    assert "clients need no change" in plant.play("rebuild")
+    plant.hand_out_logins()
+    assert plant.passwords["writer"] != replaced
+    assert plant.query("SELECT 1", "ann") == [(1,)]
