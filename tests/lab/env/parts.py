@@ -18,8 +18,9 @@ KILL_SHARES = 4
 NETWORK_FAULTS = "409- or 429- or 500- or reset- or slow- or far- or -cut-"
 HOURLY, RESTORES = (
     "test_hourly.py",
-    "test_restore.py or test_released.py or test_series or test_history.py",
+    "test_restore.py or test_released.py or test_series",
 )  # in tests/lab/backup
+REBUILDS = "test_history.py or test_random_series.py"
 # Files of tests/integration/kind. The part `connections` runs all that no other part names, so a new one is not missed.
 FILES = {
     "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
@@ -106,7 +107,12 @@ PARTS = (
     ),
     *(
         Part(f"backups-{name}", (partial(stages.backup_on_product, words=words),), BINARY)
-        for name, words in (("hourly", HOURLY), ("restores", RESTORES), ("others", f"not ({HOURLY} or {RESTORES})"))
+        for name, words in (
+            ("hourly", HOURLY),
+            ("restores", RESTORES),
+            ("rebuilds", REBUILDS),
+            ("others", f"not ({HOURLY} or {RESTORES} or {REBUILDS})"),
+        )
     ),
     *(
         on_cluster(
