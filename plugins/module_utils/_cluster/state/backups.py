@@ -204,6 +204,8 @@ def format_cost_of_loss(backups: BackupState, identity: str) -> list[str]:
     """
     if not backups.last or not identity:
         return []
+    if not backups.last.where and (backups.running or backups.failed):
+        return []  # its pod is gone, and the CronJob has the fingerprint of the backup that began after it
     if backups.last.identity == identity:
         line = "it has the CA and the passwords, encrypted: after a loss, clients need no change"
     elif backups.last.identity:

@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalog
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.identity import Identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.attention import find_problems_and_hints
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.rebuild import (
     Phase,
     Rebuild,
@@ -67,6 +68,15 @@ def test_hashes_alone_keep_the_passwords_that_no_secret_needs():
 
 def test_insecure_cluster_gets_no_secrets():
     assert plan_logins(NAMES, {"security": "insecure"}, BACKUP, IDENTITY, {}) == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("saved", "words"), [("now", "need no change"), ("old", "changed since"), ("", "needs new ones")]
+)
+def test_status_says_what_a_loss_would_cost_but_trusts_no_unfinished_backup(saved, words):
+    state = backups.BackupState(last=backups.NewestBackup("then", identity=saved))
+    assert words in backups.format_cost_of_loss(state, "now")[0]
+    assert backups.format_cost_of_loss(replace(state, failed="later"), "now") == []
 
 
 def test_record_is_read_as_it_was_written():
