@@ -10,6 +10,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
     users_and_settings,
 )
 
+KINDS = ("function", "procedure", "trigger", "audit", "stream", "schedule")
 TABLES = """
 CREATE TABLE {0}.orders (id INT, name STRING, price FLOAT, time TIMESTAMP)
 CREATE TABLE {0}.audit_log (id INT, name STRING, price FLOAT, time TIMESTAMP, currentuser STRING)
@@ -78,7 +79,7 @@ def test_functions_triggers_audits_and_schedules_are_restored(live, other, place
     backup = live.back_up(place, databases=(name,))
     assert backup.catalogue.left_out == {}
     kinds = {program.kind for program in backup.catalogue.programs}
-    assert kinds == ({"procedure", "trigger"} if live.stand_in else {*users_and_settings.KINDS} - {"stream"})
+    assert kinds == ({"procedure", "trigger"} if live.stand_in else {*KINDS} - {"stream"})
     # The trigger must not fire while rows are loaded. So the log stays empty, as in the backup.
     other.restore(place, backup, include=users_and_settings.INCLUDE)
     assert other.run(f"SELECT count(*) AS n FROM {name}.audit_log") == [{"n": 0}]
@@ -86,7 +87,7 @@ def test_functions_triggers_audits_and_schedules_are_restored(live, other, place
     # After an interruption, the next run finds the existing programs, and reports nothing.
     plan = restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE)
     with other.open_retrying_session() as retrying_session:
-        assert users_and_settings.create_stored_programs(retrying_session, plan, users_and_settings.KINDS) == {}
+        assert users_and_settings.create_stored_programs(retrying_session, plan, KINDS) == {}
     assert read_definitions(other, name) == read_definitions(live, name)
 
 
@@ -98,7 +99,7 @@ def test_database_with_functions_is_restored_under_another_name(live, place, nam
     plan = restore_plan.plan_restore(backup, {name: copy}, None, ())
     live.restore(place, backup, databases={name: copy})
     with live.open_retrying_session() as retrying_session:
-        left_out = users_and_settings.create_stored_programs(retrying_session, plan, users_and_settings.KINDS)
+        left_out = users_and_settings.create_stored_programs(retrying_session, plan, KINDS)
     taken = [f"audit {copy}.{name}_table", f"schedule {copy}.{name}_s1", f"schedule {copy}.{name}_s2"]
     assert list(left_out) == ([] if live.stand_in else taken)
     assert read_definitions(live, name) == before
