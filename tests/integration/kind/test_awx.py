@@ -105,6 +105,7 @@ LIFE = [
     thorough_only(Job("restore", {**ALL, "kaiwudb_restore_databases": "shop=shop_before"}, "restore +1 table, 3 rows")),
     thorough_only(Job("restore", {**ALL, "kaiwudb_restore_tables": "shop.orders=shop.orders_before", "kaiwudb_restore_backup": "20"},
                       "restore +1 table, 3 rows")),
+    thorough_only(Job("rebuild", ALL, "still exists", good=False)),
     thorough_only(Job("report", {}, r"wrote \S+/reports/\S+\.html")),
     thorough_only(Job("support bundle", ALL, r"wrote \S+/support/\S+\.tar\.gz")),
     thorough_only(Job("stop", ALL, r"orders-staging +stop +")),
