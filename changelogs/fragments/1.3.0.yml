@@ -70,6 +70,8 @@ bugfixes:
     backup and restore - texts with NUL are saved and restored, a refused row takes no other with it, and a value such as 9.9e37 no longer hides corrections.
     ``restore`` counts the rows that ``retentions`` hides. ``verify_backup`` removes its test cluster reliably, also that of an earlier run.
     A table with thousands of columns no longer ends a node.
+  - >-
+    kaiwudb_cluster - it warns if options of backups do not reach the schedule, because ``backup_schedule`` is left out.
 security_fixes:
   - >-
     kaiwudb_cluster - opening an insecure cluster with ``outside`` or a load balancer needs ``confirm``. One that is open stays so, with a warning in every

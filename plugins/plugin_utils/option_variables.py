@@ -97,6 +97,9 @@ class VariableReader:
         self.rendered: dict[str, Values] = {}  # the answers of read so far
         self.undefined: dict[str, str] = {}
 
+    def is_defined(self, name: str) -> bool:
+        return name in self._variables
+
     def read(self, name: str) -> Values:
         """Return C({name: value}); {} if the variable is not set, is omitted, or has an undefined template."""
         if name not in self.rendered:
@@ -135,6 +138,8 @@ def read_options_from_variables(read: t.Mapping[str, str], reader: VariableReade
     values = reader.read_options({option: name for option, name in read.items() if option != "backup_options"})
     if "backup_options" in read and "backup_schedule" in values:
         values["backup_options"] = reader.read_options(BACKUP)
+    elif "backup_options" in read and any(map(reader.is_defined, BACKUP.values())):
+        values["backup_options"] = {}  # only a warning depends on them, so their vault need not be open
     return {option: value for option, value in values.items() if _counts_as_given(option, value)}
 
 

@@ -28,6 +28,7 @@ OTHER_MOVES = [
     ("remove_and_deploy", "wipe"),
 ]
 SQL_OBJECTS = ("users", "databases", "grants", "settings", "zones")
+SCHEDULE = {"backup_schedule", "backup_options"}
 FLEETING = ("resources", "sql_node_port", "outside_port")  # other options can take their meaning away
 while_running = precondition(lambda machine: not machine.is_stopped)
 
@@ -191,6 +192,8 @@ class History(RuleBasedStateMachine):
             assert back, f"law 5: the last inventory no longer works: {back}"
         else:
             self.accept(inventory, forget)
+            if self.options.get("backup_schedule") and inventory.keys() & SCHEDULE == {"backup_options"}:
+                assert "keep their earlier" in str(outcome.result["warnings"]), "law 1: backup_options is ignored"
             self.has_two_cas = any(step.startswith("certificates/") for step in outcome.result["remaining"])
         self.check_derived_objects()
         self.compare_with_inventory_and_new_cluster()
@@ -209,6 +212,8 @@ class History(RuleBasedStateMachine):
         if "grants" in self.options:  # those that were left out end with their user
             self.options["grants"] = [grant for grant in self.options["grants"] if grant["roles"] not in absent]
         self.options |= self.inventory
+        if "backup_schedule" not in inventory and "backup_options" in options:  # a kept schedule keeps its options
+            self.options["backup_options"] = options["backup_options"]
 
     def raise_limit_to_size(self):
         """Volumes do not shrink to a lower limit, and no new cluster could be compared with such a one."""

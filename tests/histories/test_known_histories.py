@@ -78,6 +78,11 @@ HISTORIES = {
         refused(service_type="ClusterIP"),
     ],
     "a new CA comes with a new name": [{"ca_since": NOW, "outside_hosts": ["a.example.com"]}, ("finalize",), {}],
+    "a schedule that is left out says that it keeps its options": [
+        SCHEDULE,
+        left_out("backup_schedule"),
+        {"backup_options": {"location": "s3://elsewhere"}},
+    ],
     "backups follow TLS without their options": [SCHEDULE, left_out("backup_options"), {"security": "insecure"}],
     "a database with a zone is dropped": [
         {"databases": ["shop"], "zones": [{"database": "shop", "gc_ttlseconds": 600}]},

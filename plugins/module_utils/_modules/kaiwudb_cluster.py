@@ -12,11 +12,12 @@ from ansible.module_utils.basic import AnsibleModule
 from .._cluster.plan.deferred import defer_image_and_replicas
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
 from .._cluster.run import dry_run, planning
-from .._cluster.run.task import Task
+from .._cluster.run.task import Result, Task
 from .._cluster.spec import cron
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import BY_NAME, Options, argument_spec
 from .._cluster.steps.remove import refuse_unconfirmed_removal
+from .._common.wording import user_option_name
 from .backups import prepare_options_for_backup_pods
 from .task_module import build_task_module
 
@@ -36,8 +37,9 @@ class ClusterTask(Task):
 
     required_options = None
 
-    def __init__(self, requested: Options, *, volumes_only: bool = False) -> None:
+    def __init__(self, requested: Options, *, volumes_only: bool = False, has_backup_options: bool = False) -> None:
         super().__init__(requested)
+        self.omits_backup_options = has_backup_options and "backup_schedule" not in requested
         self.volumes_only = volumes_only
         self.may_create = volumes_only or "create" in requested.get("operations", BY_NAME["operations"].default)
         self.writes_journal = self.continues_rollback = self.returns_differences = self.grows_volumes = not volumes_only
@@ -58,6 +60,15 @@ class ClusterTask(Task):
         if ctx.observed.stopped_since:
             return planning.plan_while_stopped(ctx, is_first=is_first)
         return planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
+
+    def add_own_return_values(self, ctx: Context, result: Result) -> Result:
+        """Warn that a kept schedule does not get the given options, which may be meant for playbook backup alone."""
+        if self.omits_backup_options and ctx.spec.backup_schedule:
+            result["warnings"].append(
+                f"{ctx.spec.name}: scheduled backups keep their earlier location, key and other options, because "
+                f"{user_option_name('backup_schedule')} is left out. To apply them, set it to {ctx.spec.backup_schedule!r}."
+            )
+        return result
 
 
 class RemovalTask(ClusterTask):
@@ -117,7 +128,8 @@ def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
     if state == "absent":
         refuse_unconfirmed_removal(requested)
         return RemovalTask(requested, volumes_only=volumes_only)
-    return ClusterTask(requested, volumes_only=volumes_only)
+    has_backup_options = module.params.get("backup_options") is not None
+    return ClusterTask(requested, volumes_only=volumes_only, has_backup_options=has_backup_options)
 
 
 MODULE = build_task_module({**argument_spec(), "state": STATE}, create_task)
