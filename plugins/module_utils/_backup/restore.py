@@ -387,3 +387,7 @@ def _add_indexes_partitions_and_comments(session: RetryingSession, table: Restor
             with ignore_failures("exists"), catch_and_record_refusal(left_out, f"{table.display_name}: {statement}"):
                 session.run_in_database(*database_and_schema, statement)
     return left_out
+
+
+def format_not_restored_warnings(left_out: t.Mapping[str, str]) -> list[str]:
+    return [f"not restored: {name} ({explanation})" for name, explanation in left_out.items()]

@@ -23,6 +23,7 @@ from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state import look
 from .._cluster.state.observed import Observed
 from .._cluster.state.rebuild import Phase, Rebuild
+from .._cluster.steps.objects import refuse_foreign_object
 from .._common.call import Handover, ModuleCall
 from .._common.errors import InputError, Refusal, TaskError
 from .._common.times import format_duration
@@ -31,7 +32,7 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._rebuild import old_cluster
 from .._rebuild.logins import plan_logins
-from .._rebuild.run import RebuildRun, refuse_foreign_secrets
+from .._rebuild.run import RebuildRun
 from .._sql.objects.declared import parse_declared_objects
 from .._sql.psycopg_session import import_psycopg
 from . import backups, kaiwudb_restore, sql_objects
@@ -67,60 +68,62 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if saved_identity:
         backup = saved_identity.add_to(backup)
     kept_passwords = {} if state else observed.decoded_secret_data(names.users)
-    logins = plan_logins(names, requested, backup, saved_identity or Identity(), kept_passwords)
-    plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
-    checked = _deploy(
-        client, requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True)
-    )
-    if observed.namespace is not None:
-        refuse_foreign_secrets(client, names, logins.secrets)
-    if state is None or state.phase is Phase.SCHEMA:
-        restore.refuse_damaged_files(location, plan, params["parallel"], call.show)
-    for change in logins.changes:
-        call.show(change)
-    content = f"{pluralize(len(plan.tables), 'table')}, {pluralize(backup.row_count, 'row')}"
-    origin = f"from backup {backup.folder}, as of {backup.formatted_time}: {content}"
-    clients = "some logins change" if logins.changes else "clients need no change"
-    result = {"changed": True, "backup": backups.backup_to_dict(backup.summary), "logins": logins.changes}
-    if call.check:
-        msg = f"{names.name}: would {'continue the ' if state else ''}rebuild {origin}; {clients}"
-        warnings = kaiwudb_restore.format_not_restored_warnings(plan.left_out)
-        return result | {
-            "did": f"would: {content}",
-            "diff": checked["diff"],
-            "left_out": plan.left_out,
-            "msg": msg,
-            "plan_lines": [msg],
-            "warnings": warnings,
-        }
-    if observed.namespace is None:
-        client.create(manifests.build_namespace(names))
-    elif state is None:
-        client.delete("ConfigMap", names.rebuild, names.namespace)  # that of an earlier cluster
     run = RebuildRun(
         client=client,
         names=names,
         call=call,
         state=state or Rebuild(backup.folder),
         location=location,
-        plan=plan,
-        secrets=logins.secrets,
+        plan=replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True),
+        logins=plan_logins(names, requested, backup, saved_identity or Identity(), kept_passwords),
         root_hash=saved_identity.hashes.get("root") if saved_identity else None,
         deploy=partial(_deploy, client, requested, call),
         connect=partial(backups.build_session_opener, client, _ROOT_LOGIN | params),
         session_count=params["parallel"],
         accept_differences=params["accept_differences"],
-        left_out=dict(plan.left_out),
     )
-    deployed = _run_phases(module, run)
-    call.show(f"rebuilt {origin}; {clients}")
-    return result | {
-        "cluster": deployed["cluster"],
+    diff = _check_before_first_change(run, observed, requested if state else _adapt_to_empty_cluster(requested, backup))
+    if call.check:
+        result = _describe(run, "would continue the rebuild" if state else "would rebuild")
+        warnings = restore.format_not_restored_warnings(run.left_out)
+        return result | {
+            "did": f"would: {result['did']}",
+            "diff": diff,
+            "plan_lines": [result["msg"]],
+            "warnings": warnings,
+        }
+    if observed.namespace is None:
+        client.create(manifests.build_namespace(names))
+    elif state is None:
+        client.delete("ConfigMap", names.rebuild, names.namespace)  # that of an earlier cluster
+    return _run_phases(module, run)
+
+
+def _check_before_first_change(run: RebuildRun, observed: Observed, options: Options) -> t.Any:
+    """Raise TaskError if the options, the Secrets or the backup's files would fail. Return the deployment's diff."""
+    checked = _deploy(run.client, options, replace(run.call, check=True))
+    if observed.namespace is not None:
+        for secret in run.logins.secrets:
+            refuse_foreign_object(run.client, run.names, secret)
+    if run.state.phase is Phase.SCHEMA:
+        restore.refuse_damaged_files(run.location, run.plan, run.session_count, run.call.show)
+    for change in run.logins.changes:
+        run.call.show(change)
+    return checked["diff"]
+
+
+def _describe(run: RebuildRun, verb: str) -> Result:
+    """Return the fields of the result that check mode and the real run share."""
+    backup = run.plan.backup
+    content = f"{pluralize(len(run.plan.tables), 'table')}, {pluralize(backup.row_count, 'row')}"
+    clients = "some logins change" if run.logins.changes else "clients need no change"
+    return {
+        "backup": backups.backup_to_dict(backup.summary),
+        "changed": True,
         "did": content,
         "left_out": run.left_out,
-        "msg": f"{names.name}: rebuilt {origin}; {clients}",
-        "took": format_duration(time.time() - call.handover.began),
-        "warnings": [*deployed["warnings"], *(f"{names.name}: {change}" for change in logins.changes)],
+        "logins": run.logins.changes,
+        "msg": f"{run.names.name}: {verb} from backup {backup.folder}, as of {backup.formatted_time}: {content}; {clients}",
     }
 
 
@@ -148,13 +151,21 @@ def _deploy(client: Client, requested: Options, call: ModuleCall) -> Result:
 def _run_phases(module: AnsibleModule, run: RebuildRun) -> Result:
     try:
         with retention.protect_from_removal(run.location, run.plan.backup, f"{run.names.namespace}-{run.names.name}"):
-            return run.run()
+            deployed = run.run()
     except TaskError as error:
         error.facts["changed"] = True
         raise
     finally:
-        for warning in kaiwudb_restore.format_not_restored_warnings(run.left_out):
+        for warning in restore.format_not_restored_warnings(run.left_out):
             module.warn(warning)
+    result = _describe(run, "rebuilt")
+    prefix = f"{run.names.name}: "
+    run.call.show(result["msg"].removeprefix(prefix))
+    return result | {
+        "cluster": deployed["cluster"],
+        "took": format_duration(time.time() - run.call.handover.began),
+        "warnings": [*deployed["warnings"], *(prefix + change for change in run.logins.changes)],
+    }
 
 
 def _find_rebuild_to_continue(observed: Observed) -> Rebuild | None:

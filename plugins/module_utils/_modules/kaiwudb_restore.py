@@ -224,7 +224,7 @@ def _check_files_and_restore(
         "changed": True,
         "backup": backup_to_dict(backup.summary),
         "left_out": plan.left_out,
-        "warnings": format_not_restored_warnings(plan.left_out),
+        "warnings": restore.format_not_restored_warnings(plan.left_out),
         "server": client.server,
     }
     if leftover_tables:
@@ -266,7 +266,7 @@ def _check_files_and_restore(
     return result | {
         "tables": compared,
         "left_out": plan.left_out | restored.left_out,
-        "warnings": [*result["warnings"], *format_not_restored_warnings(restored.left_out), *differences],
+        "warnings": [*result["warnings"], *restore.format_not_restored_warnings(restored.left_out), *differences],
         "status": [msg, *lines],
         "seconds": round(time.monotonic() - began, 1),
         "history_seconds": round(check_seconds + restored.history_seconds, 1),
@@ -274,10 +274,6 @@ def _check_files_and_restore(
         "took": format_duration(time.monotonic() - began),
         "msg": msg,
     }
-
-
-def format_not_restored_warnings(left_out: t.Mapping[str, str]) -> list[str]:
-    return [f"not restored: {name} ({explanation})" for name, explanation in left_out.items()]
 
 
 def _save_comparison_in_backup(

@@ -12,7 +12,7 @@ from __future__ import annotations
 import time
 import typing as t
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 
 from .._backup import restore
 from .._backup.destination import Destination
@@ -24,7 +24,7 @@ from .._backup.reconnecting_session import OpenSession, RetryingSession
 from .._backup.restore_plan import RestorePlan
 from .._backup.users_and_settings import format_password_update
 from .._cluster.run.lock import Lock, wrap_show_with_lock_check
-from .._cluster.spec.names import Manifest, Names, has_cluster_labels
+from .._cluster.spec.names import Names
 from .._cluster.state.journal import Journal
 from .._cluster.state.rebuild import Phase, Rebuild
 from .._common.call import ModuleCall
@@ -33,20 +33,13 @@ from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
 from .._kube.client import Client
 from .._kube.errors import KubeError
+from .logins import Logins
 
 Say = t.Callable[[str], None]
 
 
 def read_rebuild(client: Client, names: Names) -> Rebuild | None:
     return Rebuild.from_configmap(client.get("ConfigMap", names.rebuild, names.namespace))
-
-
-def refuse_foreign_secrets(client: Client, names: Names, secrets: t.Iterable[Manifest]) -> None:
-    for name in (secret["metadata"]["name"] for secret in secrets):
-        live = client.get("Secret", name, names.namespace)
-        if live and not has_cluster_labels(live, names):
-            problem = f"Secret {name} exists, but does not belong to {names.name}"
-            raise Refusal(problem, "foreign_object", "Delete it, or choose another namespace.", resumable=False)
 
 
 @dataclass(kw_only=True, repr=False)
@@ -59,13 +52,15 @@ class RebuildRun:
     state: Rebuild
     location: Destination
     plan: RestorePlan
-    secrets: t.Sequence[Manifest]
+    logins: Logins
     root_hash: str | None  # of root's password
     deploy: t.Callable[[], dict[str, t.Any]]  # applies those options of the inventory that the phase allows
     connect: t.Callable[[], OpenSession]
     session_count: int
     accept_differences: bool
-    left_out: dict[str, str] = field(default_factory=dict)  # what could not be restored, and why
+
+    def __post_init__(self) -> None:
+        self.left_out = dict(self.plan.left_out)  # what could not be restored, and why
 
     def run(self) -> dict[str, t.Any]:
         """Do the remaining phases, and return the result of the last deployment."""
@@ -103,7 +98,7 @@ class RebuildRun:
 
     def _create_secrets(self) -> None:
         if read_rebuild(self.client, self.names) is None:  # afterwards a run may have renewed the certificates
-            for secret in self.secrets:
+            for secret in self.logins.secrets:
                 self.client.apply(secret)
             self._record()
 
@@ -115,8 +110,8 @@ class RebuildRun:
         )
         self.left_out |= restored.left_out
         self.left_out |= {f"rows of {table.table}": table.differences for table in restored.tables if not table.whole}
-        for name, explanation in self.left_out.items():  # at once, because the end of the run may be days away
-            say(f"not restored: {name} ({explanation})")
+        for line in restore.format_not_restored_warnings(self.left_out):
+            say(line)  # at once, because the end of the run may be days away
         if self.root_hash:
             with RetryingSession(open_session) as session:
                 session.run_sql(format_password_update("root", self.root_hash))

@@ -113,6 +113,8 @@ LIFE = [
     thorough_only(Job("renew the account", {}, "no token was old enough", noted={"deletion_protection": "false"})),
     thorough_only(Job("remove", {**ALL, "kaiwudb_confirm": "order"}, r"orders-staging +remove +failed ", good=False)),
     Job("remove", {**ALL, "kaiwudb_confirm": CLUSTER, "kaiwudb_volumes": "wipe"}, r"orders-staging +remove +remove"),
+    thorough_only(Job("rebuild", ALL, r"orders-staging +rebuild +1 table, 3 rows")),
+    thorough_only(Job("remove", {**ALL, "kaiwudb_confirm": CLUSTER, "kaiwudb_volumes": "wipe"}, r"orders-staging +remove +remove")),
 ]  # fmt: skip
 
 

@@ -18,6 +18,8 @@ def plant(place):
     plant.hand_out_logins()
     plant.passwords["ann"] = "typed-by-hand-1"
     plant.sql("CREATE USER ann WITH PASSWORD 'typed-by-hand-1'; CREATE ROLE staff")
+    plant.passwords["root"] = "typed-by-hand-2"
+    plant.sql("ALTER USER root WITH PASSWORD 'typed-by-hand-2'")
     plant.options["users"][0]["member_of"] = ["staff"]
     assert plant.try_to_write("'2126-01-01 00:00:00', 7, 'pump'")
     return plant
@@ -56,6 +58,7 @@ def test_check_mode_and_a_wrong_or_missing_key_change_nothing(plant, place):
     plant.options |= {"kubeconfig": str(KUBECONFIG), "create_namespace": True}
     assert "does not open" in plant.play("rebuild", fails=True, backup_key="another key, long enough")
     assert "kaiwudb_backup_key is not set" in plant.play("rebuild", fails=True, backup_key=None)
+    assert "the CA is new" in plant.play("rebuild", "--check", backup_key=None, confirm=NAME)
     assert "clients need no change" in plant.play("rebuild", "--check", "--diff")
     assert place.get("namespace", place.namespace) is None
 
@@ -66,7 +69,7 @@ def test_killed_rebuild_continues_and_lets_in_clients_that_have_only_the_first_c
     place.release_lock(NAME)
     plant.play("rebuild", "-vvv")
     assert plant.query("SELECT temperature FROM measurements") == [(7,)]
-    for user in ("app", "ann"):
+    for user in ("app", "ann", "root"):
         assert plant.query("SELECT 1", user) == [(1,)]
     assert place.secret("plant-writer")["password"] == plant.passwords["writer"]
 

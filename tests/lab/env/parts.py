@@ -28,7 +28,7 @@ FILES = {
     "manual": ("docs",),
     "fleets": ("awx", "rollout", "adopt", "update"),
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
-    "rebuild-logins": ("rebuild",),
+    "rebuild-logins": ("rebuild", "rebuild_released"),
 }
 ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series", "rebuild_with_devices")
 COMPILES = "the first run compiles for 10 to 30 minutes"

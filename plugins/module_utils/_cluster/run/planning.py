@@ -344,7 +344,7 @@ def refuse_foreign_objects(ctx: Context, plan: Plan) -> None:
         elif step.creates_object("StatefulSet"):
             desired = {"kind": "StatefulSet", "metadata": {"name": ctx.names.name, "namespace": ctx.names.namespace}}
         if desired is not None:
-            objects.refuse_foreign_object(ctx, desired)
+            objects.refuse_foreign_object(ctx.client, ctx.names, desired)
 
 
 def evaluate_gates_of_first_gated_step(ctx: Context, plan: Plan) -> Plan:

@@ -24,18 +24,19 @@ from .volumes.binding import create_and_bind_claims
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
+    from ..._kube.client import Client
     from ..context.context import Context
-    from ..spec.names import Manifest
+    from ..spec.names import Manifest, Names
     from ..spec.spec import Spec
 
 
-def refuse_foreign_object(ctx: Context, obj: Object) -> None:
+def refuse_foreign_object(client: Client, names: Names, obj: Object) -> None:
     """Raise Refusal if an object of the same kind and name exists, but lacks the cluster's labels."""
     kind, meta = obj["kind"], obj["metadata"]
-    live = ctx.client.get(kind, meta["name"], meta.get("namespace"))
-    if live is not None and not has_cluster_labels(live, ctx.names):
+    live = client.get(kind, meta["name"], meta.get("namespace"))
+    if live is not None and not has_cluster_labels(live, names):
         place = f"exists in {meta.get('namespace') or 'the Kubernetes cluster'}"
-        cause = f"{kind} {meta['name']} {place}, but does not belong to KaiwuDB cluster {ctx.spec.name}, according to its labels"
+        cause = f"{kind} {meta['name']} {place}, but does not belong to KaiwuDB cluster {names.name}, according to its labels"
         remedy = "Choose another name for the cluster, or delete that object."
         raise Refusal(cause, "foreign_object", remedy, resumable=False)
 
