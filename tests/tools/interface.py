@@ -13,7 +13,7 @@ the permissions in examples/rbac.
 from __future__ import annotations
 
 import ast
-import importlib.util
+import importlib
 import json
 import re
 import subprocess
@@ -161,15 +161,13 @@ def _find_variables(root: Path) -> set[str]:
 
 
 def _import_first_existing(root: Path, *relative_paths: str) -> ModuleType:
-    """Import the first of these files that exists. It must not import other files of the collection."""
+    """Import the first of these files that exists."""
     candidates = [root / "plugins/module_utils/_cluster" / place for place in relative_paths]
     path = next(candidate for candidate in candidates if candidate.exists())
-    spec = importlib.util.spec_from_file_location(f"_interface_{path.stem}", path)
-    assert spec is not None and spec.loader is not None
-    module = importlib.util.module_from_spec(spec)
-    sys.modules[module.__name__] = module  # dataclasses look their module up
-    spec.loader.exec_module(module)
-    return module
+    package = ModuleType(f"_interface_{abs(hash(root))}")
+    package.__path__ = [str(root)]
+    sys.modules.setdefault(package.__name__, package)
+    return importlib.import_module(".".join((package.__name__, *path.relative_to(root).with_suffix("").parts)))
 
 
 def _read_tables(root: Path) -> Interface:
@@ -183,10 +181,10 @@ def _read_tables(root: Path) -> Interface:
         facts = {key: option[key] for key in VARIABLE_FACTS if option.get(key) not in (None, (), False)}
         found[f"variable kaiwudb_{option['name']}"] = facts | former
     kinds = _import_first_existing(root, "plan/step_kinds.py", "verbs.py")
-    for kind in (getattr(kinds, "STEP_KINDS", None) or kinds.VERBS).values():
+    for name, kind in (getattr(kinds, "STEP_KINDS", None) or kinds.VERBS).items():
         rights = getattr(kind, "permissions", None) or getattr(kind, "rights", ())
         needed = sorted({f"{group}/{resource} {verb}" for verb, resource, group, _in in rights})
-        found[f"step {kind.name}"] = {"rights": needed}
+        found[f"step {name}"] = {"rights": needed}
     catalogue = _import_first_existing(root, "spec/gate_catalog.py", "rules.py")
     gates = getattr(catalogue, "GATE_RULES", None) or catalogue.RULES
     return found | {f"gate {gate.name}": {"waived": True} for gate in gates if not gate.why_not}

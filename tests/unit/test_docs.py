@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS, Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import release_pairs
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
@@ -112,7 +112,7 @@ def test_playbooks_page_lists_every_playbook(language):
 def test_steps_page_lists_every_kind_of_step(language):
     cells = first_cells(language, "steps.md")
     marked = {word: bool(mark) for cell in cells for word, mark in re.findall(r"`(\w+)`( ●)?", cell)}
-    assert marked == {kind.name: kind.disruptive for kind in STEP_KINDS.values()}
+    assert marked == {name: Trait.DISRUPTIVE in kind.traits for name, kind in STEP_KINDS.items()}
 
 
 # ---- reasons of failures

@@ -25,7 +25,7 @@ from . import backup_files, table_csv
 from .items import Item
 from .parts import Part
 from .reconnecting_session import RetryingSession, TextRows
-from .slices import Slice
+from .slices import RowEstimate, Slice
 
 # Devices send most values within this time. So the newest rows get a separate window, which the next backup reads again.
 LATE_ROWS_SECONDS = 300
@@ -138,18 +138,6 @@ def _is_due_for_rereading(part: Part, backup_start: float) -> bool:
     """
     days = 7 + zlib.crc32(repr(part.last).encode()) % 7
     return backup_start - backup_files.parse_backup_time(part.read) > days * 86400
-
-
-class RowEstimate(t.NamedTuple):
-    """An estimate of the rows that follow in a time series.
-
-    It saves queries: asking the database before each window would take longer than reading the rows of a large table.
-    """
-
-    rows: int
-    first: float  # the first and last timestamp, as Unix times
-    last: float
-    seconds: float  # a period that has about as many rows as a slice
 
 
 class WindowEnd(t.NamedTuple):

@@ -15,11 +15,20 @@ from . import table_csv, tags
 from .items import Item
 from .parts import Part
 
-if t.TYPE_CHECKING:
-    from .series import RowEstimate
-
 TAGS = (0, 0)  # number of the slice with a time series' tags, which comes before all rows
 _FEWEST_COMBINED = 10  # combine small adjacent slices only if there are at least so many
+
+
+class RowEstimate(t.NamedTuple):
+    """An estimate of the rows that follow in a time series.
+
+    It saves queries: asking the database before each window would take longer than reading the rows of a large table.
+    """
+
+    rows: int
+    first: float  # the first and last timestamp, as Unix times
+    last: float
+    seconds: float  # a period that has about as many rows as a slice
 
 
 @dataclass(frozen=True)

@@ -41,6 +41,53 @@ class Timers:
     refused: Timer = field(default_factory=Timer)  # a node port refuses connections
 
 
+class CurrentStep(t.TypedDict, total=False):
+    """The step that has begun and not ended."""
+
+    id: str
+    since: float
+
+
+class CompletedStep(t.TypedDict, total=False):
+    """A step as the journal stores it."""
+
+    step: str
+    at: str
+    seconds: float
+    gates: dict[str, str]
+
+
+class FirstPlan(t.TypedDict, total=False):
+    """The fields of a module's result that describe the run's first plan."""
+
+    plan: dict[str, t.Any]
+    plan_lines: list[str]
+    remaining: list[str]
+    diff: dict[str, str]
+    warnings: list[str]
+
+
+class Wait(t.TypedDict, total=False):
+    """A wait that the next call continues."""
+
+    step: str
+    troubles: list[str]  # the causes so far
+    since: float  # when the last of them appeared
+    said: bool  # whether it was reported
+
+
+class Notes(t.TypedDict, total=False):
+    """What single steps and modules remember."""
+
+    begins: bool  # whether this run began the operation, and not an earlier one
+    step_without_series: str  # the last step that found no time series
+    failed_streams: dict[str, str]
+    stream_starts: dict[str, int]
+    found: t.Sequence[str]  # remarks on an adopted cluster
+    lost_on: str  # the Kubernetes node whose loss the user has confirmed
+    loss: dict[str, str | None]  # the first diagnosis of a lost node
+
+
 @dataclass
 class Handover:
     """The state of a run. Each call of the run gets it from the call before as JSON."""
@@ -48,18 +95,18 @@ class Handover:
     changed: bool = False  # whether the run has changed the cluster
     locked: bool = False  # whether the run keeps its lock until the next call
     steps: list[str] = field(default_factory=list)  # ids of completed steps
-    times: list[dict[str, t.Any]] = field(default_factory=list)  # completed steps that are not in the journal yet
-    at: dict[str, t.Any] = field(default_factory=dict)  # id and start time of the current step
+    times: list[CompletedStep] = field(default_factory=list)  # completed steps that are not in the journal yet
+    at: CurrentStep = field(default_factory=CurrentStep)
     proven: dict[str, str] = field(default_factory=dict)  # passed gates of the current step: name -> measured value
     lines: list[str] = field(default_factory=list)  # progress messages
-    first: dict[str, t.Any] = field(default_factory=dict)  # the run's first plan, in the format of the module's result
+    first: FirstPlan = field(default_factory=FirstPlan)
     requests: dict[str, int] = field(default_factory=dict)  # number of API requests of earlier calls, by kind
     began: float = field(default_factory=time.time)
     timers: Timers = field(default_factory=Timers)
-    waiting: dict[str, t.Any] = field(default_factory=dict)  # state of an unfinished wait
+    waiting: Wait = field(default_factory=Wait)
     replaced: dict[str, str] = field(default_factory=dict)  # pod and revision -> uid of the pod that was replaced
     confirmed: int = 0  # successive checks that found no replica on the node that is being decommissioned
-    notes: dict[str, t.Any] = field(default_factory=dict)  # data that belongs to the module's own task
+    notes: Notes = field(default_factory=Notes)
 
     @classmethod
     def from_dict(cls, data: t.Mapping[str, t.Any] | None) -> Handover:
@@ -82,7 +129,7 @@ class Handover:
         began = float(self.at.get("since") or time.time())
         seconds = round(max(0.0, time.time() - began), 1)
         self.steps += steps
-        gates = {"gates": self.proven} if self.proven else {}
+        gates: CompletedStep = {"gates": self.proven} if self.proven else {}
         self.times += [{"step": step, "at": format_time(began), "seconds": seconds, **gates} for step in steps]
         self.at, self.proven = {}, {}
 

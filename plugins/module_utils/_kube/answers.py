@@ -11,10 +11,10 @@ import time
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from .._common.types import Object
 from . import errors
 from .errors import KubeError
 
-Object = dict[str, Any]
 # pylint: disable-next=unsupported-binary-operation
 Request = tuple[str, str, str | None, str | None]  # verb, kind, name and namespace, for error messages
 

@@ -16,13 +16,13 @@ from functools import partial
 from typing import Any, Literal
 from urllib.parse import urlencode
 
+from .._common.types import Object
 from . import answers, stream
 from .connection import build_connection_from_options
 from .errors import ExecResult, KubeError, suppress_http_status
 from .resources import KINDS, build_rest_path
 from .retries import RequestSender
 
-Object = dict[str, Any]
 Objects = list[Object]  # a name of its own, because `list` is a method inside the class
 FIELD_MANAGER = "kaiwudb.kubernetes"
 PAGE = 500  # objects in one answer to a list request
@@ -248,7 +248,7 @@ class Client:
         With ``uid`` raise KubeError with reason Conflict if a new object has the same name. Without ``uid`` the
         request is not retried after a lost answer, because the retry could delete such a new object.
         """
-        body: Object = {"apiVersion": "v1", "kind": "DeleteOptions"}
+        body: dict[str, Any] = {"apiVersion": "v1", "kind": "DeleteOptions"}
         if grace is not None:
             body["gracePeriodSeconds"] = grace
         if propagation:

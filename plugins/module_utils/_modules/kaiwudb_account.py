@@ -23,14 +23,13 @@ from .._common.call import ModuleCall
 from .._common.errors import InputError
 from .._common.paths import parse_local_path
 from .._common.private_file import hold_file_lock, write_private_file
+from .._common.types import Object
 from .._kube import kubeconfig
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._sql.objects.users import SECRET_ADDRESS
 from .module import ArgumentSpec, Module, Result
-
-Object = dict[str, t.Any]
 
 ARGUMENTS: ArgumentSpec = {
     "namespace": {"type": "str", "required": True},

@@ -37,7 +37,7 @@ from .module import Module, Result
 
 if t.TYPE_CHECKING:
     from .._cluster.context.context import Context
-    from .._cluster.plan.plan import Changes
+    from .._cluster.plan.step import Changes
     from .._cluster.state.adopt import ForeignCluster
     from .._cluster.state.observed import Observed
 

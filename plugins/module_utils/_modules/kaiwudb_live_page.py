@@ -17,7 +17,8 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from .._cluster.live import server
 from .._cluster.live.admin_ui import detect_admin_ui
-from .._cluster.live.fleet import Fleet, StateChanges, WatchedCluster
+from .._cluster.live.fleet import Fleet, StateChanges
+from .._cluster.live.watcher import WatchedCluster
 from .._cluster.page.document import render_document
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names

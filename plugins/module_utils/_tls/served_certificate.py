@@ -5,8 +5,9 @@
 from __future__ import annotations
 
 import socket
-import ssl
 from hashlib import sha256
+
+from .._common.unverified_tls import build_unverified_context
 
 _TIMEOUT = 10.0  # seconds
 
@@ -17,7 +18,6 @@ def read_served_fingerprint(address: tuple[str, int]) -> str:
     The certificate is not verified, because nothing is sent over the connection. Raise OSError if there is no TLS
     connection.
     """
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context = build_unverified_context()
     with socket.create_connection(address, _TIMEOUT) as plain, context.wrap_socket(plain) as connection:
         return sha256(connection.getpeercert(binary_form=True) or b"").hexdigest()

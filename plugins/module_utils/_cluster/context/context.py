@@ -12,6 +12,7 @@ from ..._common.errors import TaskError
 from ..._common.times import format_utc
 from ..._engine import start_command
 from ..._engine.engine import Engine, build_pod_command_runner
+from ..._engine.profiles import PROFILES
 from ..._kube.errors import KubeError
 from ..._sql.engine_queries import QueryRunner
 from ..spec import manifests
@@ -24,7 +25,6 @@ from .empty_stores import list_pods_without_data
 if t.TYPE_CHECKING:
     from ..._common.call import Handover, ModuleCall
     from ..._common.types import Object
-    from ..._engine.profiles import Profile
     from ..._kube.client import Client
     from ..spec.spec import Spec
     from ..state.engine_health import EngineHealth
@@ -41,10 +41,13 @@ class CallTimeOver(Exception):
 class Context:
     """The state that all steps share during one call of the module: clients, last observation, journal and deadline."""
 
-    def __init__(self, client: Client, spec: Spec, profile: Profile, call: ModuleCall) -> None:
-        self.client, self.spec, self.profile, self.call = client, spec, profile, call
+    def __init__(self, client: Client, spec: Spec, observed: Observed, call: ModuleCall) -> None:
+        self.client = client
+        self.spec = spec
+        self.call = call
+        self.profile = PROFILES[spec.engine]
         self.names = spec.names
-        self.observed: Observed = None  # type: ignore[assignment]  # the last observation; every run begins with one
+        self.observed = observed  # the last observation
         self.sql_session = QueryRunner(
             client,
             spec.namespace,
@@ -53,7 +56,7 @@ class Context:
         )
         # Both time limits are generous, because a healthy node answers within a second.
         self.engine = Engine(
-            profile,
+            self.profile,
             build_pod_command_runner(client, spec.namespace, self.get_database_container_name),
             lambda: self.observed.ready_pods,
             query_session=self.sql_session,
@@ -108,8 +111,13 @@ class Context:
 
     def refresh_observed_state(self) -> Observed:
         """Read the cluster's state again: its objects, its database nodes, and the pods that run without their data."""
-        self.observed = look.read_database_nodes(self.engine, self.refresh_objects())
-        self.observed = replace(self.observed, emptied=list_pods_without_data(self))
+        self.refresh_objects()
+        return self.refresh_database_state()
+
+    def refresh_database_state(self) -> Observed:
+        """Ask the database for its nodes, and find the pods that run without their data."""
+        self.observed = look.read_database_nodes(self.engine, self.observed)
+        self.observed = replace(self.observed, emptied=list_pods_without_data(self.client, self.spec, self.observed))
         return self.observed
 
     def refresh_objects(self) -> Observed:
@@ -122,17 +130,15 @@ class Context:
             needs_volumes=self.spec.storage == "local",
             needs_schedule="backup_schedule" in self.spec.requested,
         )
-        if previous:
-            database_answer = {name: getattr(previous, name) for name in ("nodes", "engine_silence", "ids", "emptied")}
-            self.observed = replace(self.observed, **database_answer)
+        database_answer = {name: getattr(previous, name) for name in ("nodes", "engine_silence", "ids", "emptied")}
+        self.observed = replace(self.observed, **database_answer)
         return self.observed
 
     def refresh_pods(self) -> t.Mapping[str, Object]:
         """Read the cluster's pods again into C(observed), and return them by name."""
         items, self._pods_version = self.client.list("Pod", self.spec.namespace, labels=self.names.pod_selector)
         pods = {item["metadata"]["name"]: item for item in items if has_cluster_labels(item, self.names)}
-        if self.observed is not None:
-            self.observed = self.observed.with_replaced_objects(Pod=pods)
+        self.observed = self.observed.with_replaced_objects(Pod=pods)
         return pods
 
     def refresh_database_nodes(self) -> Observed:

@@ -16,7 +16,7 @@ from ..state.pods import find_database_container
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
-    from .fleet import WatchedCluster
+    from .watcher import WatchedCluster
 
 _ANSWER_TIMEOUT = 3.0  # seconds for an answer; short, because the page waits for all clusters
 

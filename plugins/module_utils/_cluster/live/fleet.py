@@ -7,21 +7,18 @@ from __future__ import annotations
 import threading
 import time
 import typing as t
-from types import MappingProxyType
 
 from ..._common.times import format_utc
 from ..page import health
 from ..page.document import render_document, render_main_element_content
 from ..page.language import Translator
-from .watcher import Watcher
+from .watcher import WatchedCluster, Watcher
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Sequence
 
     from ..._common.call import ModuleCall
     from ..page.model import ClusterData, PageData
-    from ..spec.names import Names
-    from ..state.series import SilenceLimits
     from .server import PageRequest
     from .watcher import OpenPage
 
@@ -30,18 +27,6 @@ _MAX_RENDER_AGE = 10.0  # seconds after which the page is rendered again without
 _FIRST_READ_SECONDS = 10.0  # for so many seconds, no cluster is read a second time before all were read once
 _MAX_BUSY_CLUSTERS = 8  # clusters that do heavy work at the same time; each waits for answers half of the time
 _PAUSE_PER_CLUSTER = 0.025  # seconds that each cluster adds to the pause between two reads, which is at least 1 second
-
-
-class WatchedCluster(t.NamedTuple):
-    """A cluster to watch.
-
-    `connection` is passed to Client. `limits` says for how long tables of time series may receive nothing.
-    """
-
-    host: str
-    names: Names
-    connection: Mapping[str, t.Any]
-    limits: SilenceLimits = MappingProxyType({})
 
 
 class Fleet:

@@ -8,10 +8,10 @@ This needs no login and costs a node a few milliseconds for each answer.
 from __future__ import annotations
 
 import http.client
-import ssl
 import time
 import typing as t
 
+from ..._common.unverified_tls import build_unverified_context
 from ..._kube.errors import KubeError
 from ..._kube.stream import build_buffered_reader
 from ..._sql.pods import DatabasePod, list_database_pods
@@ -96,8 +96,7 @@ class MetricsReader:
             from urllib3.util.ssltransport import SSLTransport
 
             # No certificate check is needed: the API server connects to the right pod, and no password is sent.
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+            context = build_unverified_context()
             stream = SSLTransport(stream, context, server_hostname="localhost")
             # SSLTransport.makefile() needs a real socket.
             stream.makefile = lambda *_mode, **_how: build_buffered_reader(stream)

@@ -12,7 +12,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from ..._common.times import format_utc
-from ..._engine.profiles import PROFILES
 from ..context.context import Context
 from ..page import report
 from ..page.operation_data import build_current_operation
@@ -101,8 +100,7 @@ def build_report_operation_and_statistics(
     )
     if snapshot.spec is None:
         return build_report({"exists": False}, {}), None, None
-    ctx = Context(client, snapshot.spec, PROFILES[snapshot.spec.engine], call)
-    ctx.observed = snapshot.build_observed_state()
+    ctx = Context(client, snapshot.spec, snapshot.build_observed_state(), call)
     engine = snapshot.engine or EngineAnswers()
     zones = zones_by_kube_node(snapshot.kube_nodes)
     figures = Figures(engine.series, snapshot.errors, snapshot.points[-1].errors if snapshot.points else None, limits)

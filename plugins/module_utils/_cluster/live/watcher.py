@@ -13,6 +13,7 @@ import threading
 import time
 import typing as t
 from dataclasses import replace
+from types import MappingProxyType
 
 from ..._common.call import ModuleCall
 from ..._common.errors import TaskError
@@ -36,8 +37,9 @@ from .polling import QuerySchedule
 
 if t.TYPE_CHECKING:
     from ..page.model import ClusterData
+    from ..spec.names import Names
     from ..spec.spec import Spec
-    from .fleet import Fleet, WatchedCluster
+    from ..state.series import SilenceLimits
 
 # What is open in a browser: nothing, the overview of all clusters, or this cluster.
 OpenPage = t.Literal["none", "all", "one"]
@@ -73,10 +75,35 @@ def _list_resource_versions(pods: t.Iterable[t.Any], journal: t.Any) -> list[str
     return sorted(str(item["metadata"].get("resourceVersion")) for item in (*pods, *filter(None, [journal])))
 
 
+class WatchedCluster(t.NamedTuple):
+    """A cluster to watch.
+
+    `connection` is passed to Client. `limits` says for how long tables of time series may receive nothing.
+    """
+
+    host: str
+    names: Names
+    connection: t.Mapping[str, t.Any]
+    limits: SilenceLimits = MappingProxyType({})
+
+
+class Pacer(t.Protocol):
+    """What a watcher needs to know of the fleet, to decide when it reads."""
+
+    turns: threading.Semaphore
+    pause: float
+
+    def is_waiting_for_first_reads(self) -> bool:
+        """Return whether other clusters should be read first."""
+
+    def find_page_open_in_browser(self, host: str) -> OpenPage:
+        """Return which page a browser shows."""
+
+
 class Watcher:
     """Reads one cluster again and again, and keeps its data for the page."""
 
-    def __init__(self, cluster: WatchedCluster, call: ModuleCall, fleet: Fleet) -> None:
+    def __init__(self, cluster: WatchedCluster, call: ModuleCall, fleet: Pacer) -> None:
         self._cluster, self.names, self._call, self._fleet = cluster, cluster.names, call, fleet
         self._client: Client | None = None
         self._has_stale_credentials = False  # whether the API server rejected the credentials
@@ -286,7 +313,7 @@ class Watcher:
         spec = snapshot.spec
         schedules = {name: QuerySchedule(*seconds) for name, seconds in _QUERY_INTERVALS.items()}
         changed_at = time.monotonic()
-        with contextlib.closing(Context(client, spec, PROFILES[spec.engine], self._call)) as ctx:
+        with contextlib.closing(Context(client, spec, snapshot.build_observed_state(), self._call)) as ctx:
             while not self._is_stopped.is_set() and self._snapshot.spec == spec and self._client is client:
                 if self.is_ready_to_show and self._fleet.is_waiting_for_first_reads():
                     self._is_stopped.wait(_SHORT_PAUSE)

@@ -8,8 +8,8 @@ import typing as t
 
 from ..._common.times import format_utc, to_unix_time
 from ..._common.wording import pluralize
-from ..plan.step_kinds import STEP_KINDS
 from .html import Html, tag
+from .step_words import STEP_WORDS
 from .words import LANGUAGES, WORDS
 
 if t.TYPE_CHECKING:
@@ -49,8 +49,7 @@ class Translator:
         """Return in words what a step does: `upgrade orders-2 (node 3)` for the id `upgrade/orders-2`."""
         kind, _slash, subject = step_id.partition("/")
         target = subject.replace("/", " ") + (f" ({self('node', id=node_id)})" if node_id else "")
-        step_kind = STEP_KINDS.get(kind)
-        words = (step_kind.english, step_kind.chinese)[self._column] if step_kind else f"{kind} {{on}}"
+        words = STEP_WORDS[kind][self._column] if kind in STEP_WORDS else f"{kind} {{on}}"
         return words.format(on=target).strip()
 
     def format_rounded_duration(self, seconds: float) -> str:

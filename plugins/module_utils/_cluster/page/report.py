@@ -9,6 +9,7 @@ from collections import defaultdict
 
 from ..._common.quantities import format_bytes
 from ..._common.times import to_unix_time
+from ..._common.types import Object
 from ..._kube.answers import get_last_event_time
 from ..run.condition import judge_cluster_health
 from ..run.status_lines import format_operation_change
@@ -26,7 +27,6 @@ if t.TYPE_CHECKING:
     from .model import Sentence
 
 Data = t.Mapping[str, t.Any]
-Object = dict[str, t.Any]
 ObjectsByKind = t.Mapping[str, t.Sequence[Object]]
 _SETTLING_SECONDS = 60  # seconds after an operation in which Kubernetes' warnings still count as its effects
 _MAX_EVENTS = 12

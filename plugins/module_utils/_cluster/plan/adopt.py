@@ -31,7 +31,7 @@ if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.adopt import ForeignCluster
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 OPERATION = "adopt"
 

@@ -18,8 +18,7 @@ from .step import ObjectStep, ScheduleStep, plan_deletions
 if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
-    from .step import Step
+    from .step import Changes, Step
 
 _KINDS = ("CronJob", "Secret", "ServiceAccount")  # in the order of their deletion
 

@@ -18,8 +18,7 @@ if t.TYPE_CHECKING:
     from ..._common.types import Object
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
-    from .step import Step
+    from .step import Changes, Step
 
 
 def refuse_missing_cert_manager(spec: Spec, observed: Observed) -> None:

@@ -24,7 +24,7 @@ if t.TYPE_CHECKING:
 
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 
 def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:

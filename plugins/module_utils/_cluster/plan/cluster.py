@@ -10,7 +10,6 @@ from dataclasses import replace
 from ..._common.errors import InputError, Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..._sql.objects.change import refuse_unconfirmed_deletion
-from ..spec.names import ordinal_in_name
 from ..state import volumes
 from ..state.journal import NODE_OPERATIONS
 from ..state.kube_nodes import zones_by_kube_node
@@ -32,11 +31,13 @@ from . import (
     single_replica,
 )
 from .deferred import list_deferred_steps
+from .headline import format_headline
+from .interrupted import find_interrupted_step_id, plan_interrupted_step
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
-from .step import Step, VolumeStep, rebuild_interrupted_step
-from .step_kinds import STEP_KINDS
+from .step import Step, VolumeStep
+from .step_kinds import Kind, Trait
 from .volumes import claims, identity, lost_volumes, make, missing_directories, placement, resize
 from .zone_forecast import foresee_zone_loss
 
@@ -47,8 +48,7 @@ if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.engine_health import EngineHealth
     from ..state.observed import Observed
-    from .plan import Changes
-    from .step import LoginStep
+    from .step import Changes, LoginStep
 
 
 def plan_cluster(
@@ -66,17 +66,6 @@ def plan_cluster(
 ) -> Plan:
     """Return the plan that leads from the observed state C(observed) to the requested state C(spec).
 
-    The plan has only the steps that are needed, always in this order:
-
-    1. Repair objects, certificates, claims and volumes, because pods may need them to start.
-    2. Complete the step in which an earlier run was interrupted.
-    3. Create volumes, tell pods their zones, and create the StatefulSet.
-    4. Initialise the cluster, once, and let the database replicate every range.
-    5. Switch between insecure and secure.
-    6. Enlarge claims, remove nodes, restart pods with a new image or new options, and add nodes.
-    7. Wait until every pod is ready, and complete what earlier runs left open.
-    8. Create users, databases and other SQL objects, and the Secrets of users. Then update the program of scheduled backups.
-
     Raise TaskError if a requested change is not possible or not allowed.
 
     Args:
@@ -91,57 +80,42 @@ def plan_cluster(
     changes: Changes = {}
     _refuse_impossible_changes(spec, observed)
     exposure.refuse_unenforced_sources(spec)
-    exists = observed.statefulset is not None
-    repairs = [
-        *resize.plan_claim_template(spec, observed, changes),
-        *scale.plan_recommissioning(spec, observed),
-        *objects.plan_objects(spec, observed, profile, changes),
-        *certificates.plan_certificates(spec, observed, changes),
-        *(claims.plan_replacement_of_deleted_claims(spec, observed) if exists else ()),
-        *lost_volumes.plan_recreation_of_deleted_volumes(spec, observed),
-    ]
+
+    repairs = _plan_repairs(spec, observed, profile, changes)
     switch = security.plan_security_switch(spec, observed, changes)
     repairs, after_switch = security.split_steps_before_and_after_switch(switch, repairs)
     new_volumes = make.plan_volumes_for_new_pods(spec, observed, kube_nodes, changes)
     volume_rows = placement.build_volume_table(spec, observed, new_volumes, zones_by_kube_node(kube_nodes))
-    interrupted_id = _find_interrupted_step_id(spec, observed)
-    later_steps = [
+    steps = [
         *new_volumes,
         *locality.plan_topology_configmap(spec, observed, volume_rows, kube_nodes, changes),
         *_plan_statefulset_creation(spec, observed, kube_nodes, changes),
-        *_plan_initialization(spec, observed, interrupted_id),
-        *(plan_range_split_setting(spec, observed, changes) if exists else ()),
+        *_plan_initialization(spec, observed),
+        *plan_range_split_setting(spec, observed, changes),
         *switch,
         *certificates.plan_application_user(spec, observed, changes),
         *after_switch,
     ]
     held_steps: list[Step] = []
-    if exists and not switch:
+    if observed.statefulset is None:  # for pods that the new StatefulSet adopts
+        steps += claims.plan_replacement_of_deleted_claims(spec, observed)
+    elif not switch:
         node_steps, held_steps = _plan_scaling_and_rollout(spec, observed, profile, can_expand_volumes, changes, health)
-        later_steps += node_steps
-    if exists:
-        repairs += _plan_resuming_interrupted_step(observed, interrupted_id, [*repairs, *later_steps])
-    else:  # for pods that the new StatefulSet adopts
-        later_steps += claims.plan_replacement_of_deleted_claims(spec, observed)
-    steps = [*repairs, *later_steps]
-    planned_kinds = {step.kind for step in steps}
-    steps = [step for step in steps if step.kind_properties.included_in not in planned_kinds]
-    if exists:
+        steps += node_steps
+    resumed = plan_interrupted_step(spec, observed, [*repairs, *steps])
+    steps = _omit_included_steps([*repairs, *resumed, *steps])
+    if observed.statefulset is not None:
         steps += _plan_final_wait_and_cleanup(spec, observed, steps, volumes_only)
         if observed.initialized and not held_steps:
             steps += rollout.plan_upgrade_finalization(spec, observed, profile, steps)
-    # A run that is not allowed to change these objects, such as a scale out, leaves them to a later run.
-    for change in sql_changes:
-        changes.update(change.diff)
-        steps.append(Step(f"sql/{change.id}", change.title, "reconfigure" if observed.initialized else "initialize"))
-    steps += login_steps
-    changes.update({f"Secret/{step.subject}": step.diff for step in login_steps if not observed.is_silent})
+    steps += _plan_sql_objects_and_logins(observed, sql_changes, login_steps, changes)
     steps += backup_schedule.plan_backup_program_update(spec, observed, program_version, steps)
     steps, paused_steps = _postpone_steps_if_paused(spec, observed, steps, changes)
+
     plan = Plan(
-        "",
-        tuple(steps),
-        (*paused_steps, *held_steps, *list_deferred_steps(spec)),
+        headline="",
+        steps=tuple(steps),
+        remaining=(*paused_steps, *held_steps, *list_deferred_steps(spec)),
         changes=changes,
         held=bool(held_steps) and not paused_steps,
         placement=tuple(volume_rows) if any(isinstance(step, VolumeStep) for step in new_volumes) else (),
@@ -149,20 +123,70 @@ def plan_cluster(
         kept=() if volumes_only else kept_options.find_options_kept_from_earlier_runs(spec, observed),
         paused=bool(paused_steps),
         zones="" if volumes_only else foresee_zone_loss(spec, observed, volume_rows, kube_nodes),
-        warnings=(
-            *cert_manager.warn_of_failed_renewals(observed),
-            *objects.warn_of_unreadable_app_secret(spec, observed),
-            *objects.warn_of_unusual_node_ports(spec, steps),
-            *objects.warn_of_open_http_port(spec, profile),
-            *exposure.warn_of_hidden_client_addresses(spec),
-            *backup_schedule.warn_of_expiring_token(spec, observed),
-            *machines.warn_of_too_few_kube_nodes(spec, observed, kube_nodes),
-            *(() if volumes_only else single_replica.warn_of_missing_backup_schedule(spec)),
-            *describe_pods_that_lost_their_data(observed).values(),
-        ),
+        warnings=tuple(_list_warnings(spec, observed, profile, steps, kube_nodes, volumes_only)),
     )
     plan = exclude_disallowed_steps(plan, spec)
-    warnings = (*plan.warnings, *scale.refuse_or_warn_of_unconfirmed_scale_in(spec, observed, plan.steps))
+    plan = _refuse_or_warn_of_risks(spec, observed, plan, switch, sql_changes)
+    return _add_last_waits_and_headline(spec, observed, plan, held_steps, volumes_only)
+
+
+def _plan_repairs(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:
+    """Return the steps for objects, certificates, claims and volumes. They come first: pods may need them to start."""
+    steps = [
+        *resize.plan_claim_template(spec, observed, changes),
+        *scale.plan_recommissioning(spec, observed),
+        *objects.plan_objects(spec, observed, profile, changes),
+        *certificates.plan_certificates(spec, observed, changes),
+    ]
+    if observed.statefulset is not None:
+        steps += claims.plan_replacement_of_deleted_claims(spec, observed)
+    return [*steps, *lost_volumes.plan_recreation_of_deleted_volumes(spec, observed)]
+
+
+def _omit_included_steps(steps: t.Sequence[Step]) -> list[Step]:
+    planned_kinds = {step.kind for step in steps}
+    return [step for step in steps if step.kind_properties.included_in not in planned_kinds]
+
+
+def _plan_sql_objects_and_logins(
+    observed: Observed, sql_changes: t.Sequence[Change], login_steps: t.Sequence[LoginStep], changes: Changes
+) -> list[Step]:
+    """Return steps that are not marked as requested, so that a run such as a scale out leaves them to a later one."""
+    for change in sql_changes:
+        changes.update(change.diff)
+    if not observed.is_silent:
+        changes.update({f"Secret/{step.subject}": step.diff for step in login_steps})
+    operation = "reconfigure" if observed.initialized else "initialize"
+    return [*(Step(f"sql/{change.id}", change.title, operation) for change in sql_changes), *login_steps]
+
+
+def _list_warnings(
+    spec: Spec,
+    observed: Observed,
+    profile: Profile,
+    steps: t.Sequence[Step],
+    kube_nodes: t.Sequence[Object] | None,
+    volumes_only: bool,
+) -> list[str]:
+    warnings = [
+        *cert_manager.warn_of_failed_renewals(observed),
+        *objects.warn_of_unreadable_app_secret(spec, observed),
+        *objects.warn_of_unusual_node_ports(spec, steps),
+        *objects.warn_of_open_http_port(spec, profile),
+        *exposure.warn_of_hidden_client_addresses(spec),
+        *backup_schedule.warn_of_expiring_token(spec, observed),
+        *machines.warn_of_too_few_kube_nodes(spec, observed, kube_nodes),
+    ]
+    if not volumes_only:
+        warnings += single_replica.warn_of_missing_backup_schedule(spec)
+    return [*warnings, *describe_pods_that_lost_their_data(observed).values()]
+
+
+def _refuse_or_warn_of_risks(
+    spec: Spec, observed: Observed, plan: Plan, switch: t.Sequence[Step], sql_changes: t.Sequence[Change]
+) -> Plan:
+    """Raise Refusal if an allowed step is unsafe or not confirmed. Return the plan with further warnings."""
+    warnings = scale.refuse_or_warn_of_unconfirmed_scale_in(spec, observed, plan.steps)
     allowed_ids = {step.id for step in plan.steps}
     allowed_changes = [change for change in sql_changes if f"sql/{change.id}" in allowed_ids]
     refuse_unconfirmed_deletion(allowed_changes, spec.confirm, spec.name)
@@ -171,13 +195,19 @@ def plan_cluster(
     exposure.refuse_unconfirmed_opening(spec, observed, (*plan.steps, *plan.remaining))
     single_replica.refuse_node_removal_or_unconfirmed_outage(spec, observed, plan.steps)
     claims.refuse_loss_of_terminating_volumes(observed, plan.steps)
+    return replace(plan, warnings=(*plan.warnings, *warnings))
+
+
+def _add_last_waits_and_headline(
+    spec: Spec, observed: Observed, plan: Plan, held_steps: t.Sequence[Step], volumes_only: bool
+) -> Plan:
     steps = [*plan.steps]
     # The step that waits for pods may be missing now, because its operation is not allowed in this run.
-    if not paused_steps and not observed.paused_by and not volumes_only:
+    if not plan.paused and not observed.paused_by and not volumes_only:
         steps += _plan_wait_for_pods(observed, steps)
     steps += objects.plan_wait_for_node_port(observed, steps)
-    headline = _format_headline(spec, observed, steps, held_steps if plan.held else ())
-    return replace(plan, headline=headline, steps=tuple(steps), warnings=warnings)
+    headline = format_headline(spec, observed, steps, held_steps if plan.held else ())
+    return replace(plan, headline=headline, steps=tuple(steps))
 
 
 def _plan_statefulset_creation(
@@ -200,13 +230,14 @@ def _plan_statefulset_creation(
     return [Step(f"create/StatefulSet/{spec.name}", title, "create", requested=True)]
 
 
-def _plan_initialization(spec: Spec, observed: Observed, interrupted_id: str) -> list[Step]:
+def _plan_initialization(spec: Spec, observed: Observed) -> list[Step]:
     """Return the step that initialises the cluster, or that records an earlier initialisation in the journal.
 
-    If neither is needed, return a step that waits for the pods of a new StatefulSet. C(interrupted_id) is the id of the
-    step in which an earlier run was interrupted.
+    If neither is needed, return a step that waits for the pods of a new StatefulSet.
     """
-    if (not observed.initialized and not spec.single_node) or interrupted_id == "initialize":
+    if (not observed.initialized and not spec.single_node) or find_interrupted_step_id(
+        spec, observed
+    ) == Kind.INITIALIZE:
         return [Step("initialize", f"once, at {observed.names.pod_name(0)}", "initialize")]
     if not observed.journal.initialized:
         existing, single = "a cluster that was initialised before", "the single node, which needs no init"
@@ -234,17 +265,9 @@ def _plan_scaling_and_rollout(
     ]
     restarts, held_steps = plan_rollout(spec, observed, profile, changes, health) if observed.initialized else ([], [])
     scale_outs = scale.plan_scale_out(spec, observed, changes)
-    return ([*steps, *restarts], [*held_steps, *scale_outs]) if held_steps else ([*steps, *restarts, *scale_outs], [])
-
-
-def _plan_resuming_interrupted_step(observed: Observed, interrupted_id: str, steps: t.Sequence[Step]) -> list[Step]:
-    """Return the step with the id C(interrupted_id), which an earlier run did not complete, unless it is planned anyway."""
-    if not interrupted_id or interrupted_id in [step.id for step in steps]:
-        return []
-    kind, _slash, subject = interrupted_id.partition("/")
-    operation = observed.journal.operation.name or kind
-    pod = "" if STEP_KINDS[kind].resumes == "cluster" else subject
-    return [rebuild_interrupted_step(interrupted_id, "was interrupted, and is completed now", operation, pod)]
+    if held_steps:
+        return [*steps, *restarts], [*held_steps, *scale_outs]
+    return [*steps, *restarts, *scale_outs], []
 
 
 def _plan_final_wait_and_cleanup(
@@ -285,7 +308,7 @@ def _postpone_steps_if_paused(
             return [], steps
         changes[key] = (None, "paused")
         return [Step("pause", "later runs change nothing")], steps
-    if observed.paused_by and desired is None and any(step.kind_properties.writes for step in steps):
+    if observed.paused_by and desired is None and any(not step.has(Trait.ONLY_WAITS) for step in steps):
         if any(step.requested for step in steps):
             first_step, more = steps[0].id, f" and {len(steps) - 1} more steps" if steps[1:] else ""
             explanation = f"{spec.name} is paused ({observed.paused_by}), but this run would do {first_step}{more}"
@@ -317,39 +340,13 @@ def _refuse_during_replacement_or_maintenance(observed: Observed) -> None:
         )
 
 
-def _find_interrupted_step_id(spec: Spec, observed: Observed) -> str:
-    """Return the id of the step in which the last run was interrupted, if it still has to be completed; otherwise "".
-
-    The step may have had its effect already, such as a new pod, but no run has waited until the pod was ready.
-    """
-    step = observed.journal.operation.step
-    kind, _slash, subject = step.partition("/")
-    ordinal, kind_of_step = ordinal_in_name(subject), STEP_KINDS.get(kind)
-    if kind_of_step is None:  # another release of the collection may have other kinds of steps
-        return ""
-    if kind_of_step.resumes == "cluster":
-        created = f"StatefulSet/{spec.name}" if observed.statefulset is not None else ""
-        return step if subject in ("", spec.name, created) else ""
-    if ordinal is None:
-        return ""
-    # No pod becomes ready before the initialisation, so the step would never end.
-    if kind_of_step.resumes == "stays" and not observed.initialized:
-        return ""
-    still_needed = {
-        "stays": ordinal < min(spec.replicas, observed.replicas),
-        "gone": ordinal >= observed.replicas,
-        "template": ordinal < spec.replicas and observed.journal.operation.image == spec.image,
-    }
-    return step if still_needed.get(kind_of_step.resumes) else ""
-
-
 def _plan_wait_for_pods(observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
     """Return a step that waits for pods that are down, unless another step waits for them."""
-    waits = any(step.kind_properties.waits for step in steps)
+    waits = any(step.has(Trait.WAITS) for step in steps)
     if observed.statefulset is None or not observed.initialized or are_all_pods_serving(observed):
         return []
     # A scale out also waits for every pod, but only after it has begun. So refuse it here.
-    if not waits or any(step.kind_properties.adds_node for step in steps):
+    if not waits or any(step.has(Trait.ADDS_NODE) for step in steps):
         _refuse_during_replacement_or_maintenance(observed)
     return [] if waits else [Step("settle", "wait until every pod is ready and live")]
 
@@ -382,32 +379,3 @@ def _refuse_impossible_changes(spec: Spec, observed: Observed) -> None:
     if spec.single_node and spec.replicas != 1:
         problem = f"{spec.replicas} is not possible: a cluster that was created with a single node keeps one node"
         raise InputError("replicas", f"{problem}; allowed is 1")
-
-
-def _format_headline(spec: Spec, observed: Observed, steps: t.Sequence[Step], held_steps: t.Sequence[Step]) -> str:
-    """Return a summary of the plan in one line. C(held_steps) has the steps that C(pause_after) leaves for a later run."""
-    held_pods = pluralize(len(held_steps), "pod")
-    if not steps:
-        return f"{spec.name}: " + (f"stopped, {held_pods} left" if held_steps else "nothing to do")
-    if observed.statefulset is None:
-        existing_pods, new_pods = len(observed.pods), spec.replicas - len(observed.pods)
-        parts = [f"take over {pluralize(existing_pods, 'pod')}"] if existing_pods else []
-        parts += [f"create {pluralize(new_pods, 'node')} of {spec.image} in {spec.namespace}"] if new_pods else []
-        return f"{spec.name}: {', '.join(parts)}"
-    parts = list(dict.fromkeys(_describe_step_for_headline(step, spec, observed) for step in steps))
-    held_suffix = f", then stops with {held_pods} left" if held_steps else ""
-    return f"{spec.name}: {', '.join(parts)}, {pluralize(len(steps), 'step')}{held_suffix}"
-
-
-def _describe_step_for_headline(step: Step, spec: Spec, observed: Observed) -> str:
-    if step.kind_properties.keeps_node:
-        return f"{step.pod} stays"
-    if step.operation == "upgrade":
-        is_new_image = observed.image != spec.image
-        return f"upgrade {observed.image} → {spec.image}" if is_new_image else f"upgrade to {spec.image}"
-    size = f"{observed.replicas}→{spec.replicas}"
-    if step.operation == "scale_in":
-        return f"scale in {size}" if observed.replicas > spec.replicas else "complete a scale in"
-    if step.operation == "scale_out":
-        return f"scale out {size}" if observed.replicas < spec.replicas else "complete a scale out"
-    return step.operation or step.id

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from ..state.streams import can_streams_start
 from .step import Step
+from .step_kinds import Trait
 
 if t.TYPE_CHECKING:
     from ..state.observed import Observed
@@ -29,12 +30,12 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
             Step("relax", ", ".join(f"{name} is {old} again" for name, old in observed.journal.hardened.items()))
         )
     names = ", ".join(sorted({*observed.journal.streams, *(stream.name for stream in streams or ())}))
-    stops_streams = any(step.kind_properties.stops_streams for step in plan.steps)
+    stops_streams = any(step.has(Trait.STOPS_STREAMS) for step in plan.steps)
     if names and stops_streams:
         steps.append(Step("streams", f"{names}: stopped while nodes change, then started again on all nodes"))
     elif names and (plan.steps or can_streams_start(observed)):
         steps.append(Step("streams", f"{names}: started again on all nodes"))
-    elif streams is None and any(step.kind_properties.stops_all_pods for step in plan.steps):
+    elif streams is None and any(step.has(Trait.STOPS_ALL_PODS) for step in plan.steps):
         steps.append(Step("streams", "started again on all nodes, if there are any"))
     if not steps:
         return plan

@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
     from ..._common.types import Object
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 
 class Place(t.NamedTuple):

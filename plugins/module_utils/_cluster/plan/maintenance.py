@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
     from ..._common.types import Object
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 OPERATION = "maintain_node"
 STORE_DEAD_SETTING = "server.time_until_store_dead"

@@ -14,8 +14,7 @@ from .step import plan_deletions
 if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
-    from .step import Step
+    from .step import Changes, Step
 
 
 def refuse_missing_prometheus_operator(spec: Spec, observed: Observed) -> None:

@@ -29,7 +29,7 @@ if t.TYPE_CHECKING:
     from ..._engine.profiles import Profile
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 
 def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:

@@ -12,15 +12,14 @@ from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
 from . import kept_options
 from .step import VolumeStep
+from .step_kinds import Trait
 
 if t.TYPE_CHECKING:
     from ..gates.gate import Gate
     from ..spec.spec import Spec
     from ..state.lost_node import Replacement
-    from .step import Step
+    from .step import Changes, Step
 
-# Object and field: (value before, value after). All planning functions add to it.
-Changes = dict[str, tuple[t.Any, t.Any]]
 Rows = tuple[t.Mapping[str, t.Any], ...]  # of a table: each has the values by column
 
 # A command, not an option to set: in an inventory it would end every later pause as well.
@@ -52,7 +51,7 @@ class Plan:
     @property
     def has_writing_steps(self) -> bool:
         """Whether the plan changes anything. Steps that only wait do not."""
-        return any(step.kind_properties.writes for step in self.steps)
+        return any(not step.has(Trait.ONLY_WAITS) for step in self.steps)
 
     def to_module_result(self) -> dict[str, t.Any]:
         return {
@@ -129,7 +128,7 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
     for step in plan.steps:
         # An example is the end of an interrupted scale in: without it, the new pod would use the old node's data.
         prerequisite = next((item for item in disallowed_steps if item.pod and item.pod == step.pod), None)
-        if step.kind_properties.adds_node and step not in disallowed_steps and prerequisite:
+        if step.has(Trait.ADDS_NODE) and step not in disallowed_steps and prerequisite:
             raise _build_prerequisite_refusal(spec, step, prerequisite, node=step.pod)
     # All steps after the initialisation need it. Other steps do not depend on each other.
     initialization = next((step for step in disallowed_steps if step.id == "initialize"), None)

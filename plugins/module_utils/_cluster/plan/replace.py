@@ -40,7 +40,7 @@ if t.TYPE_CHECKING:
     from ..state.engine_health import EngineHealth
     from ..state.lost_node import PodDiagnosis, Replacement
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 OPERATION = "replace_node"
 

@@ -12,6 +12,7 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ..state import ranges
+from .step_kinds import Trait
 
 if t.TYPE_CHECKING:
     from ..spec.spec import Spec
@@ -138,7 +139,7 @@ def group_restart_steps_into_batches(
 
     Pods that are down restart first and all together, because others can only restart once these are back.
     """
-    revert_steps = [step for step in steps if not step.kind_properties.restarts_pods]
+    revert_steps = [step for step in steps if not step.has(Trait.RESTARTS_PODS)]
     down_steps = [step for step in steps if step not in revert_steps and observed.is_certainly_down(step.pod)]
     step_by_node = {
         node.id: step

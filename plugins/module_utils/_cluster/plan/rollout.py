@@ -25,7 +25,7 @@ if t.TYPE_CHECKING:
     from ..state.engine_health import EngineHealth
     from ..state.journal import Journal
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")

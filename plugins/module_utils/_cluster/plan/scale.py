@@ -15,6 +15,7 @@ from ..state.observed import ordinals_to_add
 from ..state.store_identity import identity_from_annotations
 from .machines import may_get_more_machines
 from .step import NodeStep, ScaleOutStep, Step
+from .step_kinds import Trait
 from .volumes import old_stores
 
 if t.TYPE_CHECKING:
@@ -22,7 +23,7 @@ if t.TYPE_CHECKING:
     from ..._engine.parse import NodeRow
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 
 def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -> None:
@@ -132,7 +133,7 @@ def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps
     Raise Refusal if the confirmation is wrong. If it is missing, return a warning, or raise Refusal with option
     C(strict). From 2.0.0 on, it must never be missing. Nodes that are already leaving need no confirmation.
     """
-    leaving = {step.pod for step in steps if step.kind_properties.removes_node}
+    leaving = {step.pod for step in steps if step.has(Trait.REMOVES_NODE)}
     pods = [pod for pod in observed.expected_pods() if pod in leaving and pod not in observed.journal.leaving_pods]
     count = len(pods)
     if not pods or spec.confirm in (str(count), spec.name):

@@ -13,12 +13,13 @@ from ..._common.errors import Refusal
 from ..._common.wording import user_option_name
 from . import rollout, single_replica
 from .step import RestartStep, Step
+from .step_kinds import Trait
 from .volumes import resize
 
 if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 # Objects that other programs use to connect. They change after the database nodes.
 _KINDS_AFTER_SWITCH = ("Secret", "NetworkPolicy", "PodMonitor")
@@ -67,7 +68,11 @@ def refuse_unsafe_security_switch(
     other_changes = [
         *rollout.changed_template_options(spec, observed),
         *(option for option, changed in has_changed.items() if changed),
-        *(step.id for step in steps if step not in switch_steps and (step.is_disruptive or step.kind_properties.waits)),
+        *(
+            step.id
+            for step in steps
+            if step not in switch_steps and (step.has(Trait.DISRUPTIVE) or step.has(Trait.WAITS))
+        ),
     ]
     if other_changes:
         raise Refusal(

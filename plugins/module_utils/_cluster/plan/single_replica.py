@@ -15,6 +15,7 @@ from ..._common.errors import Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..state.releases import is_upgrade_stuck
 from .step import RestartStep
+from .step_kinds import Trait
 
 if t.TYPE_CHECKING:
     from ..spec.spec import Spec
@@ -61,10 +62,10 @@ def refuse_node_removal_or_unconfirmed_outage(spec: Spec, observed: Observed, st
     """Raise Refusal if a cluster with a single copy of its data would lose a node, or stop without a confirmation."""
     if not observed.keeps_single_copy:
         return
-    forbidden_step = next((step for step in steps if step.kind_properties.without_copies == "loss"), None)
+    forbidden_step = next((step for step in steps if step.has(Trait.NEEDS_COPIES)), None)
     if forbidden_step is not None:
         raise build_node_removal_refusal(observed, forbidden_step.id)
-    outage_steps = [step for step in steps if step.kind_properties.without_copies == "outage"]
+    outage_steps = [step for step in steps if step.has(Trait.OUTAGE_WITHOUT_COPIES)]
     is_confirmed = spec.confirm == spec.name or is_full_restart_interrupted(observed)
     if not outage_steps or is_confirmed or not any(map(observed.is_serving, observed.pods)):
         return

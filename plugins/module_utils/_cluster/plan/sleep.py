@@ -23,7 +23,7 @@ if t.TYPE_CHECKING:
     from ..._engine.profiles import Profile
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 
 def plan_cluster_stop(spec: Spec, observed: Observed) -> Plan:

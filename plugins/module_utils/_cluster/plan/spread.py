@@ -12,7 +12,7 @@ from .step import Step
 if t.TYPE_CHECKING:
     from ..spec.spec import Spec
     from ..state.observed import Observed
-    from .plan import Changes
+    from .step import Changes
 
 
 def plan_range_split_setting(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
@@ -21,7 +21,9 @@ def plan_range_split_setting(spec: Spec, observed: Observed, changes: Changes) -
     New clusters get this setting when they are initialised. If somebody changes it later, their value stays, and
     C(state/stuck_ranges) reports the ranges that it blocks.
     """
-    is_needed = spec.is_replicated and SPLIT_INTERVAL not in observed.journal.settings
+    is_needed = (
+        observed.statefulset is not None and spec.is_replicated and SPLIT_INTERVAL not in observed.journal.settings
+    )
     if not is_needed or not observed.journal.initialized or observed.nodes is None:
         return []
     changes[f"setting/{SPLIT_INTERVAL}"] = (None, SPLITS_ALL)

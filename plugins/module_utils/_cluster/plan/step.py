@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines the steps of a plan. They are data: C(step_kinds.py) says what each kind does. Pure. PRIVATE to the collection.
+"""Defines the steps of a plan. They are data: C(step_kinds.py) says what each kind means. Pure. PRIVATE to the collection.
 
 A step's id is C(KIND/SUBJECT), such as C(scale_out/kw-3), and stays the same in every run. If a run is interrupted, the next
 one looks at the cluster, plans again, and so finds the steps that are left.
@@ -12,14 +12,15 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ..spec.names import ordinal_in_name
-from .step_kinds import STEP_KINDS, kind_of_step
+from .step_kinds import STEP_KINDS, Kind, StepKind, Trait, kind_of_step
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
     from ..._engine.profiles import RequiredSetting
     from ..state.lost_node import PodDiagnosis, Replacement
-    from .plan import Changes
-    from .step_kinds import StepKind
+
+# Object and field: (value before, value after). All planning functions add to it.
+Changes = dict[str, tuple[t.Any, t.Any]]
 
 
 @dataclass(frozen=True)
@@ -35,8 +36,8 @@ class Step:
     local: bool = field(default=False, kw_only=True)  # whether it touches a local volume
 
     @property
-    def kind(self) -> str:
-        return kind_of_step(self.id)
+    def kind(self) -> Kind:
+        return Kind(kind_of_step(self.id))
 
     @property
     def subject(self) -> str:
@@ -55,9 +56,8 @@ class Step:
     def kind_properties(self) -> StepKind:
         return STEP_KINDS[self.kind]
 
-    @property
-    def is_disruptive(self) -> bool:
-        return self.kind_properties.disruptive
+    def has(self, trait: Trait) -> bool:
+        return trait in self.kind_properties.traits
 
     def creates_object(self, object_kind: str) -> bool:
         """Return whether the step creates an object of this kind, such as C(StatefulSet)."""
@@ -255,10 +255,10 @@ class MaintenanceStep(Step):
 
 # Classes of steps that the journal can show as interrupted, by kind. All others are of class Step.
 _CLASS_BY_KIND: t.Mapping[str, type[Step]] = {
-    "scale_out": ScaleOutStep,
-    "upgrade": RestartStep,
-    "reconfigure": RestartStep,
-    "revert": RestartStep,
+    Kind.SCALE_OUT: ScaleOutStep,
+    Kind.UPGRADE: RestartStep,
+    Kind.RECONFIGURE: RestartStep,
+    Kind.REVERT: RestartStep,
 }
 
 

@@ -1,20 +1,17 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines each kind of step: its words, its parts with their gates, its rights, and how it resumes. Pure. PRIVATE to the collection.
+"""What each kind of step means for a plan: its traits, its rights, and how it resumes. Pure.
 
-The kind is the part of a step's id before the slash. Plans read this table and must stay pure, so it does not import
-the functions that do the parts. The run passes them in as C(do): C(do.scale.add_pod) is in C(steps/scale.py).
+To see what a kind does, and behind which gates, find the use of its `Kind` in the package `steps`.
 """
 
 from __future__ import annotations
 
 import typing as t
 from dataclasses import dataclass
+from enum import Enum, auto
 
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..gates.gate import Gate
-    from ..steps.actions import StepFiles
+from ..._common.types import StrEnum
 
 Permission = tuple[str, str, str, bool]  # verb, resource, API group, whether namespaced
 
@@ -64,333 +61,357 @@ _REMOVE = (
 )
 
 
-@dataclass(frozen=True)
-class Part:
-    """A part of a step, and the gates that the run checks immediately before it."""
+class Kind(StrEnum):
+    """The part of a step's id before the slash."""
 
-    run: t.Callable[[Context, t.Any], None]
-    # Evaluates the gates. It returns [] if the part can do no harm, for example because the pod is down anyway.
-    gates: t.Callable[[Context, t.Any], list[Gate]] | None = None
-    changes_cluster: bool = True  # False for a part that only waits
+    CREATE = "create"
+    REPAIR = "repair"
+    DELETE = "delete"
+    SETTLE = "settle"
+    ANSWER = "answer"
+    CLOSE = "close"
+    PAUSE = "pause"
+    RESUME = "resume"
+    STOP = "stop"
+    START = "start"
+    AMEND = "amend"
+    CERTIFICATES = "certificates"
+    ISSUANCE = "issuance"
+    ACCOUNT = "account"
+    SECURITY = "security"
+    SQL = "sql"
+    LOGIN = "login"
+    STREAMS = "streams"
+    RELAX = "relax"
+    SCHEDULE = "schedule"
+    VOLUME = "volume"
+    REUSE = "reuse"
+    FREE = "free"
+    DROP = "drop"
+    RECLAIM = "reclaim"
+    RECOVER = "recover"
+    RECORD = "record"
+    TEMPLATE = "template"
+    EXPAND = "expand"
+    REBIND = "rebind"
+    RENEW = "renew"
+    INITIALIZE = "initialize"
+    REMEMBER = "remember"
+    SPREAD = "spread"
+    SCALE_OUT = "scale_out"
+    SCALE_IN = "scale_in"
+    DECOMMISSION = "decommission"
+    RECOMMISSION = "recommission"
+    PREPULL = "prepull"
+    SETTING = "setting"
+    PRESERVE = "preserve"
+    UPGRADE = "upgrade"
+    RECONFIGURE = "reconfigure"
+    REVERT = "revert"
+    FULL_STOP = "full_stop"
+    FINALIZE = "finalize"
+    RELEASE = "release"
+    DECOMMISSION_LOST = "decommission_lost"
+    RELEASE_VOLUME = "release_volume"
+    CLEAN_DIRECTORY = "clean_directory"
+    JOIN = "join"
+    DRAINED = "drained"
+    EXTEND = "extend"
+    CORDON = "cordon"
+    EVICT = "evict"
+    KEPT = "kept"
+    UNCORDON = "uncordon"
+    RETURN = "return"
+    RESTORE = "restore"
+    WHOLE = "whole"
+    LABEL = "label"
+    ADOPT = "adopt"
+    REMOVE = "remove"
 
 
-@dataclass(frozen=True)
+class Trait(Enum):
+    """Something that plans and runs have to know about a step."""
+
+    ALL_AT_ONCE = auto()  # successive steps of this kind are done together; the parts get the list of them
+    DISRUPTIVE = auto()  # interrupts a node or cannot be undone, so gates are checked before it
+    HARMLESS = auto()  # changes nothing that the gates of a later step check
+    REFRESHES_STATE = auto()  # the run reads the state of the cluster again after it
+    WAITS = auto()  # ends when every pod is ready and its database node is live
+    RESTARTS_PODS = auto()  # restarts pods with a new image or new options, which a rollback can undo
+    STARTS_PODS = auto()  # starts a pod from the template, whose release must suit the other pods and the data
+    STOPS_ALL_PODS = auto()  # starts them again only when all have stopped
+    STOPS_STREAMS = auto()  # its last part changes the nodes that run, so streams stop before that part
+    VOLUMES = auto()  # also needed if only volumes are to be created
+    ADDS_NODE = auto()  # adds a pod with a new database node
+    WAKES_PODS = auto()  # lets the missing pods of a stopped cluster start
+    REMOVES_NODE = auto()  # moves the data of a node away, and removes its pod
+    KEEPS_NODE = auto()  # cancels the decommissioning of a node
+    DISCARDS_VOLUME = auto()  # gives an existing pod a new, empty volume
+    REPLACES_CLAIM = auto()  # gives the pod's volume another claim
+    ENLARGES_CLAIMS = auto()  # gives claims the size of option C(storage_size)
+    UNBLOCKS_RANGES = auto()  # corrects what may prevent ranges from moving
+    CHANGES_PLAN = auto()  # only its result shows which steps have to follow
+    ONLY_RECORDS = auto()  # only ends an earlier operation in the journal
+    ONLY_WAITS = auto()  # changes nothing
+    NEEDS_COPIES = auto()  # would lose data in a cluster that keeps one copy, so it is refused there
+    OUTAGE_WITHOUT_COPIES = auto()  # lets queries hang in such a cluster, so the user has to confirm it
+
+
+class Resume(Enum):
+    """When a later run has to complete an interrupted step."""
+
+    WHILE_POD_STAYS = auto()  # while the StatefulSet has the pod
+    ONCE_POD_IS_GONE = auto()
+    WITH_SAME_IMAGE = auto()  # while the same image is wanted
+    FOR_CLUSTER = auto()  # if it is about the whole cluster and not about a pod
+
+
+@dataclass(frozen=True, kw_only=True)
 class StepKind:
     """Everything that the steps of one kind share."""
 
-    name: str
-    english: str  # what it does, for the status page; {on} is the step's subject, usually a pod
-    chinese: str
-    parts: t.Callable[[type[StepFiles]], list[Part]]  # what it does, in order
-    permissions: tuple[Permission, ...] = ()  # permissions that it needs in addition to those of every run
-    all_at_once: bool = False  # successive steps of this kind are done together; the parts get the list of them
-    disruptive: bool = False  # interrupts a node or cannot be undone, so gates are checked before it
-    harmless: bool = False  # changes nothing that the gates of a later step check
-    refreshes_state: bool = False  # the run reads the state of the cluster again after it
-    waits: bool = False  # ends when every pod is ready and its database node is live
-    writes: bool = True  # changes something; False for steps that only wait
-    restarts_pods: bool = False  # restarts pods with a new image or new options, which a rollback can undo
-    starts_pods: bool = False  # starts a pod from the template, whose release must suit the other pods and the data
-    stops_all_pods: bool = False  # starts them again only when all have stopped
-    stops_streams: bool = False  # its last part changes the nodes that run, so streams stop before that part
-    volumes: bool = False  # also needed if only volumes are to be created
-    adds_node: bool = False  # adds a pod with a new database node
-    wakes_pods: bool = False  # lets the missing pods of a stopped cluster start
-    removes_node: bool = False  # moves the data of a node away, and removes its pod
-    keeps_node: bool = False  # cancels the decommissioning of a node
-    discards_volume: bool = False  # gives an existing pod a new, empty volume
-    replaces_claim: bool = False  # gives the pod's volume another claim
-    enlarges_claims: bool = False  # gives claims the size of option C(storage_size)
-    unblocks_ranges: bool = False  # corrects what may prevent ranges from moving
-    changes_plan: bool = False  # only its result shows which steps have to follow
-    only_records: bool = False  # only ends an earlier operation in the journal
-    included_in: str = ""  # the kind of step that does the same among other things, so that one is enough
-    # What it means for a cluster that keeps one copy of its data. C(loss): data would be lost, so it is refused. C(outage): queries
-    # hang meanwhile, so the user has to confirm it. "": neither.
-    without_copies: str = ""
-    # For steps about one object, whose subject is its kind and name: the verb of the right that the step needs.
-    object_verb: str = ""
-    # Whether a later run has to complete it after an interruption. C(stays): yes, while the StatefulSet has the pod.
-    # C(gone): yes, once the StatefulSet no longer has it. C(template): yes, while the same image is wanted. C(cluster): yes, if it is
-    # about the whole cluster and not about a pod. "": no.
-    resumes: str = ""
-    corrected_drift: str = ""  # the kind of drift that it corrects; "" for none
+    traits: t.AbstractSet[Trait] = frozenset()
+    permissions: tuple[Permission, ...] = ()  # in addition to those of every run
+    object_verb: str = ""  # for a step whose subject is an object's kind and name: the verb of the right that it needs
+    included_in: Kind | None = None  # a step that does the same among other things, so that one is enough
+    resumes: Resume | None = None
+    corrected_drift: str = ""  # the row of playbook drift that it corrects
 
 
-_KINDS = (
+# The keys are also looked up with texts from journals, in which another release may have written other kinds.
+STEP_KINDS: t.Mapping[str, StepKind] = {
     # Objects, and steps that wait, or end or pause the work.
-    StepKind(
-        "create", "create {on}", "创建 {on}",
-        lambda do: [Part(do.objects.create_object)], harmless=True, object_verb="patch", resumes="cluster"),
-    StepKind(
-        "repair", "correct {on}", "更正 {on}",
-        lambda do: [Part(do.objects.repair_object)], harmless=True, object_verb="patch"),
-    StepKind(
-        "delete", "delete {on}", "删除 {on}",
-        lambda do: [Part(do.objects.delete_object)], harmless=True, object_verb="delete"),
-    StepKind(
-        "settle", "wait until every pod is ready and every node live", "等待所有 Pod 就绪、所有节点在线",
-        lambda do: [Part(do.health.wait_until_pods_serve)], (_EXEC,), waits=True, writes=False),
-    StepKind(
-        "answer", "wait until the HTTP port answers", "等待 HTTP 端口有响应",
-        lambda do: [Part(do.node_port.wait_until_node_port_answers)], writes=False),
-    StepKind(
-        "close", "note that an earlier run is complete", "记下之前的运行已经完成",
-        lambda do: [Part(do.close.close_operation_left_open_in_journal)], only_records=True),
-    StepKind(
-        "pause", "freeze changes", "冻结变更",
-        lambda do: [Part(do.objects.set_or_remove_pause_annotation)], (_PATCH_SET,)),
-    StepKind(
-        "resume", "allow changes again", "解除变更冻结",
-        lambda do: [Part(do.objects.set_or_remove_pause_annotation)], (_PATCH_SET,), harmless=True),
-    StepKind(
-        "stop", "end all pods, and keep their data", "停止所有 Pod，保留数据",
-        lambda do: [Part(do.sleep.stop_cluster, gates=do.sleep.gates_before_stop)],
-        (_EXEC, _PATCH_SET, _DELETE_POD), disruptive=True, stops_streams=True),
-    StepKind(
-        "start", "bring back all pods with their data", "启动所有 Pod，数据不变",
-        lambda do: [Part(do.sleep.start_cluster, gates=do.sleep.gates_before_start)],
-        (_EXEC, _PATCH_SET), refreshes_state=True, waits=True, wakes_pods=True),
-    StepKind(
-        "amend", "give the stopped cluster new options for its pods", "为已停止的集群写入新的 Pod 选项",
-        lambda do: [Part(do.sleep.write_template, gates=do.restart_gates.check_no_unrequested_template_changes)],
-        (_PATCH_SET,), corrected_drift="template"),
+    Kind.CREATE: StepKind(traits={Trait.HARMLESS}, object_verb="patch", resumes=Resume.FOR_CLUSTER),
+    Kind.REPAIR: StepKind(traits={Trait.HARMLESS}, object_verb="patch"),
+    Kind.DELETE: StepKind(traits={Trait.HARMLESS}, object_verb="delete"),
+    Kind.SETTLE: StepKind(traits={Trait.WAITS, Trait.ONLY_WAITS}, permissions=(_EXEC,)),
+    Kind.ANSWER: StepKind(traits={Trait.ONLY_WAITS}),
+    Kind.CLOSE: StepKind(traits={Trait.ONLY_RECORDS}),
+    Kind.PAUSE: StepKind(permissions=(_PATCH_SET,)),
+    Kind.RESUME: StepKind(traits={Trait.HARMLESS}, permissions=(_PATCH_SET,)),
+    Kind.STOP: StepKind(traits={Trait.DISRUPTIVE, Trait.STOPS_STREAMS}, permissions=(_EXEC, _PATCH_SET, _DELETE_POD)),
+    Kind.START: StepKind(
+        traits={Trait.REFRESHES_STATE, Trait.WAITS, Trait.WAKES_PODS}, permissions=(_EXEC, _PATCH_SET)
+    ),
+    Kind.AMEND: StepKind(permissions=(_PATCH_SET,), corrected_drift="template"),
     # Certificates, and the secrets that go with them.
-    StepKind(
-        "certificates", "certificates: {on}", "证书：{on}",
-        lambda do: [Part(do.certificates.apply_certificate_phase)],
-        (_EXEC, _FORWARD, *_SECRETS, _PATCH_POD), harmless=True, corrected_drift="certificates"),
-    StepKind(
-        "issuance", "take the new certificates of cert-manager", "启用 cert-manager 签发的新证书",
-        lambda do: [Part(do.cert_manager.wait_for_certificates, changes_cluster=False)],
-        _SECRETS, harmless=True, refreshes_state=True, changes_plan=True, corrected_drift="certificates"),
-    StepKind(
-        "account", "set up the user of applications", "配置应用用户",
-        lambda do: [Part(do.certificates.create_app_user)],
-        (_FORWARD, *_SECRETS), harmless=True, corrected_drift="account"),
-    StepKind(
-        "security", "switch TLS and passwords, with a full stop", "停机切换 TLS 和密码",
-        lambda do: [Part(do.security.restart_all_pods_or_roll_back, gates=do.security.gates_before_security_change)],
-        (*_RESTART, *_SWITCH_SECURITY), disruptive=True, refreshes_state=True, waits=True, stops_streams=True,
-        corrected_drift="security"),
+    Kind.CERTIFICATES: StepKind(
+        traits={Trait.HARMLESS}, permissions=(_EXEC, _FORWARD, *_SECRETS, _PATCH_POD), corrected_drift="certificates"
+    ),
+    Kind.ISSUANCE: StepKind(
+        traits={Trait.HARMLESS, Trait.REFRESHES_STATE, Trait.CHANGES_PLAN},
+        permissions=_SECRETS,
+        corrected_drift="certificates",
+    ),
+    Kind.ACCOUNT: StepKind(traits={Trait.HARMLESS}, permissions=(_FORWARD, *_SECRETS), corrected_drift="account"),
+    Kind.SECURITY: StepKind(
+        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_STREAMS},
+        permissions=(*_RESTART, *_SWITCH_SECURITY),
+        corrected_drift="security",
+    ),
     # Users, databases and other SQL objects that the inventory declares.
-    StepKind(
-        "sql", "set up in the database: {on}", "在数据库中配置：{on}",
-        lambda do: [Part(do.sql_objects.apply_sql_changes)], (_FORWARD,), harmless=True, all_at_once=True),
-    StepKind(
-        "login", "write or delete Secret {on}", "写入或删除 Secret {on}",
-        lambda do: [Part(do.login_secrets.update_login_secrets)], harmless=True, all_at_once=True,
-        corrected_drift="account"),
-    StepKind(
-        "streams", "start the streams again, on all nodes", "在所有节点上重新启动流计算",
-        lambda do: [Part(do.streams.start_streams)], (_EXEC,), harmless=True, corrected_drift="streams"),
-    StepKind(
-        "relax", "restore the settings from before the stop of all nodes", "恢复全部节点停止之前的设置",
-        lambda do: [Part(lambda ctx, _step: do.durability.restore_settings(ctx))], (_EXEC,), harmless=True,
-        corrected_drift="settings"),
+    Kind.SQL: StepKind(traits={Trait.HARMLESS, Trait.ALL_AT_ONCE}, permissions=(_FORWARD,)),
+    Kind.LOGIN: StepKind(traits={Trait.HARMLESS, Trait.ALL_AT_ONCE}, corrected_drift="account"),
+    Kind.STREAMS: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,), corrected_drift="streams"),
+    Kind.RELAX: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,), corrected_drift="settings"),
     # Scheduled backups.
-    StepKind(
-        "schedule", "set up the backup schedule", "配置定时备份",
-        lambda do: [Part(do.backup_schedule.install_backup_program)],
-        _SCHEDULE, harmless=True, corrected_drift="backups"),
+    Kind.SCHEDULE: StepKind(traits={Trait.HARMLESS}, permissions=_SCHEDULE, corrected_drift="backups"),
     # Volumes and their claims.
-    StepKind(
-        "volume", "make a volume for {on}", "为 {on} 创建卷",
-        lambda do: [Part(do.make.create_volumes)],
-        VOLUME_PERMISSIONS, volumes=True, corrected_drift="volumes", all_at_once=True),
-    StepKind(
-        "reuse", "put the old data of {on} aside, or erase it", "归档或擦除 {on} 的旧数据",
-        lambda do: [Part(do.old_stores.delete_old_volume, gates=do.old_stores.gates_before_store_deletion)],
-        (*VOLUME_PERMISSIONS, _DELETE_CLAIM), volumes=True, corrected_drift="volumes"),
-    StepKind(
-        "free", "free the kept volume of {on}", "释放 {on} 保留的卷",
-        lambda do: [Part(do.make.reuse_kept_volumes)],
-        VOLUME_PERMISSIONS, volumes=True, corrected_drift="volumes", all_at_once=True),
-    StepKind(
-        "drop", "give up the old claim of {on}", "放弃 {on} 的旧 PVC",
-        lambda do: [Part(do.old_stores.delete_old_claim, gates=do.old_stores.gates_before_store_deletion)],
-        (_DELETE_CLAIM,)),
-    StepKind(
-        "reclaim", "restart {on} with another volume", "{on} 换卷后重启",
-        lambda do: [Part(do.claims.give_volume_to_new_claim, gates=do.claims.gates_before_claim_replacement)],
-        (_EXEC, _DELETE_POD, _PATCH_CLAIM, _PATCH_VOLUME), disruptive=True, refreshes_state=True, waits=True,
-        stops_streams=True, replaces_claim=True, resumes="stays", corrected_drift="volumes"),
-    StepKind(
-        "recover", "make the deleted PersistentVolume of {on} again", "重新创建 {on} 被删除的 PersistentVolume",
-        lambda do: [Part(do.lost_volumes.recreate_lost_volume)], VOLUME_PERMISSIONS, refreshes_state=True),
-    StepKind(
-        "record", "note whose data each volume holds", "记录各卷属于哪个节点",
-        lambda do: [Part(lambda ctx, _step: do.identity.record_store_identities(ctx))],
-        (_EXEC, _PATCH_CLAIM), harmless=True, included_in="scale_out"),
+    Kind.VOLUME: StepKind(
+        traits={Trait.VOLUMES, Trait.ALL_AT_ONCE}, permissions=VOLUME_PERMISSIONS, corrected_drift="volumes"
+    ),
+    Kind.REUSE: StepKind(
+        traits={Trait.VOLUMES}, permissions=(*VOLUME_PERMISSIONS, _DELETE_CLAIM), corrected_drift="volumes"
+    ),
+    Kind.FREE: StepKind(
+        traits={Trait.VOLUMES, Trait.ALL_AT_ONCE}, permissions=VOLUME_PERMISSIONS, corrected_drift="volumes"
+    ),
+    Kind.DROP: StepKind(permissions=(_DELETE_CLAIM,)),
+    Kind.RECLAIM: StepKind(
+        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_STREAMS, Trait.REPLACES_CLAIM},
+        permissions=(_EXEC, _DELETE_POD, _PATCH_CLAIM, _PATCH_VOLUME),
+        resumes=Resume.WHILE_POD_STAYS,
+        corrected_drift="volumes",
+    ),
+    Kind.RECOVER: StepKind(traits={Trait.REFRESHES_STATE}, permissions=VOLUME_PERMISSIONS),
+    Kind.RECORD: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC, _PATCH_CLAIM), included_in=Kind.SCALE_OUT),
     # Larger volumes.
-    StepKind(
-        "template", "set the size of new volumes", "设置新卷的容量",
-        lambda do: [Part(do.resize.resize_claim_template)],
-        (_DELETE_SET, _PATCH_SET), harmless=True, refreshes_state=True, corrected_drift="volumes"),
-    StepKind(
-        "expand", "enlarge the volumes", "扩大现有的卷",
-        lambda do: [Part(do.resize.expand_claims)],
-        (_PATCH_CLAIM,), harmless=True, refreshes_state=True, enlarges_claims=True, resumes="cluster",
-        corrected_drift="volumes"),
-    StepKind(
-        "rebind", "restart {on} with a larger claim", "{on} 换用更大的 PVC 后重启",
-        lambda do: [
-            Part(do.resize.delete_small_claim, gates=do.claims.gates_before_claim_replacement),
-            Part(do.claims.give_volume_to_new_claim, gates=do.claims.gates_before_claim_replacement),
-        ],
-        (_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM, _PATCH_VOLUME), disruptive=True, refreshes_state=True, waits=True,
-        stops_streams=True, replaces_claim=True, enlarges_claims=True, without_copies="outage", resumes="stays",
-        corrected_drift="volumes"),
-    StepKind(
-        "renew", "restart {on} with a larger, empty volume", "{on} 换用更大的空卷后重启",
-        lambda do: [
-            Part(do.resize.decommission_node_for_resize, gates=do.resize.gates_before_decommission_for_resize),
-            Part(do.resize.replace_small_volume, gates=do.resize.gates_before_small_volume_replacement),
-        ],
-        (_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM), disruptive=True, refreshes_state=True, waits=True,
-        stops_streams=True, discards_volume=True, enlarges_claims=True, without_copies="loss", resumes="stays",
-        corrected_drift="volumes"),
+    Kind.TEMPLATE: StepKind(
+        traits={Trait.HARMLESS, Trait.REFRESHES_STATE}, permissions=(_DELETE_SET, _PATCH_SET), corrected_drift="volumes"
+    ),
+    Kind.EXPAND: StepKind(
+        traits={Trait.HARMLESS, Trait.REFRESHES_STATE, Trait.ENLARGES_CLAIMS},
+        permissions=(_PATCH_CLAIM,),
+        resumes=Resume.FOR_CLUSTER,
+        corrected_drift="volumes",
+    ),
+    Kind.REBIND: StepKind(
+        traits={
+            Trait.DISRUPTIVE,
+            Trait.REFRESHES_STATE,
+            Trait.WAITS,
+            Trait.STOPS_STREAMS,
+            Trait.REPLACES_CLAIM,
+            Trait.ENLARGES_CLAIMS,
+            Trait.OUTAGE_WITHOUT_COPIES,
+        },
+        permissions=(_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM, _PATCH_VOLUME),
+        resumes=Resume.WHILE_POD_STAYS,
+        corrected_drift="volumes",
+    ),
+    Kind.RENEW: StepKind(
+        traits={
+            Trait.DISRUPTIVE,
+            Trait.REFRESHES_STATE,
+            Trait.WAITS,
+            Trait.STOPS_STREAMS,
+            Trait.DISCARDS_VOLUME,
+            Trait.ENLARGES_CLAIMS,
+            Trait.NEEDS_COPIES,
+        },
+        permissions=(_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM),
+        resumes=Resume.WHILE_POD_STAYS,
+        corrected_drift="volumes",
+    ),
     # Initialisation, and database nodes that join or leave.
-    StepKind(
-        "initialize", "initialise the database", "初始化数据库",
-        lambda do: [
-            Part(do.initialize.wait_until_pods_run, changes_cluster=False),
-            Part(do.initialize.initialize_cluster, gates=do.initialize.gates_before_init),
-            Part(do.initialize.verify_and_record_initialization),
-        ],
-        (_EXEC, _PATCH_CLAIM), refreshes_state=True, waits=True, resumes="cluster", corrected_drift="missing"),
-    StepKind(
-        "remember", "wait until the database serves, and note its id", "等待数据库恢复服务，并记下它的 id",
-        lambda do: [Part(do.initialize.verify_and_record_initialization)],
-        (_EXEC, _PATCH_CLAIM), harmless=True, refreshes_state=True, waits=True),
-    StepKind(
-        "spread", "let the database copy every range", "允许数据库复制每个 range",
-        lambda do: [Part(do.spread.set_and_record_range_split_setting)], (_EXEC,), harmless=True, unblocks_ranges=True),
-    StepKind(
-        "scale_out", "add {on}", "增加 {on}",
-        lambda do: [Part(do.scale.add_pod, gates=do.release_gates.check_releases_before_step)],
-        (_EXEC, _PATCH_SET, _PATCH_CLAIM), refreshes_state=True, waits=True, starts_pods=True, stops_streams=True,
-        adds_node=True, resumes="stays", corrected_drift="nodes"),
-    StepKind(
-        "scale_in", "move the data of {on} away, then remove it", "迁走 {on} 的数据，然后移除它",
-        lambda do: [
-            Part(do.scale.decommission_last_node, gates=do.scale.gates_before_scale_in),
-            Part(do.scale.remove_last_pod, gates=do.decommission.gates_before_pod_deletion),
-        ],
-        (_EXEC, _PATCH_SET, _DELETE_CLAIM), disruptive=True, refreshes_state=True, waits=True, removes_node=True,
-        stops_streams=True, without_copies="loss", resumes="gone", corrected_drift="nodes"),
-    StepKind(
-        "decommission", "move the data of {on} away", "迁走 {on} 的数据",
-        lambda do: [Part(do.decommission.decommission_node_of_step, gates=do.decommission.gates_before_decommission)],
-        (_EXEC,), disruptive=True, without_copies="loss", corrected_drift="nodes"),
-    StepKind(
-        "recommission", "let {on} stay", "保留 {on}",
-        lambda do: [Part(do.decommission.recommission_node)],
-        (_EXEC, _PATCH_CLAIM), refreshes_state=True, keeps_node=True, corrected_drift="nodes"),
+    Kind.INITIALIZE: StepKind(
+        traits={Trait.REFRESHES_STATE, Trait.WAITS},
+        permissions=(_EXEC, _PATCH_CLAIM),
+        resumes=Resume.FOR_CLUSTER,
+        corrected_drift="missing",
+    ),
+    Kind.REMEMBER: StepKind(
+        traits={Trait.HARMLESS, Trait.REFRESHES_STATE, Trait.WAITS}, permissions=(_EXEC, _PATCH_CLAIM)
+    ),
+    Kind.SPREAD: StepKind(traits={Trait.HARMLESS, Trait.UNBLOCKS_RANGES}, permissions=(_EXEC,)),
+    Kind.SCALE_OUT: StepKind(
+        traits={Trait.REFRESHES_STATE, Trait.WAITS, Trait.STARTS_PODS, Trait.STOPS_STREAMS, Trait.ADDS_NODE},
+        permissions=(_EXEC, _PATCH_SET, _PATCH_CLAIM),
+        resumes=Resume.WHILE_POD_STAYS,
+        corrected_drift="nodes",
+    ),
+    Kind.SCALE_IN: StepKind(
+        traits={
+            Trait.DISRUPTIVE,
+            Trait.REFRESHES_STATE,
+            Trait.WAITS,
+            Trait.REMOVES_NODE,
+            Trait.STOPS_STREAMS,
+            Trait.NEEDS_COPIES,
+        },
+        permissions=(_EXEC, _PATCH_SET, _DELETE_CLAIM),
+        resumes=Resume.ONCE_POD_IS_GONE,
+        corrected_drift="nodes",
+    ),
+    Kind.DECOMMISSION: StepKind(
+        traits={Trait.DISRUPTIVE, Trait.NEEDS_COPIES}, permissions=(_EXEC,), corrected_drift="nodes"
+    ),
+    Kind.RECOMMISSION: StepKind(
+        traits={Trait.REFRESHES_STATE, Trait.KEEPS_NODE}, permissions=(_EXEC, _PATCH_CLAIM), corrected_drift="nodes"
+    ),
     # A new image or new options.
-    StepKind(
-        "prepull", "pull the new image on each Kubernetes node", "在每个 Kubernetes 节点上拉取新镜像",
-        lambda do: [Part(do.pre_pull.pre_pull_image)],
-        (_CREATE_POD, _DELETE_POD, ("get", "pods/log", "", True)), harmless=True),
-    StepKind(
-        "setting", "set {on}", "设置 {on}",
-        lambda do: [Part(do.cluster_version.set_required_setting)], (_EXEC,), harmless=True),
-    StepKind(
-        "preserve", "hold the cluster version, so that the upgrade can be undone", "锁定集群版本，以便撤销升级",
-        lambda do: [Part(do.cluster_version.hold_back_cluster_version)], (_EXEC,), harmless=True),
-    StepKind(
-        "upgrade", "upgrade {on}", "升级 {on}",
-        lambda do: [Part(do.restart.restart_pods, gates=do.restart_gates.gates_before_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, waits=True, restarts_pods=True, starts_pods=True,
-        stops_streams=True, included_in="full_stop", resumes="template", corrected_drift="image"),
-    StepKind(
-        "reconfigure", "restart {on} with the new options", "用新选项重启 {on}",
-        lambda do: [Part(do.restart.restart_pods, gates=do.restart_gates.gates_before_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, waits=True, restarts_pods=True, starts_pods=True,
-        stops_streams=True, included_in="full_stop", resumes="template", corrected_drift="template"),
-    StepKind(
-        "revert", "take {on} back to what it ran before", "把 {on} 恢复到之前的配置",
-        lambda do: [Part(do.restart.return_pod_to_old_template, gates=do.restart_gates.gates_before_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, stops_streams=True, included_in="full_stop", resumes="template",
-        corrected_drift="template"),
-    StepKind(
-        "full_stop", "stop all nodes, and start them with the new image or options", "停止所有节点，再用新镜像或新选项启动",
-        lambda do: [Part(do.security.restart_all_pods_or_roll_back, gates=do.security.gates_before_full_restart)],
-        _RESTART, disruptive=True, refreshes_state=True, waits=True, starts_pods=True, stops_all_pods=True,
-        stops_streams=True, without_copies="outage", corrected_drift="template"),
-    StepKind(
-        "finalize", "raise the cluster version", "提升集群版本",
-        lambda do: [Part(do.cluster_version.let_cluster_version_rise, gates=do.cluster_version.gates_before_finalize)],
-        (_EXEC,), disruptive=True),
-    StepKind(
-        "release", "let go of the held cluster version", "解除集群版本的锁定",
-        lambda do: [Part(do.cluster_version.let_cluster_version_rise)], (_EXEC,)),
+    Kind.PREPULL: StepKind(
+        traits={Trait.HARMLESS}, permissions=(_CREATE_POD, _DELETE_POD, ("get", "pods/log", "", True))
+    ),
+    Kind.SETTING: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
+    Kind.PRESERVE: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
+    Kind.UPGRADE: StepKind(
+        traits={
+            Trait.DISRUPTIVE,
+            Trait.REFRESHES_STATE,
+            Trait.WAITS,
+            Trait.RESTARTS_PODS,
+            Trait.STARTS_PODS,
+            Trait.STOPS_STREAMS,
+        },
+        permissions=_RESTART,
+        included_in=Kind.FULL_STOP,
+        resumes=Resume.WITH_SAME_IMAGE,
+        corrected_drift="image",
+    ),
+    Kind.RECONFIGURE: StepKind(
+        traits={
+            Trait.DISRUPTIVE,
+            Trait.REFRESHES_STATE,
+            Trait.WAITS,
+            Trait.RESTARTS_PODS,
+            Trait.STARTS_PODS,
+            Trait.STOPS_STREAMS,
+        },
+        permissions=_RESTART,
+        included_in=Kind.FULL_STOP,
+        resumes=Resume.WITH_SAME_IMAGE,
+        corrected_drift="template",
+    ),
+    Kind.REVERT: StepKind(
+        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.STOPS_STREAMS},
+        permissions=_RESTART,
+        included_in=Kind.FULL_STOP,
+        resumes=Resume.WITH_SAME_IMAGE,
+        corrected_drift="template",
+    ),
+    Kind.FULL_STOP: StepKind(
+        traits={
+            Trait.DISRUPTIVE,
+            Trait.REFRESHES_STATE,
+            Trait.WAITS,
+            Trait.STARTS_PODS,
+            Trait.STOPS_ALL_PODS,
+            Trait.STOPS_STREAMS,
+            Trait.OUTAGE_WITHOUT_COPIES,
+        },
+        permissions=_RESTART,
+        corrected_drift="template",
+    ),
+    Kind.FINALIZE: StepKind(traits={Trait.DISRUPTIVE}, permissions=(_EXEC,)),
+    Kind.RELEASE: StepKind(permissions=(_EXEC,)),
     # Replacement of a lost node.
-    StepKind(
-        "decommission_lost", "give up the lost node of {on}", "放弃 {on} 丢失的节点",
-        lambda do: [Part(do.replace.decommission_lost_node, gates=do.replace.gates_before_replacement)],
-        (_EXEC,), disruptive=True, refreshes_state=True, without_copies="loss"),
-    StepKind(
-        "release_volume", "give up the lost volume of {on}", "放弃 {on} 丢失的卷",
-        lambda do: [Part(do.replace.delete_lost_volume, gates=do.replace.gates_before_lost_volume_deletion)],
-        (_EXEC, _DELETE_POD, _DELETE_CLAIM), disruptive=True, refreshes_state=True, discards_volume=True,
-        stops_streams=True, without_copies="loss"),
-    StepKind(
-        "clean_directory", "archive or erase old data in the new place of {on}", "归档或擦除 {on} 新位置上的旧数据",
-        lambda do: [Part(do.replace.archive_or_erase_old_store)], VOLUME_PERMISSIONS),
-    StepKind(
-        "join", "wait until {on} serves", "等待 {on} 开始服务",
-        lambda do: [Part(do.replace.wait_until_joined)], (_EXEC, _PATCH_CLAIM), refreshes_state=True),
-    StepKind(
-        "drained", "wait until the lost node of {on} holds nothing", "等待 {on} 丢失的节点不再持有数据",
-        lambda do: [
-            Part(do.replace.decommission_old_nodes, gates=do.replace.gates_before_old_nodes_leave),
-            Part(do.replace.wait_until_fully_replicated, gates=do.replace.gates_after_old_nodes_left),
-        ],
-        (_EXEC, _PATCH_CLAIM), refreshes_state=True),
+    Kind.DECOMMISSION_LOST: StepKind(
+        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.NEEDS_COPIES}, permissions=(_EXEC,)
+    ),
+    Kind.RELEASE_VOLUME: StepKind(
+        traits={
+            Trait.DISRUPTIVE,
+            Trait.REFRESHES_STATE,
+            Trait.DISCARDS_VOLUME,
+            Trait.STOPS_STREAMS,
+            Trait.NEEDS_COPIES,
+        },
+        permissions=(_EXEC, _DELETE_POD, _DELETE_CLAIM),
+    ),
+    Kind.CLEAN_DIRECTORY: StepKind(permissions=VOLUME_PERMISSIONS),
+    Kind.JOIN: StepKind(traits={Trait.REFRESHES_STATE}, permissions=(_EXEC, _PATCH_CLAIM)),
+    Kind.DRAINED: StepKind(traits={Trait.REFRESHES_STATE}, permissions=(_EXEC, _PATCH_CLAIM)),
     # Maintenance of a Kubernetes node.
-    StepKind(
-        "extend", "let the database wait longer for the node", "延长数据库等待该节点的时间",
-        lambda do: [Part(do.maintenance.extend_dead_node_timeout, gates=do.maintenance.gates_before_maintenance)],
-        (_EXEC,), harmless=True),
-    StepKind(
-        "cordon", "plan no new pods on {on}", "不再向 {on} 调度新 Pod",
-        lambda do: [Part(do.maintenance.cordon_node)], (_PATCH_NODE,), harmless=True),
-    StepKind(
-        "evict", "move {on} away", "驱逐 {on}",
-        lambda do: [Part(do.maintenance.evict_pod, gates=do.maintenance.gates_before_eviction)],
-        (_EXEC, ("create", "pods/eviction", "", True)), disruptive=True, refreshes_state=True, stops_streams=True),
-    StepKind(
-        "kept", "wait until the other nodes serve", "等待其余节点正常服务",
-        lambda do: [Part(do.maintenance.wait_until_ranges_available)], (_EXEC,)),
-    StepKind(
-        "uncordon", "allow new pods on {on} again", "重新允许向 {on} 调度 Pod",
-        lambda do: [Part(do.maintenance.uncordon_node)], (_PATCH_NODE,)),
-    StepKind(
-        "return", "wait until the pods are back", "等待 Pod 恢复",
-        lambda do: [Part(do.maintenance.wait_until_pods_return)], (_EXEC,), refreshes_state=True),
-    StepKind(
-        "restore", "let the database wait for nodes as long as before", "恢复数据库等待节点的时间",
-        lambda do: [Part(do.maintenance.restore_dead_node_timeout)], (_EXEC,), harmless=True),
-    StepKind(
-        "whole", "wait until all ranges have their replicas", "等待所有 range 副本齐全",
-        lambda do: [Part(do.maintenance.wait_until_fully_replicated)], (_EXEC,)),
+    Kind.EXTEND: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
+    Kind.CORDON: StepKind(traits={Trait.HARMLESS}, permissions=(_PATCH_NODE,)),
+    Kind.EVICT: StepKind(
+        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.STOPS_STREAMS},
+        permissions=(_EXEC, ("create", "pods/eviction", "", True)),
+    ),
+    Kind.KEPT: StepKind(permissions=(_EXEC,)),
+    Kind.UNCORDON: StepKind(permissions=(_PATCH_NODE,)),
+    Kind.RETURN: StepKind(traits={Trait.REFRESHES_STATE}, permissions=(_EXEC,)),
+    Kind.RESTORE: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
+    Kind.WHOLE: StepKind(permissions=(_EXEC,)),
     # Adoption of a cluster that somebody else created.
-    StepKind(
-        "label", "label {on}", "为 {on} 加标签",
-        lambda do: [Part(do.adopt.label_cluster_objects)],
-        (_PATCH_CLAIM, _PATCH_POD, ("patch", "services", "", True), ("patch", "serviceaccounts", "", True),
-         ("patch", "poddisruptionbudgets", "policy", True)), harmless=True),
-    StepKind(
-        "adopt", "take over {on}", "接管 {on}",
-        lambda do: [Part(do.adopt.adopt_statefulset)],
-        (_EXEC, _DELETE_SET, _PATCH_SET, _PATCH_POD, *_REVISIONS), harmless=True, refreshes_state=True),
+    Kind.LABEL: StepKind(
+        traits={Trait.HARMLESS},
+        permissions=(
+            _PATCH_CLAIM,
+            _PATCH_POD,
+            ("patch", "services", "", True),
+            ("patch", "serviceaccounts", "", True),
+            ("patch", "poddisruptionbudgets", "policy", True),
+        ),
+    ),
+    Kind.ADOPT: StepKind(
+        traits={Trait.HARMLESS, Trait.REFRESHES_STATE},
+        permissions=(_EXEC, _DELETE_SET, _PATCH_SET, _PATCH_POD, *_REVISIONS),
+    ),
     # Removal of a cluster.
-    StepKind(
-        "remove", "remove {on}", "删除 {on}",
-        lambda do: [Part(do.remove.delete_cluster_part)], _REMOVE),
-)  # fmt: skip
-STEP_KINDS: t.Mapping[str, StepKind] = {kind.name: kind for kind in _KINDS}
+    Kind.REMOVE: StepKind(permissions=_REMOVE),
+}
 
 
 def kind_of_step(step_id: str) -> str:

@@ -9,14 +9,13 @@ from __future__ import annotations
 
 import base64
 import json
-import typing as t
 from dataclasses import dataclass
 
 from ..._common.errors import InputError
+from ..._common.types import Object
 from ..._kube.connection import normalize_url
 from ..._kube.kubeconfig import Kubeconfig
 
-Object = dict[str, t.Any]
 _CLAIM_PREFIX = "kubernetes.io/serviceaccount/"
 
 
@@ -104,7 +103,7 @@ def add_context_to_kubeconfig(
     forgets to name a context reaches the wrong Kubernetes cluster.
     """
     known = kubeconfig or Kubeconfig(source="", current="", contexts={}, clusters={}, users={})
-    sections: Object = {}
+    sections: dict[str, t.Any] = {}
     for kind, entries, added in (
         ("context", known.contexts, {"cluster": context, "user": context, "namespace": namespace}),
         ("cluster", known.clusters, cluster),

@@ -11,10 +11,9 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
+from ..._common.types import Object
 from ..._kube.resources import KINDS
 from . import missing_rights
-
-Object = dict[str, t.Any]
 
 API = "rbac.authorization.k8s.io/v1"
 _OBJECT_VERBS = "get list create patch delete"
@@ -151,7 +150,9 @@ def build_role_for_secrets(subject: Object, metadata: dict[str, str], secret_nam
     return _build_role_and_binding("Role", metadata, [{**rule, "resourceNames": sorted(secret_names)}], subject)
 
 
-def _build_role_and_binding(kind: str, metadata: dict[str, str], rules: list[Object], subject: Object) -> list[Object]:
+def _build_role_and_binding(
+    kind: str, metadata: dict[str, str], rules: t.Sequence[Object], subject: Object
+) -> list[Object]:
     common_fields = {"apiVersion": API, "metadata": metadata}
     reference = {"apiGroup": API.partition("/")[0], "kind": kind, "name": metadata["name"]}
     return [

@@ -13,13 +13,12 @@ from __future__ import annotations
 
 import base64
 import time
-import typing as t
 
 from ..._common.errors import TaskError
 from ..._common.times import to_unix_time
+from ..._common.types import Object
 from ..._kube.client import Client
 
-Object = dict[str, t.Any]
 _TYPE = "kubernetes.io/service-account-token"
 _ACCOUNT_ANNOTATION = "kubernetes.io/service-account.name"  # the annotation that makes Kubernetes write a token
 _TOKEN_TIMEOUT = 30.0  # seconds; normally it takes less than one

@@ -9,6 +9,7 @@ import typing as t
 from ..._common.errors import Refusal
 from ..._common.wording import user_option_name
 from ..._kube.errors import KubeError
+from ..plan.step_kinds import Trait
 from ..plan.volumes import resize
 from ..state import look, quota, volumes
 from ..steps.volumes.resize import request_larger_size
@@ -30,7 +31,7 @@ def quota_needed_for_size(ctx: Context, size: str) -> dict[str, Decimal]:
 
 def quota_needed_by_plan(ctx: Context, plan: Plan) -> dict[str, Decimal]:
     """Return the additional quota for the claims that the plan enlarges, by resource."""
-    enlarges_claims = any(step.kind_properties.enlarges_claims for step in plan.steps)
+    enlarges_claims = any(step.has(Trait.ENLARGES_CLAIMS) for step in plan.steps)
     needed = quota_needed_for_size(ctx, ctx.spec.storage_size) if enlarges_claims else {}
     return {name: amount for name, amount in needed.items() if amount}
 
@@ -48,7 +49,7 @@ def refuse_claims_that_cannot_grow(ctx: Context, plan: Plan) -> None:
         return
     cause = explain_exceeded_quota(ctx, needed)
     # A step for one pod replaces its claim. The step for all pods changes them.
-    if not cause and any(step.kind_properties.enlarges_claims and not step.pod for step in plan.steps):
+    if not cause and any(step.has(Trait.ENLARGES_CLAIMS) and not step.pod for step in plan.steps):
         cause = _find_expansion_error(ctx)
     if cause:
         is_automatic = spec.storage_limit and "storage_size" not in spec.requested

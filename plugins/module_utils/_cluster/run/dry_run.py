@@ -17,6 +17,7 @@ from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
 from ..._kube.errors import KubeError
 from ..plan.step import AdoptStep, ObjectStep, PullImageStep, RestartStep, VolumeStep
+from ..plan.step_kinds import Trait
 from ..spec import manifests, volume_manifests
 from ..spec.names import COMPONENT
 from ..spec.options import OPTIONS
@@ -96,7 +97,7 @@ def _refuse_pull_without_quota(ctx: Context, plan: Plan) -> None:
     """Raise a Refusal if a quota does not admit the pod that tries a new image."""
     leaving = []
     for step in plan.steps:
-        if step.kind_properties.removes_node:
+        if step.has(Trait.REMOVES_NODE):
             leaving.append(step.pod)
         elif isinstance(step, PullImageStep):
             node = min(step.kube_node_by_pod.values(), default="")
@@ -107,7 +108,7 @@ def _refuse_pull_without_quota(ctx: Context, plan: Plan) -> None:
 
 def _refuse_cleanup_without_quota(ctx: Context, plan: Plan) -> None:
     """Raise a Refusal if a quota does not admit the pod that erases or archives the data of a node that has left."""
-    step = next((step for step in plan.steps if step.kind_properties.removes_node), None)
+    step = next((step for step in plan.steps if step.has(Trait.REMOVES_NODE)), None)
     if step is None or not (step.policy == "wipe" or (step.policy == "archive" and step.local)):
         return
     pod = _build_directory_pod(step.ordinal, ctx.observed.kube_node_of(step.pod) or "", ctx.spec.local_path, ctx.spec)
@@ -137,7 +138,7 @@ def _is_left_by_a_run(pod: Object) -> bool:
 
 
 def _adds_pods(step: Step) -> bool:
-    return step.kind_properties.adds_node or step.kind_properties.wakes_pods or step.creates_object("StatefulSet")
+    return step.has(Trait.ADDS_NODE) or step.has(Trait.WAKES_PODS) or step.creates_object("StatefulSet")
 
 
 def _find_quota_error_of_pods(ctx: Context, plan: Plan, new_pods: t.Sequence[str]) -> str:

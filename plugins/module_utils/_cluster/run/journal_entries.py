@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.times import format_utc
+from ..plan.step_kinds import Trait
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Operation
 from ..steps.close import build_journal_without_stale_pods
 from ..steps.rollout import release_gates, rollback
@@ -26,8 +27,8 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
         return
     name, who = step.operation, ctx.call.who
     journal = _move_completed_steps_into_journal(ctx, ctx.observed.journal)
-    if step.kind_properties.removes_node:
-        pods = {item.pod for item in plan.steps if item.kind_properties.removes_node} | set(journal.leaving_pods)
+    if step.has(Trait.REMOVES_NODE):
+        pods = {item.pod for item in plan.steps if item.has(Trait.REMOVES_NODE)} | set(journal.leaving_pods)
         journal = replace(journal, leaving={"pods": sorted(pods), "replicas": ctx.spec.replicas})
     details: dict[str, t.Any] = {"step": step.id, "image": ctx.spec.image, "replicas": ctx.spec.replicas}
     if name in ("decommission", "recommission"):
@@ -74,7 +75,7 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
 
     C(rollback_cause) says why it was rolled back; {} if it was not.
     """
-    recommissions = any(step.kind_properties.keeps_node for step in plan.steps)
+    recommissions = any(step.has(Trait.KEEPS_NODE) for step in plan.steps)
     is_undone = recommissions and operation != "recommission"  # otherwise the user has asked for it
     outcome = "rolled back" if rollback_cause else "held" if plan.held else "undone" if is_undone else "done"
     journal = ctx.observed.journal if operation in NODE_OPERATIONS else build_journal_without_stale_pods(ctx)

@@ -25,6 +25,7 @@ from ..plan.plan import END_PAUSE_REMEDY
 from ..plan.remove import plan_removal
 from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
+from ..plan.step_kinds import Trait
 from ..plan.volumes import growth, make, resize
 from ..plan.zone_forecast import may_change_zones
 from ..state.dns import COREDNS_CONFIGMAP
@@ -211,7 +212,7 @@ def plan_follow_up(ctx: Context, plan: Plan, *, repairs_streams: bool = False) -
 
     With C(repairs_streams), streams that have failed start again even if no node changes.
     """
-    stops_streams = any(step.kind_properties.stops_streams for step in plan.steps)
+    stops_streams = any(step.has(Trait.STOPS_STREAMS) for step in plan.steps)
     streams = read_streams_if_possible(ctx.engine, ctx.observed) if stops_streams or repairs_streams else []
     if streams and stops_streams:
         streams = [stream for stream in streams if stream.should_run(ctx.observed)]
@@ -222,7 +223,7 @@ def plan_follow_up(ctx: Context, plan: Plan, *, repairs_streams: bool = False) -
 
 def _refuse_unproven_releases(ctx: Context, plan: Plan) -> None:
     """Raise Refusal if the plan would start a pod with a release that does not suit, even after many other steps."""
-    if step := next((step for step in plan.steps if step.kind_properties.starts_pods), None):
+    if step := next((step for step in plan.steps if step.has(Trait.STARTS_PODS)), None):
         gates = release_gates.check_releases_before_step(ctx, step)
         refuse_failed_gates(ctx, [gate for gate in gates if not gate.may_pass_later], step)
 
@@ -353,23 +354,23 @@ def evaluate_gates_of_first_gated_step(ctx: Context, plan: Plan) -> Plan:
     Raise a Refusal if a gate fails, unless waiting or an earlier step of the plan may let it pass.
     """
     for step in plan.steps:
-        if not step.kind_properties.harmless and (gates := evaluate_step_gates(ctx, step)):
+        if not step.has(Trait.HARMLESS) and (gates := evaluate_step_gates(ctx, step)):
             break
     else:
         return plan
     judged = mark_waived_gates(gates, ctx.spec.waive)
     earlier_steps = plan.steps[: plan.steps.index(step)]
-    if any(item.kind_properties.unblocks_ranges for item in earlier_steps):
+    if any(item.has(Trait.UNBLOCKS_RANGES) for item in earlier_steps):
         judged = [replace(gate, hopeless=False) for gate in judged if gate.name != "ranges_can_move"]
-    if all(item.kind_properties.harmless for item in earlier_steps):
+    if all(item.has(Trait.HARMLESS) for item in earlier_steps):
         refuse_failed_gates(ctx, [gate for gate in judged if not gate.may_pass_later], step)
     return replace(plan, gates=tuple(judged))
 
 
 def _keep_only_volume_steps(spec: Spec, plan: Plan) -> Plan:
     """Return the part of the plan that creates volumes, and the namespace for their claims."""
-    steps = tuple(step for step in plan.steps if step.kind_properties.volumes or step.creates_object("Namespace"))
-    count = sum(step.kind_properties.volumes for step in steps)
+    steps = tuple(step for step in plan.steps if step.has(Trait.VOLUMES) or step.creates_object("Namespace"))
+    count = sum(step.has(Trait.VOLUMES) for step in steps)
     summary = f"create {pluralize(count, 'volume')}" if count else "create the namespace" if steps else "nothing to do"
     kinds = ("PersistentVolume/", "Namespace/")
     changes = {name: change for name, change in plan.changes.items() if name.startswith(kinds)}

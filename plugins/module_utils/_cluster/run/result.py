@@ -7,10 +7,11 @@ from __future__ import annotations
 import time
 import typing as t
 
+from ..._common.call import FirstPlan
 from ..._common.times import format_duration
 from ..._tls import expiry
 from ..plan.exposure import warn_of_open_insecure_cluster
-from ..plan.step_kinds import STEP_KINDS, format_step_summary, kind_of_step
+from ..plan.step_kinds import STEP_KINDS, Trait, format_step_summary, kind_of_step
 from ..plan.volumes.resize import warn_of_small_file_systems
 from ..state.rebuild import warn_of_waiting_options
 from ..state.stuck_ranges import find_stuck_ranges
@@ -26,7 +27,7 @@ if t.TYPE_CHECKING:
     from .task import Result
 
 
-def build_plan_result(plan: Plan) -> Result:
+def build_plan_result(plan: Plan) -> FirstPlan:
     """Return the part of the module's result that describes the first plan of the run."""
     return {
         "plan": plan.to_module_result(),
@@ -68,7 +69,7 @@ def build_run_result(
     return {
         **handover.first,
         "warnings": list(dict.fromkeys((*handover.first["warnings"], *plan.warnings))),  # some are known only later
-        "changed": any(STEP_KINDS[kind_of_step(step)].writes for step in steps)
+        "changed": any(Trait.ONLY_WAITS not in STEP_KINDS[kind_of_step(step)].traits for step in steps)
         or (handover.changed and not is_check_mode),
         "steps": steps,
         "in_progress": current_step is not None,

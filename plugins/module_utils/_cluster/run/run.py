@@ -21,15 +21,13 @@ from dataclasses import replace
 from ..._common.errors import Refusal, TaskError
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
-from ..._engine.profiles import PROFILES
 from ..._engine.release_pairs import parse_release_in_tag
 from ..context.context import POLL_SECONDS, CallTimeOver, Context
-from ..context.empty_stores import list_pods_without_data
 from ..plan import kept_options
 from ..plan.deferred import build_result_without_cluster
 from ..plan.rollout import list_outdated_pods, restart_id_to_continue
 from ..plan.step import PullImageStep, RestartStep
-from ..plan.step_kinds import kind_of_step
+from ..plan.step_kinds import Kind, Trait, kind_of_step
 from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
 from ..state import look, sleep
@@ -134,8 +132,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     if rollback_cause:
         spec = rollback.build_spec_for_rollback(spec, observed.journal)
     spec = task.fill_in_automatic_options(client, spec, observed)
-    ctx = Context(client, spec, PROFILES[spec.engine], call)
-    ctx.observed = replace(observed, names=spec.names, sql_port=spec.sql_port)
+    ctx = Context(client, spec, replace(observed, names=spec.names, sql_port=spec.sql_port), call)
     ctx.resumed_rollback_id = rollback_cause.get("run", "")
     if ctx.resumed_rollback_id not in ("", call.run_id):
         step, reason = rollback_cause["step"], rollback_cause["reason"]
@@ -151,8 +148,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     if not task.is_removal or spec.deletion_protection:
         if ctx.observed.stopped_since and not task.accepts_stopped:
             raise sleep.build_stopped_refusal(ctx.observed)
-        ctx.observed = look.read_database_nodes(ctx.engine, ctx.observed)
-        ctx.observed = replace(ctx.observed, emptied=list_pods_without_data(ctx))
+        ctx.refresh_database_state()
     if task.grows_volumes and not ctx.observed.stopped_since:
         ctx.spec, ctx.growth_warnings = increase_storage_size_if_nearly_full(ctx)
     return ctx
@@ -263,7 +259,7 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
     while queue:
         batch = _select_next_step_batch(queue)
         step, queue = batch[0], queue[len(batch) :]
-        later = tuple(item.id for item in queue if not item.kind_properties.only_records)
+        later = tuple(item.id for item in queue if not item.has(Trait.ONLY_RECORDS))
         pods = ", ".join(step.batch) if isinstance(step, RestartStep) else ""
         ctx.run_progress = RunProgress(step.id, format_utc(), later=later, pods=pods)
         try:
@@ -312,10 +308,10 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
     if isinstance(step, RestartStep) and len(step.batch) > 1:
         # If a pod stays down, another plan would begin with it again.
         return all(map(ctx.observed.is_serving, step.batch)) and bool(list_outdated_pods(ctx.spec, ctx.observed))
-    if step.kind_properties.restarts_pods and _is_outdated_pod_unplanned(ctx, later_steps):
+    if step.has(Trait.RESTARTS_PODS) and _is_outdated_pod_unplanned(ctx, later_steps):
         return True
-    return step.kind_properties.changes_plan or (
-        step.kind_properties.removes_node and any(item.kind_properties.adds_node for item in later_steps)
+    return step.has(Trait.CHANGES_PLAN) or (
+        step.has(Trait.REMOVES_NODE) and any(item.has(Trait.ADDS_NODE) for item in later_steps)
     )
 
 
@@ -325,7 +321,7 @@ def _is_outdated_pod_unplanned(ctx: Context, later_steps: t.Sequence[Step]) -> b
     After a change by C(kubectl), the StatefulSet controller goes on replacing pods until the run stops it.
     """
     observed = ctx.observed
-    if ctx.spec.pause_after or any(step.kind_properties.restarts_pods for step in later_steps):
+    if ctx.spec.pause_after or any(step.has(Trait.RESTARTS_PODS) for step in later_steps):
         return False
     restarted = {step_id.partition("/")[2] for step_id in ctx.handover.steps}
     return is_processed_by_controller(observed.statefulset_or_raise) and any(
@@ -335,7 +331,7 @@ def _is_outdated_pod_unplanned(ctx: Context, later_steps: t.Sequence[Step]) -> b
 
 def _select_next_step_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
     """Return the first step of the queue, and those after it that are done at the same time."""
-    if steps[0].kind_properties.all_at_once:
+    if steps[0].has(Trait.ALL_AT_ONCE):
         return list(itertools.takewhile(lambda step: step.kind == steps[0].kind, steps))
     return steps[:1]
 
@@ -348,7 +344,7 @@ def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step
     handover.record_step_start(step.id)
     run_step_parts(ctx, batch)
     handover.record_completed_steps([item.id for item in batch], format_utc)
-    if step.kind_properties.refreshes_state:
+    if step.has(Trait.REFRESHES_STATE):
         ctx.refresh_observed_state()
 
 
@@ -356,12 +352,12 @@ def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequen
     """Report progress after a pod restart: how many pods are done, and about how long the others will take."""
     remaining_restarts = [item for item in remaining_steps if item.kind == step.kind]
     pods_left = sum(len(item.batch) or 1 for item in remaining_restarts if isinstance(item, RestartStep))
-    if not step.kind_properties.restarts_pods or not pods_left:
+    if not step.has(Trait.RESTARTS_PODS) or not pods_left:
         return
     completed = [*ctx.observed.journal.operation.steps, *ctx.handover.times]
     # A step without gates only waited for a pod that an interrupted run had restarted, so its time does not count.
     seconds = [item["seconds"] for item in completed if kind_of_step(item["step"]) == step.kind and item.get("gates")]
-    if any(kind_of_step(item["step"]) == "setting" for item in completed):
+    if any(kind_of_step(item["step"]) == Kind.SETTING for item in completed):
         # The first restart also waited until a new setting had been in force for long enough.
         seconds = seconds[1:]
     total = min(ctx.observed.replicas, ctx.spec.replicas)
@@ -396,7 +392,7 @@ def _end_operation_and_build_result(
     range_state = None
     if not task.is_removal:
         # If the last step has just read the cluster, only the journal was written since.
-        if not (plan.steps and plan.steps[-1].kind_properties.refreshes_state):
+        if not (plan.steps and plan.steps[-1].has(Trait.REFRESHES_STATE)):
             ctx.refresh_observed_state()
         range_state = classify_replication_state(ctx.read_health() if ctx.observed.nodes else None, ctx.observed)
     if rollback_cause:
@@ -409,6 +405,6 @@ def _end_operation_and_build_result(
             node=rollback_cause.get("node"),
             rolled_back=True,
         )
-    if any(step.kind_properties.restarts_pods for step in plan.steps):
+    if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
         raise_if_pods_are_down(ctx)
     return build_run_result(ctx, plan, range_state=range_state)

@@ -12,7 +12,6 @@ from types import MappingProxyType
 
 from ..._common.errors import TaskError
 from ..._engine.errors import NO_SPACE, find_crash_cause
-from ..._engine.profiles import PROFILES
 from ..._kube.errors import KubeError
 from ..context import stuck_pods
 from ..context.context import Context
@@ -76,7 +75,7 @@ def read_cluster_info(
             "msg": f"{names.name}: this cluster does not exist",
         }
     spec = resolve_spec({"name": names.name, "namespace": names.namespace}, observed.options_in_force)
-    with contextlib.closing(Context(client, spec, PROFILES[spec.engine], call)) as ctx:
+    with contextlib.closing(Context(client, spec, observed, call)) as ctx:
         return _read_existing_cluster_info(ctx, requested, limits)
 
 

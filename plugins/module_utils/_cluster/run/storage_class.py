@@ -11,6 +11,7 @@ from ..._common.wording import user_option_name
 from ..._kube.errors import fallback_if_forbidden
 from ..plan.new_cluster import is_requested_storage_class
 from ..plan.step import OldStoreStep
+from ..plan.step_kinds import Trait
 from ..plan.volumes.old_stores import find_reusable_claim
 from ..state.look import list_objects_if_allowed
 
@@ -63,8 +64,8 @@ def _needs_new_volume(ctx: Context, plan: Plan, step: Step) -> bool:
 
     A pod that is added again uses the volume that was kept for it, unless the plan deletes that first.
     """
-    if not step.kind_properties.adds_node:
-        return step.kind_properties.discards_volume
+    if not step.has(Trait.ADDS_NODE):
+        return step.has(Trait.DISCARDS_VOLUME)
     kept_claim = find_reusable_claim(ctx.observed, step.ordinal) or {}
     is_deleted = any(isinstance(item, OldStoreStep) and item.subject == step.pod for item in plan.steps)
     return is_deleted or not kept_claim.get("spec", {}).get("volumeName")

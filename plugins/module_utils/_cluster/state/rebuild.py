@@ -7,10 +7,10 @@ from __future__ import annotations
 import json
 import typing as t
 from dataclasses import asdict, dataclass, field
-from enum import Enum
 
 from ..._common import stored_format
 from ..._common.times import format_rounded_duration
+from ..._common.types import StrEnum
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -24,7 +24,7 @@ _SQL_OPTIONS = ("users", "databases", "grants", "settings", "zones")
 _NEED_ALL_ROWS = ("streams", "backup_schedule", "backup_options")
 
 
-class Phase(str, Enum):
+class Phase(StrEnum):
     """What a rebuild has to do next."""
 
     SCHEMA = "schema"  # create the cluster, and restore everything but the rows of time series

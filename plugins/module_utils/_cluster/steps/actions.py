@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the parts of a step, and checks the gates right before each part, so that no step can skip them. PRIVATE to the collection.
-
-C(plan/step_kinds.py) lists the parts and gates of each kind of step.
-"""
+"""Runs the parts of a step, and checks the gates right before each part, so that no step can skip them."""
 
 from __future__ import annotations
 
@@ -12,7 +9,32 @@ from functools import partial
 
 from ..._common.errors import Refusal
 from ..context.gate_checks import wait_for_gates
-from ..plan.step_kinds import STEP_KINDS
+from ..plan.step_kinds import Trait
+from . import (
+    adopt,
+    backup_schedule,
+    cert_manager,
+    certificates,
+    close,
+    decommission,
+    durability,
+    health,
+    initialize,
+    login_secrets,
+    maintenance,
+    node_port,
+    objects,
+    remove,
+    replace,
+    scale,
+    security,
+    sleep,
+    spread,
+    sql_objects,
+    streams,
+)
+from .rollout import cluster_version, pre_pull, restart
+from .volumes import claims, identity, lost_volumes, make, old_stores, resize
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -20,19 +42,38 @@ if t.TYPE_CHECKING:
     from ..plan.step import Step
 
 
-class StepFiles:
-    """The files with the functions that do the parts of steps and evaluate their gates."""
-
-    from . import (  # noqa: I001
-        adopt, backup_schedule, cert_manager, certificates, close, decommission, durability, health, initialize,
-        login_secrets, maintenance, node_port, objects, remove, replace, scale, security, sleep, spread, sql_objects,
-        streams,
-    )  # fmt: skip
-    from .rollout import cluster_version, pre_pull, release_gates, restart, restart_gates
-    from .volumes import claims, identity, lost_volumes, make, old_stores, resize
-
-
-PARTS = {name: kind.parts(StepFiles) for name, kind in STEP_KINDS.items()}
+PARTS = {
+    **adopt.PARTS,
+    **backup_schedule.PARTS,
+    **cert_manager.PARTS,
+    **certificates.PARTS,
+    **claims.PARTS,
+    **close.PARTS,
+    **cluster_version.PARTS,
+    **decommission.PARTS,
+    **durability.PARTS,
+    **health.PARTS,
+    **identity.PARTS,
+    **initialize.PARTS,
+    **login_secrets.PARTS,
+    **lost_volumes.PARTS,
+    **maintenance.PARTS,
+    **make.PARTS,
+    **node_port.PARTS,
+    **objects.PARTS,
+    **old_stores.PARTS,
+    **pre_pull.PARTS,
+    **remove.PARTS,
+    **replace.PARTS,
+    **resize.PARTS,
+    **restart.PARTS,
+    **scale.PARTS,
+    **security.PARTS,
+    **sleep.PARTS,
+    **spread.PARTS,
+    **sql_objects.PARTS,
+    **streams.PARTS,
+}
 
 
 def evaluate_step_gates(ctx: Context, step: Step) -> list[Gate]:
@@ -49,11 +90,11 @@ def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
     for part in PARTS[step.kind]:
         if part.gates:
             wait_for_gates(ctx, partial(part.gates, ctx, step), step)
-        if step.kind_properties.stops_streams and part is PARTS[step.kind][-1]:
-            StepFiles.streams.stop_streams(ctx)
-        changes = part.changes_cluster and step.kind_properties.writes
+        if step.has(Trait.STOPS_STREAMS) and part is PARTS[step.kind][-1]:
+            streams.stop_streams(ctx)
+        changes = part.changes_cluster and not step.has(Trait.ONLY_WAITS)
         try:
-            part.run(ctx, batch if step.kind_properties.all_at_once else step)
+            part.run(ctx, batch if step.has(Trait.ALL_AT_ONCE) else step)
         except Refusal:  # a Refusal means that this part has changed nothing
             changes = False
             raise

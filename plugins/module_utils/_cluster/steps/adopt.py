@@ -7,9 +7,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..plan.step_kinds import Kind
 from ..spec.names import has_cluster_labels
 from ..state import revisions
 from .objects import delete_object_by_uid
+from .part import Part
 from .rollout import statefulset
 
 if t.TYPE_CHECKING:
@@ -79,3 +81,9 @@ def _delete_old_revisions(ctx: Context, old_revision: str) -> None:
         meta = revision["metadata"]
         if meta["name"].rpartition("-")[0] == prefix and not meta.get("ownerReferences"):
             delete_object_by_uid(ctx, revision)
+
+
+PARTS = {
+    Kind.LABEL: [Part(label_cluster_objects)],
+    Kind.ADOPT: [Part(adopt_statefulset)],
+}

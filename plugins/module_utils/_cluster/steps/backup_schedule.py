@@ -10,10 +10,12 @@ import typing as t
 from ..._backup import packing
 from ..._kube.errors import KubeError
 from ..plan.backup_schedule import fingerprint_identity_to_save
+from ..plan.step_kinds import Kind
 from ..spec import backup_schedule
 from ..spec.names import COMPONENT, MANAGED_BY, MANAGER
 from . import pod_dry_run
 from .objects import wait_until_deleted
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -82,3 +84,8 @@ def _start_first_backup(ctx: Context, cronjob: Object, owner: Object) -> None:
             ctx.report_progress(f"the first backup waits, because a quota is full: {quota_error}")
             return
     ctx.report_progress("a backup has begun; playbook status shows the result")
+
+
+PARTS = {
+    Kind.SCHEDULE: [Part(install_backup_program)],
+}

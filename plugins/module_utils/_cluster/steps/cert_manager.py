@@ -8,8 +8,10 @@ import typing as t
 
 from ..context.waiting import wait_until_done
 from ..plan import cert_manager
+from ..plan.step_kinds import Kind
 from ..state import look, verdict
 from ..state.pods import find_condition
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -45,3 +47,8 @@ def _read_problem_of_newest_request(ctx: Context) -> tuple[str, bool]:
             text = str(condition.get("message", ""))
             return text, condition.get("reason") in ("Failed", "Denied") or "not found" in text
     return "", False
+
+
+PARTS = {
+    Kind.ISSUANCE: [Part(wait_for_certificates, changes_cluster=False)],
+}

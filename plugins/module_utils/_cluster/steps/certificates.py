@@ -17,11 +17,13 @@ from ..._engine.errors import EngineError, NoSession
 from ..._tls import checks, expiry, served_certificate
 from ..._tls.certificates import CertificateAndKey, create_ca, join_certificates, parse_certificates
 from ..context.waiting import wait_until_done
+from ..plan.step_kinds import Kind
 from ..spec import certificates, manifests
 from ..spec.certificates import APP_USER, CA, Files
 from ..spec.names import CERTIFIED
 from ..state import pods, verdict
 from . import login_secrets
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -162,3 +164,9 @@ def create_app_user(ctx: Context, step: Step) -> None:
     ctx.client.apply(manifests.build_connection_secret(ctx.spec, password, ctx.get_certificate_files()[CA]))
     ctx.refresh_objects()
     ctx.report_progress(f"applications connect with Secret {ctx.names.app}, as user {APP_USER}")
+
+
+PARTS = {
+    Kind.CERTIFICATES: [Part(apply_certificate_phase)],
+    Kind.ACCOUNT: [Part(create_app_user)],
+}

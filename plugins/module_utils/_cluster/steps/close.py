@@ -9,7 +9,9 @@ from dataclasses import replace
 
 from ..._common.times import format_utc
 from ..plan.step import CloseOperationStep
+from ..plan.step_kinds import Kind
 from ..state.journal import NODE_OPERATIONS
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -63,3 +65,8 @@ def build_journal_without_stale_pods(ctx: Context) -> Journal:
     for pod in set(journal.replacing).difference(expected):
         journal = journal.end_pod_replacement(pod)
     return replace(journal, leaving={**journal.leaving, "replicas": ctx.spec.replicas}) if journal.leaving else journal
+
+
+PARTS = {
+    Kind.CLOSE: [Part(close_operation_left_open_in_journal)],
+}

@@ -16,10 +16,12 @@ from ..context.countdown import Countdown
 from ..gates import disruption, scale
 from ..gates.gate import Gate
 from ..plan.step import NodeStep
+from ..plan.step_kinds import Kind, Trait
 from ..spec.names import ordinal_in_name
 from ..state import store_identity
 from ..state.ranges import calculate_stall_timeout, format_ranges_by_table
 from ..state.stuck_ranges import find_stuck_ranges
+from .part import Part
 from .volumes import old_stores
 from .volumes.identity import decommissioned_node_ids
 
@@ -187,7 +189,7 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
         ctx.write_journal(ctx.observed.journal.cancel_pod_removal(step.pod).end_operation(format_utc(), "undone"))
         ctx.report_progress(f"node {node_id} is active again, because its replicas did not move")
         remedy = "The node accepts replicas again. Correct the cause and run again."
-    elif step.kind_properties.removes_node:
+    elif step.has(Trait.REMOVES_NODE):
         remedy += f" To keep the node, set {user_option_name('replicas')} to the old value."
     details = " ".join(known_causes) or f"These ranges do not move: {format_ranges_by_table(unmoved_ranges)}"
     cause = (
@@ -196,3 +198,9 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
     )
     facts = {"waited": round(limit), "ranges": [item.id for item in unmoved_ranges], "undone": is_rollback}
     raise TaskError(cause, "stalled", remedy, node=step.pod, **facts)
+
+
+PARTS = {
+    Kind.DECOMMISSION: [Part(decommission_node_of_step, gates=gates_before_decommission)],
+    Kind.RECOMMISSION: [Part(recommission_node)],
+}

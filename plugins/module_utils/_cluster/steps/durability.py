@@ -15,8 +15,10 @@ from dataclasses import replace
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_literal
 from ..context.waiting import wait_until_done
+from ..plan.step_kinds import Kind
 from ..state.releases import should_database_answer
 from ..state.verdict import DONE, Verdict
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -79,3 +81,8 @@ def restore_settings(ctx: Context) -> None:
 def _set(ctx: Context, name: str, value: str) -> None:
     literal = value if value.isdigit() else quote_literal(value)
     ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {name} = {literal}", repeatable=True, timeout=ctx.spec.wait_timeout)
+
+
+PARTS = {
+    Kind.RELAX: [Part(lambda ctx, _step: restore_settings(ctx))],
+}

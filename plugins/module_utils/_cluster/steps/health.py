@@ -7,9 +7,11 @@ from __future__ import annotations
 import typing as t
 
 from ..context.waiting import wait_until_done
+from ..plan.step_kinds import Kind
 from ..state.lost_majority import check_majority
 from ..state.pods import check_database_container_running, check_pod_ready
 from ..state.verdict import DONE, Verdict, check_each_pod
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -50,3 +52,8 @@ def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:
         if not ctx.observed.is_serving(pod):
             return Verdict(False, f"pod {pod} is ready, but the database does not report its node as live yet", pod=pod)
     return DONE
+
+
+PARTS = {
+    Kind.SETTLE: [Part(wait_until_pods_serve)],
+}

@@ -15,11 +15,13 @@ from ..._kube.errors import KubeError
 from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
 from ..gates.initialize import check_before_initialization
+from ..plan.step_kinds import Kind
 from ..state import pods
 from ..state.dns import parse_domain_from_resolv_conf
 from ..state.not_serving import describe_decommissioned_store
 from ..state.verdict import DONE, Verdict
 from . import health
+from .part import Part
 from .spread import set_range_split_setting_once
 from .volumes import identity
 
@@ -132,3 +134,13 @@ def _raise_if_pod_has_decommissioned_store(ctx: Context) -> None:
                 "kaiwudb_node_state=active), or remove it (playbook scale), then run again."
             )
             raise TaskError(cause, "store_retired", remedy, node=pod, resumable=False)
+
+
+PARTS = {
+    Kind.INITIALIZE: [
+        Part(wait_until_pods_run, changes_cluster=False),
+        Part(initialize_cluster, gates=gates_before_init),
+        Part(verify_and_record_initialization),
+    ],
+    Kind.REMEMBER: [Part(verify_and_record_initialization)],
+}

@@ -10,12 +10,14 @@ from dataclasses import replace
 from ..._kube.errors import suppress_http_status
 from ..._kube.secrets import decode_secret, encode_secret
 from ..plan.login_secrets import plan_login_secrets
+from ..plan.step_kinds import Kind
 from ..spec import diff
 from ..spec.certificates import CA
 from ..spec.login_secrets import split_address
 from ..state.login_secrets import LoginSecrets, read_login_secrets
 from . import sql_objects
 from .objects import delete_object_by_uid
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -64,3 +66,8 @@ def _delete_if_allowed(ctx: Context, address: str, secret: Object) -> None:
     with suppress_http_status(403):  # the plan has warned of it
         delete_object_by_uid(ctx, secret)
         ctx.report_progress(f"deleted Secret {address}")
+
+
+PARTS = {
+    Kind.LOGIN: [Part(update_login_secrets)],
+}

@@ -16,10 +16,12 @@ from ..gates import disruption
 from ..gates.gate import Gate
 from ..plan.maintenance import STORE_DEAD_SETTING, is_cordoned_by_collection
 from ..plan.step import MaintenanceStep, Step
+from ..plan.step_kinds import Kind
 from ..spec.names import CORDONED
 from ..state import verdict
 from ..state.pods import is_being_deleted
 from . import health
+from .part import Part
 from .rollout import restart_gates
 from .wait_for_replicas import wait_for_replicas
 
@@ -189,3 +191,15 @@ def wait_until_pods_return(ctx: Context, step: MaintenanceStep) -> None:
 
 def wait_until_fully_replicated(ctx: Context, step: MaintenanceStep) -> None:
     wait_for_replicas(ctx, step.id)
+
+
+PARTS = {
+    Kind.EXTEND: [Part(extend_dead_node_timeout, gates=gates_before_maintenance)],
+    Kind.CORDON: [Part(cordon_node)],
+    Kind.EVICT: [Part(evict_pod, gates=gates_before_eviction)],
+    Kind.KEPT: [Part(wait_until_ranges_available)],
+    Kind.UNCORDON: [Part(uncordon_node)],
+    Kind.RETURN: [Part(wait_until_pods_return)],
+    Kind.RESTORE: [Part(restore_dead_node_timeout)],
+    Kind.WHOLE: [Part(wait_until_fully_replicated)],
+}

@@ -8,7 +8,9 @@ import socket
 import typing as t
 
 from ..context.waiting import wait_until_done
+from ..plan.step_kinds import Kind
 from ..state import verdict
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -51,3 +53,8 @@ def wait_until_node_port_answers(ctx: Context, step: Step) -> None:
         ctx.report_progress(
             f"port {port} of {', '.join(sorted(unreachable))} does not answer this machine; perhaps a firewall blocks it"
         )
+
+
+PARTS = {
+    Kind.ANSWER: [Part(wait_until_node_port_answers)],
+}

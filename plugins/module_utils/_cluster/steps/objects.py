@@ -15,11 +15,13 @@ from ..._kube.resources import KINDS
 from ..context.waiting import wait_until_done
 from ..plan import rollout
 from ..plan.step import ObjectStep, Step
+from ..plan.step_kinds import Kind
 from ..spec import manifests
 from ..spec.names import PAUSED, has_cluster_labels
 from ..state import pods
 from ..state.verdict import DONE, Verdict
 from .health import wait_until_containers_run
+from .part import Part
 from .volumes.binding import create_and_bind_claims
 
 if t.TYPE_CHECKING:
@@ -152,3 +154,12 @@ def wait_until_deleted(ctx: Context, kind: str, names: t.Iterable[str], step_id:
         return Verdict(False, f"{kind} {remaining[0]} is still being deleted") if remaining else DONE
 
     wait_until_done(ctx, check_objects_gone, step_id, poll_seconds=0.5)
+
+
+PARTS = {
+    Kind.CREATE: [Part(create_object)],
+    Kind.REPAIR: [Part(repair_object)],
+    Kind.DELETE: [Part(delete_object)],
+    Kind.PAUSE: [Part(set_or_remove_pause_annotation)],
+    Kind.RESUME: [Part(set_or_remove_pause_annotation)],
+}

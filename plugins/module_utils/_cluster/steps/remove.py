@@ -21,6 +21,7 @@ from ..context.waiting import wait_until_done
 from ..gates import remove as removal
 from ..gates.gate import Gate
 from ..plan.remove import removal_keeps_claims, removal_keeps_passwords
+from ..plan.step_kinds import Kind
 from ..spec.names import COMPONENT, has_cluster_labels
 from ..state import backups
 from ..state.look import NAMESPACED_KINDS
@@ -32,6 +33,7 @@ from ..state.volumes import ordinals_of
 from . import durability, login_secrets
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
+from .part import Part
 from .volumes import old_stores
 from .volumes.directories import DataDirectory
 
@@ -268,3 +270,8 @@ DELETE_FUNCTIONS: t.Mapping[str, t.Callable[[Context, Step], None]] = {
 def delete_cluster_part(ctx: Context, step: Step) -> None:
     """Delete the objects that the step's subject names, such as C(pods) in step C(remove/pods)."""
     DELETE_FUNCTIONS[step.subject](ctx, step)
+
+
+PARTS = {
+    Kind.REMOVE: [Part(delete_cluster_part)],
+}

@@ -17,6 +17,7 @@ from ..gates import scale
 from ..gates.gate import Gate
 from ..gates.replace import check_before_replacement
 from ..plan.step import ReplaceStep
+from ..plan.step_kinds import Kind
 from ..spec.names import RETIRED
 from ..spec.volume_manifests import default_volume_directory
 from ..state import lost_node, scheduling, store_identity
@@ -24,6 +25,7 @@ from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
 from . import decommission, health
 from .objects import delete_object_by_uid
+from .part import Part
 from .rollout import release_gates
 from .volumes import claims
 from .volumes.binding import read_volume
@@ -321,3 +323,15 @@ def gates_after_old_nodes_left(ctx: Context, step: ReplaceStep) -> list[Gate]:
 
 def wait_until_fully_replicated(ctx: Context, step: ReplaceStep) -> None:
     wait_for_replicas(ctx, step.id, include_down_nodes=False)
+
+
+PARTS = {
+    Kind.DECOMMISSION_LOST: [Part(decommission_lost_node, gates=gates_before_replacement)],
+    Kind.RELEASE_VOLUME: [Part(delete_lost_volume, gates=gates_before_lost_volume_deletion)],
+    Kind.CLEAN_DIRECTORY: [Part(archive_or_erase_old_store)],
+    Kind.JOIN: [Part(wait_until_joined)],
+    Kind.DRAINED: [
+        Part(decommission_old_nodes, gates=gates_before_old_nodes_leave),
+        Part(wait_until_fully_replicated, gates=gates_after_old_nodes_left),
+    ],
+}

@@ -11,11 +11,15 @@ from ..._common.errors import Refusal
 from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
 from ..plan.step import ScaleOutStep
+from ..plan.step_kinds import Kind
 from ..state import pods
 from ..state.not_serving import describe_decommissioned_store
 from ..state.verdict import DONE, Verdict
 from . import decommission, health
+from .decommission import gates_before_pod_deletion
+from .part import Part
 from .rollout import statefulset
+from .rollout.release_gates import check_releases_before_step
 from .volumes import identity, old_stores
 
 if t.TYPE_CHECKING:
@@ -107,3 +111,12 @@ def _check_pod_gone(ctx: Context, pod: str) -> Verdict:
     return Verdict(
         False, pods.describe_pod_stuck_terminating([live_pod], time.time()) or f"pod {pod} is draining", pod=pod
     )
+
+
+PARTS = {
+    Kind.SCALE_OUT: [Part(add_pod, gates=check_releases_before_step)],
+    Kind.SCALE_IN: [
+        Part(decommission_last_node, gates=gates_before_scale_in),
+        Part(remove_last_pod, gates=gates_before_pod_deletion),
+    ],
+}

@@ -19,10 +19,12 @@ from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
 from ..context.waiting import wait_until_done
 from ..gates import disruption
+from ..plan.step_kinds import Kind
 from ..spec.names import OPTIONS, annotations_of
 from ..state import pods, releases, verdict
 from ..state.pods import find_database_container
 from . import durability, health, objects, sleep, streams
+from .part import Part
 from .rollout import release_gates, restart_gates, statefulset
 from .wait_for_replicas import wait_for_replicas
 
@@ -108,7 +110,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
             ctx.write_journal(replace(journal, switching={**journal.switching, "failed": failed}))
         else:
             streams.stop_streams(ctx)  # if the database did not answer before; a later step starts them
-            if step.kind_properties.corrected_drift == "security":
+            if step.kind is Kind.SECURITY:
                 ctx.report_progress(f"every pod is {ctx.spec.security} now")
             else:
                 wait_for_replicas(ctx, step.id)
@@ -126,7 +128,7 @@ def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str,
     security = ctx.observed.stored_options.get("security")
     _clean_up_after_full_restart(ctx, is_secure=security != "insecure", outcome="rolled back")
     streams.start_streams(ctx, step)
-    is_switch = step.kind_properties.corrected_drift == "security"
+    is_switch = step.kind is Kind.SECURITY
     earlier_state = f"{user_option_name('security')}={security}" if is_switch else ctx.observed.image
     original_error = failed["msg"]
     cause = f"{original_error} The change was rolled back to {earlier_state}. All pods run."
@@ -191,3 +193,9 @@ def _clean_up_after_full_restart(ctx: Context, *, is_secure: bool, outcome: str 
         journal = replace(journal, certificates={})
     journal = replace(journal, switching={})
     ctx.write_journal(journal.end_operation(format_utc(), outcome) if outcome else journal)
+
+
+PARTS = {
+    Kind.SECURITY: [Part(restart_all_pods_or_roll_back, gates=gates_before_security_change)],
+    Kind.FULL_STOP: [Part(restart_all_pods_or_roll_back, gates=gates_before_full_restart)],
+}

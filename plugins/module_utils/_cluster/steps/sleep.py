@@ -23,12 +23,15 @@ from ..._common.wording import pluralize
 from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
+from ..plan.step_kinds import Kind
 from ..spec.names import STOPPED
 from ..state import pods, sleep, verdict
 from . import durability, health
 from .objects import record_image_if_webhook_rewrote_it
+from .part import Part
 from .remove import check_no_backup_runs
 from .rollout import restart_gates, statefulset
+from .rollout.restart_gates import check_no_unrequested_template_changes
 from .wait_for_replicas import wait_for_replicas
 
 if t.TYPE_CHECKING:
@@ -139,3 +142,10 @@ def raise_if_pod_has_other_cluster_id(ctx: Context, ignored: t.Collection[str] =
     if foreign_pods := [pod for pod in pods_to_check if ctx.engine.read_cluster_id(pod) != noted_id]:
         cause = f"{', '.join(foreign_pods)} came back with the data of another cluster than {noted_id}"
         raise TaskError(cause, "cluster_id", "Check whether the right disks are mounted.")
+
+
+PARTS = {
+    Kind.STOP: [Part(stop_cluster, gates=gates_before_stop)],
+    Kind.START: [Part(start_cluster, gates=gates_before_start)],
+    Kind.AMEND: [Part(write_template, gates=check_no_unrequested_template_changes)],
+}

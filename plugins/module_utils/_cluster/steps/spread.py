@@ -7,7 +7,9 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..plan.step_kinds import Kind
 from ..state.stuck_ranges import SPLIT_INTERVAL, SPLITS_ALL
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..context.context import Context
@@ -35,3 +37,8 @@ def set_range_split_setting_once(ctx: Context, journal: Journal) -> Journal:
         change = f"{SPLIT_INTERVAL} changed from {earlier_value} to {SPLITS_ALL}"
         ctx.report_progress(f"{change}, so that every range is replicated")
     return replace(journal, settings={**journal.settings, SPLIT_INTERVAL: SPLITS_ALL if earlier_value else ""})
+
+
+PARTS = {
+    Kind.SPREAD: [Part(set_and_record_range_split_setting)],
+}

@@ -19,16 +19,17 @@ from ..._sql.errors import SqlError
 from ..._sql.login import open_admin_session
 from ..._sql.objects import declared, password_hashes, streams, users
 from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
-from ..._sql.objects.missing import warn_of_unknown_login_databases
+from ..._sql.objects.declared import warn_of_unknown_login_databases
 from ..._sql.pods import list_database_pods
 from ..._sql.psycopg_session import import_psycopg
 from ..._sql.table_names import list_table_names
 from ..plan.maintenance import STORE_DEAD_SETTING
 from ..plan.rollout import list_outdated_pods
-from ..plan.step_kinds import STEP_KINDS, kind_of_step
+from ..plan.step_kinds import STEP_KINDS, Kind, Trait, kind_of_step
 from ..spec import manifests
 from ..spec.certificates import APP_USER
 from ..state.login_secrets import LoginSecrets, read_login_secrets
+from .part import Part
 from .streams import wait_until_tables_are_readable
 
 if t.TYPE_CHECKING:
@@ -112,7 +113,7 @@ def _build_cached_query_function(ctx: Context) -> RunQuery:
 def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
     """Bring all SQL objects to their declared state. Plan again first, because the database may have changed."""
     current_step = steps[0].id
-    has_changed_nodes = any(STEP_KINDS[kind_of_step(done)].stops_streams for done in ctx.handover.steps)
+    has_changed_nodes = any(Trait.STOPS_STREAMS in STEP_KINDS[kind_of_step(done)].traits for done in ctx.handover.steps)
     if has_changed_nodes and any(step.id.startswith("sql/stream/") for step in steps):
         queries = [stream.query for stream in declared.parse_declared_objects(ctx.spec.values).streams]
         wait_until_tables_are_readable(
@@ -208,3 +209,8 @@ def _read_password_from_secret(ctx: Context, user: users.User, stored_hash: str)
         remedy = f"Create it: kubectl -n {namespace} create secret generic {secret_name} --from-literal={key}=…"
         raise Refusal(cause, "secret_missing", remedy, resumable=False)
     return password
+
+
+PARTS = {
+    Kind.SQL: [Part(apply_sql_changes)],
+}

@@ -16,9 +16,11 @@ from ..._common.times import format_utc
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_identifier
 from ..context.waiting import wait_until_done
+from ..plan.step_kinds import Kind
 from ..state.releases import should_database_answer
 from ..state.streams import StreamState, can_streams_start, read_streams
 from ..state.verdict import DONE, Verdict
+from .part import Part
 
 if t.TYPE_CHECKING:
     from ..._sql.table_names import TableName
@@ -141,3 +143,8 @@ def _note_in_journal(ctx: Context, streams: t.Iterable[StreamState]) -> None:
 def _switch(ctx: Context, stream: StreamState, state: str) -> None:
     statement = f"ALTER STREAM {quote_identifier(stream.name)} SET OPTIONS (enable = '{state}')"
     ctx.engine.run_sql_in_pod(statement, repeatable=True)
+
+
+PARTS = {
+    Kind.STREAMS: [Part(start_streams)],
+}

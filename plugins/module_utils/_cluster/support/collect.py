@@ -13,6 +13,7 @@ from functools import partial
 from ..._common.errors import TaskError
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import to_unix_time
+from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._engine.errors import EngineError
 from ..._kube import masking
@@ -34,7 +35,6 @@ if t.TYPE_CHECKING:
     from ..page.model import ClusterData
     from ..spec.names import Names
 
-Object = dict[str, t.Any]
 
 _README = """\
 Support bundle of KaiwuDB cluster {name} in namespace {namespace}, created {made} by kaiwudb.kubernetes.

@@ -7,6 +7,7 @@ from __future__ import annotations
 import time
 import typing as t
 
+from ..._common.types import Object
 from ..._kube import errors
 from ..._kube.errors import ExecResult, KubeError
 
@@ -16,7 +17,6 @@ if t.TYPE_CHECKING:
     from ..._kube.client import Client
 
 T = t.TypeVar("T")
-Object = dict[str, t.Any]
 
 
 class TolerantClient:

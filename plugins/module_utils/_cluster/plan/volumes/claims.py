@@ -11,6 +11,7 @@ from ...spec.names import ordinal_in_name
 from ...state.pods import is_being_deleted
 from ...state.volumes import is_retired, kube_node_of
 from ..step import Step
+from ..step_kinds import Trait
 
 if t.TYPE_CHECKING:
     from ...._common.types import Object
@@ -46,9 +47,9 @@ def refuse_loss_of_terminating_volumes(observed: Observed, steps: t.Iterable[Ste
     """
     for step in steps:
         ordinal = ordinal_in_name(step.pod)
-        if ordinal is None or not step.is_disruptive or step.kind_properties.removes_node:
+        if ordinal is None or not step.has(Trait.DISRUPTIVE) or step.has(Trait.REMOVES_NODE):
             continue
-        if step.kind_properties.replaces_claim or is_being_deleted(observed.claim(ordinal)):
+        if step.has(Trait.REPLACES_CLAIM) or is_being_deleted(observed.claim(ordinal)):
             refuse_terminating_volume(observed.volume(ordinal), step.pod)
 
 

@@ -29,7 +29,7 @@ if t.TYPE_CHECKING:
     from ...._common.types import Object
     from ...spec.spec import Spec
     from ...state.observed import Observed
-    from ..plan import Changes
+    from ..step import Changes
 
 
 def refuse_switch_to_local_storage(spec: Spec, observed: Observed) -> None:

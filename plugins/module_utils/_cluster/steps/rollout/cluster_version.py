@@ -14,7 +14,9 @@ from ...gates.cluster_version import check_before_finalizing_upgrade
 from ...gates.gate import Gate
 from ...plan.maintenance import STORE_DEAD_SETTING
 from ...plan.step import ReleaseVersionStep, SettingStep
+from ...plan.step_kinds import Kind
 from ...state import verdict
+from ..part import Part
 
 if t.TYPE_CHECKING:
     from ...context.context import Context
@@ -86,3 +88,11 @@ def let_cluster_version_rise(ctx: Context, step: ReleaseVersionStep) -> None:
     ctx.write_journal(replace(ctx.observed.journal, unfinalized={}))
     version, old_version = ctx.engine.read_setting("version"), held.get("version", "")
     ctx.report_progress(f"cluster version {version}, {'as before' if version == old_version else f'was {old_version}'}")
+
+
+PARTS = {
+    Kind.SETTING: [Part(set_required_setting)],
+    Kind.PRESERVE: [Part(hold_back_cluster_version)],
+    Kind.FINALIZE: [Part(let_cluster_version_rise, gates=gates_before_finalize)],
+    Kind.RELEASE: [Part(let_cluster_version_rise)],
+}

@@ -10,9 +10,11 @@ from dataclasses import replace
 from ...._common.errors import TaskError
 from ...._engine.parse import parse_version_output
 from ...plan.step import PullImageStep
+from ...plan.step_kinds import Kind
 from ...spec.names import ordinal_in_name
 from ...state.pods import PULL_CONTAINER, check_pre_pull_pod_succeeded
 from ..helper_pods import build_helper_pod, run_helper_pods
+from ..part import Part
 
 if t.TYPE_CHECKING:
     from ...._engine.profiles import Profile
@@ -60,3 +62,8 @@ def build_pre_pull_pod(spec: Spec, profile: Profile, ordinal: int, node: str) ->
         **({"env": [{"name": "LD_LIBRARY_PATH", "value": profile.library_path}]} if profile.library_path else {}),
     }
     return build_helper_pod(spec, spec.names.image_puller_pod_name(ordinal), node, container)
+
+
+PARTS = {
+    Kind.PREPULL: [Part(pre_pull_image)],
+}

@@ -18,6 +18,7 @@ from ...._engine.release_pairs import Ability, describe_known_failures, has_movi
 from ...gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
 from ...plan.rollout import kube_nodes_that_pulled_image
 from ...plan.step import RestartStep
+from ...plan.step_kinds import Trait
 from ...state import backups, pods, releases
 from ...state.releases import format_version
 
@@ -45,7 +46,7 @@ def check_releases_before_step(ctx: Context, step: Step) -> list[Gate]:
     if not all(check_version_change(ctx.profile, source, target).allowed for source in sources):
         return []  # another gate refuses this change in every form
     gates = _check_way_back(ctx, image) if isinstance(step, RestartStep) else []
-    if not step.kind_properties.stops_all_pods and not ctx.spec.single_node:
+    if not step.has(Trait.STOPS_ALL_PODS) and not ctx.spec.single_node:
         gates += _check_releases_run_together(ctx, image) or check_new_pod_gets_running_release(ctx, step)
     return gates
 

@@ -23,12 +23,15 @@ from ...context.countdown import Countdown
 from ...context.waiting import wait_until_done
 from ...plan.restart_batches import choose_pods_to_restart_together
 from ...plan.step import RestartStep
+from ...plan.step_kinds import Kind
 from ...state import pods, releases, revisions, verdict
 from ...state.not_serving import explain_pod_outage
 from ...state.pods import find_database_container, is_pod_ready, is_within_grace_period
 from .. import health
+from ..part import Part
 from ..wait_for_replicas import check_missing_replicas
 from . import statefulset
+from .restart_gates import gates_before_restart
 
 if t.TYPE_CHECKING:
     from ...context.context import Context
@@ -258,3 +261,10 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
         cause = f"{pod} reports build {node.build}, but the image is {ctx.spec.image}"
         return verdict.Verdict(False, cause, "build", ctx.profile.liveness_seconds, pod)
     return verdict.DONE
+
+
+PARTS = {
+    Kind.UPGRADE: [Part(restart_pods, gates=gates_before_restart)],
+    Kind.RECONFIGURE: [Part(restart_pods, gates=gates_before_restart)],
+    Kind.REVERT: [Part(return_pod_to_old_template, gates=gates_before_restart)],
+}

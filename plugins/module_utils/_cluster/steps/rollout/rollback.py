@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ...._kube.masking import mask_env_secrets, restore_env_secrets
+from ...plan.step_kinds import Trait
 from ...spec.allowed_values import parse_option
 from ...spec.options import OPTIONS
 from ...spec.spec import Spec
@@ -69,7 +70,7 @@ def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Sp
     """
     journal = ctx.observed.journal
     origin = journal.operation.origin
-    is_failed_restart = step.kind_properties.restarts_pods and step.pod and error.reason in ROLLBACK_REASONS
+    is_failed_restart = step.has(Trait.RESTARTS_PODS) and step.pod and error.reason in ROLLBACK_REASONS
     if ctx.spec.on_failure != "rollback" or not is_failed_restart or not origin or journal.operation.undoing:
         return None
     if obstacle := release_gates.explain_impossible_rollback(ctx, origin["image"]):

@@ -12,6 +12,7 @@ from ...._common.times import format_utc
 from ...context.waiting import wait_until_done
 from ...gates import disruption
 from ...gates.gate import Gate
+from ...plan.step_kinds import Kind
 from ...plan.volumes.claims import refuse_terminating_volume
 from ...spec.names import ARCHIVED, STORE_IDENTITY
 from ...state import store_identity, volumes
@@ -20,6 +21,7 @@ from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict
 from .. import health
 from ..objects import delete_object_by_uid, wait_until_deleted
+from ..part import Part
 from ..rollout import pod_places
 from .binding import read_claim, read_volume
 from .identity import record_store_identities
@@ -123,3 +125,8 @@ def retain_provisioned_volume(ctx: Context, ordinal: int) -> str:
         desired = {"metadata": {"annotations": annotations}, "spec": {"persistentVolumeReclaimPolicy": "Retain"}}
         ctx.client.patch("PersistentVolume", name, None, desired)
     return name
+
+
+PARTS = {
+    Kind.RECLAIM: [Part(give_volume_to_new_claim, gates=gates_before_claim_replacement)],
+}

@@ -13,10 +13,12 @@ from ...._common.times import format_utc
 from ...._engine.errors import EngineError, was_killed_by_timeout
 from ...._engine.profiles import START_MODE_FILE
 from ...._kube.errors import EXEC_TIMEOUT, ExecResult, KubeError
+from ...plan.step_kinds import Kind
 from ...spec.names import CLUSTER_ID, STORE, STORE_IDENTITY, annotations_of
 from ...state import pods, store_identity
 from ...state.store_identity import StoreIdentity
 from ..objects import set_annotations
+from ..part import Part
 from .binding import read_claim, read_volume
 
 if t.TYPE_CHECKING:
@@ -126,3 +128,8 @@ def _write_identity_file(ctx: Context, pod: str, identity: StoreIdentity) -> Non
         raise TaskError(explanation, "start_mode", "Keep the pod running, repair its disk and run again.", node=pod)
     if result.rc:
         ctx.report_progress(f"{pod}: {path} could not be written ({cause}); its volume's annotations are used instead")
+
+
+PARTS = {
+    Kind.RECORD: [Part(lambda ctx, _step: record_store_identities(ctx))],
+}

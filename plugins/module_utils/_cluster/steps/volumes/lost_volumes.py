@@ -12,6 +12,7 @@ from ...._common.errors import Refusal, TaskError
 from ...._common.wording import user_option_name
 from ...._kube.errors import fallback_if_forbidden
 from ...context.waiting import wait_until_done
+from ...plan.step_kinds import Kind
 from ...spec import volume_manifests
 from ...spec.names import STORE_IDENTITY
 from ...state import store_identity, volumes
@@ -19,6 +20,7 @@ from ...state.kube_nodes import find_hostname_label, os_and_architecture, runs_l
 from ...state.scheduling import is_kube_node_ready
 from ...state.store_identity import EMPTY, MISSING
 from ...state.verdict import DONE, Verdict
+from ..part import Part
 from .binding import list_unbound_claims, read_claim
 from .directories import DataDirectory, read_directory_contents
 from .identity import find_reuse_obstacle
@@ -150,3 +152,8 @@ def _build_missing_store_error(step: Step, path: str, cause: str) -> TaskError:
     replacement = f"replace the node (playbook replace_node, kaiwudb_node={step.pod})"
     remedy = f"Bring back the Kubernetes node that has it. If it is lost, {replacement}."
     return Refusal(explanation, "store_missing", remedy, node=step.pod)
+
+
+PARTS = {
+    Kind.RECOVER: [Part(recreate_lost_volume)],
+}

@@ -9,10 +9,12 @@ import typing as t
 from ...._common.errors import Refusal, TaskError
 from ...._common.wording import user_option_name
 from ...plan.step import ReuseVolumeStep, VolumeStep
+from ...plan.step_kinds import Kind
 from ...spec import volume_manifests
 from ...state import store_identity
 from ...state.pods import is_being_deleted
 from ..objects import wait_until_deleted
+from ..part import Part
 from .claims import release_volume_from_old_claim, wait_until_claims_bind_and_pods_serve
 from .directories import UNTOUCHED, DataDirectory, run_script_in_directories
 from .identity import decommissioned_node_ids, find_reuse_obstacle
@@ -108,3 +110,9 @@ def _refuse_unusable_stores(ctx: Context, volumes: t.Mapping[DataDirectory, Obje
             cause = f"directory {directory.path} on {directory.node} {problem}"
             pod, remedy = ctx.names.pod_name(directory.ordinal), _describe_remedy_for_unusable_store(reason)
             raise Refusal(cause, reason, remedy, untouched=UNTOUCHED, node=pod, resumable=False)
+
+
+PARTS = {
+    Kind.VOLUME: [Part(create_volumes)],
+    Kind.FREE: [Part(reuse_kept_volumes)],
+}

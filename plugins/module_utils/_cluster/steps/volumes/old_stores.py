@@ -11,9 +11,11 @@ from ...._common.wording import user_option_name
 from ...gates import scale
 from ...gates.gate import Gate
 from ...plan.step import OldStoreStep
+from ...plan.step_kinds import Kind
 from ...spec.names import RETIRED
 from ...state.volumes import is_retired
 from ..objects import set_annotations, wait_until_deleted
+from ..part import Part
 from .binding import read_claim, read_volume
 from .claims import delete_claims, retain_provisioned_volume
 from .directories import DataDirectory, run_script_in_directories
@@ -120,3 +122,9 @@ def keep_archive_or_erase_volume(ctx: Context, ordinal: int, step_id: str) -> st
         return f"volume {name} " + (f"kept ({user_option_name('volumes')}=retain)" if volume else "was already deleted")
     delete_local_volumes(ctx, [DataDirectory.from_volume(ordinal, volume)], policy, step_id)
     return f"volume {name}: {policy}"
+
+
+PARTS = {
+    Kind.REUSE: [Part(delete_old_volume, gates=gates_before_store_deletion)],
+    Kind.DROP: [Part(delete_old_claim, gates=gates_before_store_deletion)],
+}

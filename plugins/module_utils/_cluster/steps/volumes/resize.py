@@ -10,15 +10,18 @@ from functools import partial
 
 from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
+from ...plan.step_kinds import Kind
 from ...plan.volumes import resize
 from ...plan.volumes.claims import refuse_terminating_volume
 from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
 from .. import adopt, decommission, scale
 from ..objects import delete_object_by_uid
+from ..part import Part
 from ..rollout import pod_places, statefulset
 from . import claims, identity
 from .binding import read_claim, read_volume
+from .claims import gates_before_claim_replacement, give_volume_to_new_claim
 
 if t.TYPE_CHECKING:
     from ...._common import types
@@ -150,3 +153,17 @@ def replace_small_volume(ctx: Context, step: Step) -> None:
 
     wait_until_done(ctx, check_volume_renewed, step.id)
     identity.record_identities_and_report_join(ctx, pod, f" with a volume of {ctx.spec.storage_size}")
+
+
+PARTS = {
+    Kind.TEMPLATE: [Part(resize_claim_template)],
+    Kind.EXPAND: [Part(expand_claims)],
+    Kind.REBIND: [
+        Part(delete_small_claim, gates=gates_before_claim_replacement),
+        Part(give_volume_to_new_claim, gates=gates_before_claim_replacement),
+    ],
+    Kind.RENEW: [
+        Part(decommission_node_for_resize, gates=gates_before_decommission_for_resize),
+        Part(replace_small_volume, gates=gates_before_small_volume_replacement),
+    ],
+}

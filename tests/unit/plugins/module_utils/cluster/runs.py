@@ -21,7 +21,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import run_step_parts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover, ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import ClusterTask
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import check_resumable
 
@@ -65,9 +64,8 @@ def context(client: Any, state: Observed | None = None, options: Spec | None = N
         call: Fields of the ModuleCall.
     """
     wanted = options or spec()
-    ctx = Context(client, wanted, PROFILES[wanted.engine], ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
-    ctx.observed = live(options=options) if state is None else state
-    return ctx
+    observed = live(options=options) if state is None else state
+    return Context(client, wanted, observed, ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
 
 
 def run_once(

@@ -230,8 +230,9 @@ def context(
     """
     client = Client(clock)
     handed = Handover.from_dict(json.loads(json.dumps(handover.to_dict())) if handover else None)
-    ctx = Context(client, spec(**options), PROFILES["kwdb"], ModuleCall("ann", "r1", seconds=seconds, handover=handed))  # type: ignore[arg-type]
-    ctx.observed = live(journal=journal)
+    ctx = Context(
+        client, spec(**options), live(journal=journal), ModuleCall("ann", "r1", seconds=seconds, handover=handed)
+    )
     return ctx, client
 
 

@@ -7,6 +7,7 @@ advice for a full volume.
 import re
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.growth import (
     LOCAL_VOLUME_ADVICE,
     VolumeGrowth,
@@ -126,7 +127,9 @@ def test_all_volumes_grow_when_one_is_nearly_full(grow):
     assert re.match("kw-0: .* 80 % .* 10Gi .* 21Gi$", line)
     planned = plan_of(ctx.spec, ctx.observed, None)
     assert ids(planned) == ["template/kw", "expand/kw"]
-    assert not any(step.requested or step.is_disruptive for step in planned.steps), "other playbooks leave it to deploy"
+    assert not any(step.requested or step.has(Trait.DISRUPTIVE) for step in planned.steps), (
+        "other playbooks leave it to deploy"
+    )
 
 
 def test_volumes_with_enough_room_do_not_grow(grow):

@@ -20,9 +20,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live i
     metrics,
     server,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import StateChanges, WatchedCluster
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import StateChanges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.polling import QuerySchedule
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.watcher import WatchedCluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc

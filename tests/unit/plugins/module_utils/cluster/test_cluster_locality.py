@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.n
     choose_default_locality,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import format_volume_table
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, pod_template
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.kube_nodes import (
@@ -115,7 +116,7 @@ def test_locality_of_a_new_node_is_added_to_the_topology_configmap_without_resta
     assert ids(found) == ["volume/kw-3", REPAIR, "scale_out/kw-3"]
     step = found.steps[1]
     assert step.operation == "scale_out" and step.patch == {"data": {"kw-3": "zone=a\n"}}
-    assert step.title == "kw-3 zone=a" and not step.is_disruptive
+    assert step.title == "kw-3 zone=a" and not step.has(Trait.DISRUPTIVE)
     three, four = (statefulset(choose_default_locality(spec(replicas=count), ZONED)) for count in (3, 4))
     assert three["spec"]["template"] == four["spec"]["template"]
 
@@ -143,7 +144,7 @@ def test_cluster_without_locality_gets_no_topology_configmap_when_it_grows():
 def test_locality_that_is_enabled_later_restarts_the_pods():
     found = plan(live(extra=ZONED_VOLUMES), ZONED, locality="zone")
     assert ids(found) == [CREATE, "reconfigure/kw-2", "reconfigure/kw-1", "reconfigure/kw-0"]
-    assert found.steps[0].operation == "reconfigure" and found.steps[1].is_disruptive
+    assert found.steps[0].operation == "reconfigure" and found.steps[1].has(Trait.DISRUPTIVE)
 
 
 # ---- start of a pod

@@ -12,7 +12,6 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import POLL_SECONDS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock, transient_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import LEASE_SECONDS, Lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import MAX_TEMPORARY_ERRORS
@@ -20,6 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.part import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.interruption import Interrupted

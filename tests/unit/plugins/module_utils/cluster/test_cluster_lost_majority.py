@@ -168,4 +168,4 @@ def test_pods_are_not_asked_for_their_data_if_the_database_answers_or_is_new(clo
     client = Client(clock)
     client.port_forward = lambda *_where, **_how: pytest.fail("a pod was asked")
     unready = state.with_replaced_objects(Pod={"kw-0": pod(0, ready=False)})
-    assert list_pods_without_data(context(client, unready)) == frozenset()
+    assert list_pods_without_data(client, context(client).spec, unready) == frozenset()

@@ -11,6 +11,7 @@ from unittest.mock import Mock, call
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import maintenance
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import MaintenanceStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CORDONED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import maintenance as steps
@@ -79,7 +80,7 @@ def test_drain_raises_dead_node_timeout_cordons_and_evicts():
     assert ids(found) == DRAIN_STEPS and found.headline == "kw: drain w3 of kw-2"
     extend, _cordon, evict = found.steps
     assert (extend.kube_node, extend.seconds, extend.pods) == ("w3", 10800, ("kw-2",))
-    assert evict.is_disruptive and (evict.kube_node, evict.uid) == ("w3", "pod-2")
+    assert evict.has(Trait.DISRUPTIVE) and (evict.kube_node, evict.uid) == ("w3", "pod-2")
     assert found.changes == {"Node/w3 spec.unschedulable": (None, True), "Pod/kw-2 on w3": ("runs", None)}
     assert "stays Pending" in evict.title and "moves" in plan_drain(live(options=spec(**DYNAMIC))).steps[2].title
 

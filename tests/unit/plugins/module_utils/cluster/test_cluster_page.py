@@ -20,6 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page i
     words,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.language import Translator, format_number
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.step_words import STEP_WORDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.style import STYLE
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 
@@ -98,7 +99,8 @@ def test_every_text_exists_in_both_languages():
 
 
 def test_every_step_kind_has_a_text_in_both_languages():
-    assert all(placeholders(kind.chinese) == placeholders(kind.english) for kind in STEP_KINDS.values())
+    assert STEP_WORDS.keys() == STEP_KINDS.keys()
+    assert all(placeholders(chinese) == placeholders(english) for english, chinese in STEP_WORDS.values())
     assert Translator("en").describe_step("upgrade/orders-2", 3) == "upgrade orders-2 (node 3)"
     assert Translator("zh").describe_step("prepull") == "在每个 Kubernetes 节点上拉取新镜像"
     assert Translator("en").describe_step("of_a_later_release/Pod/a") == "of_a_later_release Pod a"

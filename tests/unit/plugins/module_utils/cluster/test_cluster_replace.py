@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.replace import check_before_replacement
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import replace as plan_replace
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog, manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID, STORE_IDENTITY
@@ -172,7 +173,12 @@ def test_lost_kubernetes_node_needs_all_steps_of_a_replacement():
     why = found.lost_node.why
     assert ids(found) == ALL_STEPS and found.headline == f"kw: replace kw-2: {why}" and "node w3 " in why
     leave, release, placed = found.steps[:3]
-    assert leave.ids == (3,) and leave.is_disruptive and release.is_disruptive and not placed.is_disruptive
+    assert (
+        leave.ids == (3,)
+        and leave.has(Trait.DISRUPTIVE)
+        and release.has(Trait.DISRUPTIVE)
+        and not placed.has(Trait.DISRUPTIVE)
+    )
     assert release.lost_node == found.lost_node == replace(LOST, kind="node_gone", why=why, on="w3")
     assert (placed.node, placed.ordinal, placed.local) == ("w4", 2, True)
     assert "kw-2 by force" in release.title and "node 3 " in found.steps[-1].title

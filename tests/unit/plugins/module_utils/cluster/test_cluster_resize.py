@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes import resize
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look, volumes
@@ -73,7 +74,7 @@ def plan_resize(state, expands=True, **given):
 def test_larger_local_volumes_get_new_claims_one_by_one():
     found = plan(cluster_with_small_claims(), **GROW)
     assert ids(found) == ["template/kw", "rebind/kw-2", "rebind/kw-1", "rebind/kw-0"]
-    assert [step.is_disruptive for step in found.steps] == [False, True, True, True]
+    assert [step.has(Trait.DISRUPTIVE) for step in found.steps] == [False, True, True, True]
     assert all(step.requested for step in found.steps)
     assert found.steps[1].title.startswith("10Gi → 20Gi, ") and "same volume" in found.steps[1].title
     assert found.changes["StatefulSet/kw storage_size"] == ("10Gi", "20Gi")
@@ -87,7 +88,7 @@ def test_storage_class_expands_claims_without_a_restart():
     assert ids(found) == ["template/kw", "expand/kw"]
     assert found.steps[1].title.startswith("10Gi → 20Gi, 3 claims") and found.steps[1].requested
     assert found.changes["PersistentVolumeClaim/datadir-kw-1 storage"] == ("10Gi", "20Gi")
-    assert not any(step.is_disruptive for step in found.steps)
+    assert not any(step.has(Trait.DISRUPTIVE) for step in found.steps)
 
 
 def test_next_run_waits_for_an_expansion_under_way():
@@ -113,7 +114,7 @@ def test_interrupted_expansion_is_completed_even_if_all_claims_have_grown():
 def test_volumes_are_replaced_one_by_one_if_their_storage_class_cannot_expand_them():
     found = plan_resize(cluster_with_small_claims(of=DYNAMIC), expands=False, **GROW)
     assert ids(found) == ["template/kw", "renew/kw-2", "renew/kw-1", "renew/kw-0"]
-    assert all(step.is_disruptive and step.pod for step in found.steps[1:])
+    assert all(step.has(Trait.DISRUPTIVE) and step.pod for step in found.steps[1:])
 
 
 def test_interrupted_resize_continues_without_a_given_size():

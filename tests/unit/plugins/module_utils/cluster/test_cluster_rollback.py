@@ -12,13 +12,13 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, result, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.part import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import rollback
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError

@@ -17,6 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
     restart_id_to_continue,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 
@@ -145,8 +146,10 @@ def test_upgrade_restarts_pods_from_the_highest_ordinal_down():
     assert found.changes == {"StatefulSet/kw image": (OLD, NEW)}
     title = f"node 3: {OLD} → {NEW}"
     assert found.steps[1] == RestartStep("upgrade/kw-2", title, "upgrade", True, "kw-2", pre_pull=("w1", "w2", "w3"))
-    assert all(step.is_disruptive and step.requested and step.operation == "upgrade" for step in found.steps[1:])
-    assert not found.steps[0].is_disruptive and found.steps[0].operation == "upgrade"
+    assert all(
+        step.has(Trait.DISRUPTIVE) and step.requested and step.operation == "upgrade" for step in found.steps[1:]
+    )
+    assert not found.steps[0].has(Trait.DISRUPTIVE) and found.steps[0].operation == "upgrade"
 
 
 def test_changed_options_restart_pods_one_by_one():
@@ -341,7 +344,7 @@ def test_upgrade_that_may_raise_the_cluster_version_has_step_preserve_before_the
     assert [name for name in ids(found) if name not in DOWN] == ["prepull", *(["preserve"] if held else [])]
     if held:
         step = step_of(found, "preserve")
-        assert step.operation == "upgrade" and not step.is_disruptive and remaining_ids(found) == ["finalize"]
+        assert step.operation == "upgrade" and not step.has(Trait.DISRUPTIVE) and remaining_ids(found) == ["finalize"]
 
 
 @pytest.mark.parametrize(("done", "steps"), [(False, ["preserve", *DOWN, "finalize"]), (True, [*DOWN, "finalize"])])
@@ -389,14 +392,19 @@ def test_rollout_plan_holds_back_the_cluster_version_until_finalize_or_a_rollbac
 
 def test_rollout_only_releases_the_hold_if_the_new_release_has_the_same_cluster_version():
     (step,) = plan(upgraded_cluster(NEW), operations=EVERYTHING).steps
-    assert (step.id, step.operation, step.is_upgrade_undone, step.is_disruptive) == ("release", "upgrade", True, False)
+    assert (step.id, step.operation, step.is_upgrade_undone, step.has(Trait.DISRUPTIVE)) == (
+        "release",
+        "upgrade",
+        True,
+        False,
+    )
     assert "20.1-3" in step.title
 
 
 @pytest.mark.parametrize(("image", "held"), [(NEW, "20.1-1"), (NEXT_MINOR, "20.1-3"), (LATEST, "20.1-3")])
 def test_rollout_ends_with_finalize_if_the_cluster_version_of_the_new_release_is_higher_or_unknown(image, held):
     (step,) = plan(upgraded_cluster(image, journal_holding(version=held)), operations=EVERYTHING).steps
-    assert (step.id, step.operation, step.is_disruptive) == ("finalize", "finalize", True)
+    assert (step.id, step.operation, step.has(Trait.DISRUPTIVE)) == ("finalize", "finalize", True)
     assert not step.is_upgrade_undone
 
 

@@ -14,12 +14,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import (
-    Part,
-    format_step_summary,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import format_step_summary
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.part import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError

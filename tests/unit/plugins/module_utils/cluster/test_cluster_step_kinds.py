@@ -16,6 +16,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import (
     STEP_KINDS,
+    Kind,
+    Resume,
+    Trait,
     format_step_summary,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
@@ -57,18 +60,21 @@ def test_table_of_delete_functions_has_an_entry_for_each_kind_of_removal_step():
 
 def test_every_disruptive_step_kind_and_initialize_have_gates_in_their_first_writing_part():
     writing = {name: [part for part in parts if part.changes_cluster] for name, parts in PARTS.items()}
-    assert [name for name, kind in STEP_KINDS.items() if kind.disruptive and not writing[name][0].gates] == []
+    assert [
+        name for name, kind in STEP_KINDS.items() if Trait.DISRUPTIVE in kind.traits and not writing[name][0].gates
+    ] == []
     assert writing["initialize"][0].gates
 
 
-@pytest.mark.parametrize("kind", STEP_KINDS.values(), ids=STEP_KINDS)
+def test_every_kind_has_a_meaning_and_parts():
+    assert set(Kind) == set(STEP_KINDS) == set(PARTS)
+
+
+@pytest.mark.parametrize("kind", Kind)
 def test_properties_of_a_step_kind_are_consistent(kind):
-    assert not (kind.disruptive and kind.harmless)
-    assert kind.resumes in ("", "stays", "gone", "template", "cluster")
-    assert kind.without_copies in ("", "loss", "outage")
-    assert not kind.included_in or kind.included_in in STEP_KINDS
-    assert not kind.restarts_pods or kind.resumes == "template"
-    assert Step(f"{kind.name}/kw-1", "").kind_properties is kind
+    step = Step(f"{kind}/kw-1", "")
+    assert not (step.has(Trait.DISRUPTIVE) and step.has(Trait.HARMLESS))
+    assert not step.has(Trait.RESTARTS_PODS) or step.kind_properties.resumes is Resume.WITH_SAME_IMAGE
 
 
 # For each property that is usually false, the kinds that have it. test_docs.py compares C(disruptive) with the manual.
@@ -93,11 +99,11 @@ KINDS_BY_PROPERTY = {
 @pytest.mark.parametrize(("name", "kinds"), KINDS_BY_PROPERTY.items(), ids=KINDS_BY_PROPERTY)
 def test_each_flag_is_set_for_exactly_the_expected_step_kinds(name, kinds):
     """A wrong property lets a run skip a gate or act on an old state, which only rare sequences of steps would show."""
-    assert {kind.name for kind in STEP_KINDS.values() if getattr(kind, name)} == set(kinds.split())
+    assert {kind for kind in Kind if Trait[name.upper()] in STEP_KINDS[kind].traits} == set(kinds.split())
 
 
 def test_only_waiting_step_kinds_and_parts_count_as_no_change():
-    assert [name for name, kind in STEP_KINDS.items() if not kind.writes] == ["settle", "answer"]
+    assert [name for name, kind in STEP_KINDS.items() if Trait.ONLY_WAITS in kind.traits] == ["settle", "answer"]
     waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
     assert waiting_parts == ["issuance", "initialize"]
 

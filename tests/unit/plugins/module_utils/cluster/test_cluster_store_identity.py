@@ -12,6 +12,7 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.identity import (
     plan_store_identity_corrections,
 )
@@ -125,7 +126,11 @@ def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id():
     noted = volume(2, uid="claim-2", **identity_annotations(2, node=3))
     assert ids(plan(live(extra=[noted]))) == []
     found = plan(live(extra=[noted], nodes=[row(1, 0), row(2, 1), removed_row(3, 2), row(7, 2)]))
-    assert ids(found) == ["record"] and found.steps[0].operation == "reconfigure" and not found.steps[0].is_disruptive
+    assert (
+        ids(found) == ["record"]
+        and found.steps[0].operation == "reconfigure"
+        and not found.steps[0].has(Trait.DISRUPTIVE)
+    )
     assert re.findall(r"node \d", found.steps[0].title) == ["node 7", "node 3"] and found.steps[0].local
     dead = [row(1, 0), row(2, 1), removed_row(3, 2, is_decommissioning=False), row(7, 2, is_live=False)]
     assert "record" not in ids(plan(live(extra=[noted], nodes=dead))), "only one that lives"

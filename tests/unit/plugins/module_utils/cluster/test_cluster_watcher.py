@@ -12,10 +12,11 @@ from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import metrics, view, watcher
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import Fleet, WatchedCluster
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import Fleet
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.metrics_requests import MetricsReader
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.server import PageRequest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.watcher import WatchedCluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
