@@ -11,18 +11,18 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ..module_utils._cluster.page import attention, health, report
-from ..module_utils._cluster.page.language import Translator
-from ..module_utils._cluster.page.operation_data import build_current_operation
 from ..module_utils._cluster.spec.names import Names
 from ..module_utils._common.tables import format_table
 from ..module_utils._common.times import format_utc, to_unix_time
 from ..module_utils._common.values import parse_boolean
 from ..module_utils._common.wording import pluralize
+from ..module_utils._page import attention, health, report
+from ..module_utils._page.language import Translator
+from ..module_utils._page.operation_data import build_current_operation
 from .run_table import name_clusters_not_begun
 
 if t.TYPE_CHECKING:
-    from ..module_utils._cluster.page.model import ClusterData
+    from ..module_utils._page.model import ClusterData
 
 Result = t.Mapping[str, t.Any]
 

@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import older_formats, scheduled
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import server
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CertificateStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures, lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.certificates import CA_DAYS
@@ -31,6 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (
     retries,
     transport,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live import server
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import run, script, session, statements
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import change, declared, settings
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import waves

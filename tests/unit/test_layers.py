@@ -13,7 +13,7 @@ UTILS = Path(__file__).resolve().parents[2] / "plugins" / "module_utils"
 LAYERS = (
     "_common", "_kube", "_tls", "_engine", "_host_storage", "_sql", "_backup",
     "_cluster.spec", "_cluster.state", "_cluster.gates", "_cluster.plan", "_cluster.context", "_cluster.steps", "_cluster.run",
-    "_cluster.page", "_cluster.support", "_cluster.live", "_rebuild", "_modules",
+    "_page", "_support", "_live", "_rebuild", "_modules",
 )  # fmt: skip
 TALKERS = {"ansible", "kubernetes", "psycopg", "boto3", "requests", "socket", "subprocess", "urllib3", "websocket"}
 

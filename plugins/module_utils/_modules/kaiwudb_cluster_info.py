@@ -11,7 +11,6 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.page.health import describe_cluster_problems
 from .._cluster.run import status
 from .._cluster.run.watch import ensure_stays_healthy
 from .._cluster.spec.allowed_values import parse_requested_options
@@ -20,6 +19,7 @@ from .._cluster.state.series import parse_silence_limits
 from .._common.call import ModuleCall
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._page.health import describe_cluster_problems
 from .module import Module, Result
 
 

@@ -15,11 +15,6 @@ from concurrent.futures import ThreadPoolExecutor
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from .._cluster.live import server
-from .._cluster.live.admin_ui import detect_admin_ui
-from .._cluster.live.fleet import Fleet, StateChanges
-from .._cluster.live.watcher import WatchedCluster
-from .._cluster.page.document import render_document
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.state.series import parse_silence_limits
@@ -30,6 +25,11 @@ from .._common.private_file import write_private_file
 from .._common.times import format_rounded_duration, format_utc
 from .._common.wording import pluralize
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._live import server
+from .._live.admin_ui import detect_admin_ui
+from .._live.fleet import Fleet, StateChanges
+from .._live.watcher import WatchedCluster
+from .._page.document import render_document
 from .discreet_module import without_no_log_for_mixed_options
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 

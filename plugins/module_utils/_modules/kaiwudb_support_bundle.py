@@ -21,7 +21,6 @@ from .._backup.bucket import S3_ARGS
 from .._backup.destination import open_destination
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
-from .._cluster.support.collect import collect_support_bundle
 from .._common.call import ModuleCall
 from .._common.errors import InputError
 from .._common.paths import parse_file_path, refuse_unwritable_path
@@ -30,6 +29,7 @@ from .._common.times import format_utc
 from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._support.collect import collect_support_bundle
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
 Write = t.Callable[[bytes], None]

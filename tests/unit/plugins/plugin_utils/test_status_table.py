@@ -6,8 +6,8 @@ import re
 from datetime import datetime, timezone
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import document
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import measure_display_width
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import document
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.status_table import format_status
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
 

@@ -7,16 +7,16 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import report
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.model import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.backups import BackupState
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, to_unix_time
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import report
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.model import (
     ClusterData,
     CurrentOperation,
     MetricLines,
     PageData,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.backups import BackupState
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, to_unix_time
 
 Object = dict[str, Any]
 NOW = "2026-12-21T09:41:30Z"

@@ -3,8 +3,8 @@
 """What needs attention in a cluster, and the playbook that the page suggests for it."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import attention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import attention
 
 from . import pages
 

@@ -14,22 +14,17 @@ from typing import Any
 from unittest.mock import ANY
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import (
-    admin_ui,
-    database,
-    metrics,
-    server,
-)
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import StateChanges
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.polling import QuerySchedule
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.watcher import WatchedCluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking import Masker
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live import admin_ui, database, metrics, server
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.fleet import StateChanges
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.node_answers import NodeStatistics
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.polling import QuerySchedule
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.watcher import WatchedCluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
 from . import pages

@@ -5,9 +5,9 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import operation_data
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import operation_data
 
 BEGUN, NOW = "2026-12-21T10:00:00Z", 1797847230.04  # 30 seconds later
 DONE = {"step": "upgrade/kw-2", "at": BEGUN, "seconds": 20.0, "gates": {"nodes_live": "3 of 3"}}

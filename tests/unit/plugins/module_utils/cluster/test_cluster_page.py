@@ -12,17 +12,17 @@ from itertools import pairwise
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import (
     charts,
     document,
     health,
     operations,
     words,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.language import Translator, format_number
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.step_words import STEP_WORDS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.style import STYLE
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language import Translator, format_number
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.step_words import STEP_WORDS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.style import STYLE
 
 from . import pages
 

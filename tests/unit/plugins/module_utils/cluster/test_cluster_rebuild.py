@@ -11,7 +11,6 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.identity import Identity
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.attention import find_problems_and_hints
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.rebuild import (
@@ -21,6 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.attention import find_problems_and_hints
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.logins import plan_logins
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.old_cluster import (
     refuse_answering_old_cluster,

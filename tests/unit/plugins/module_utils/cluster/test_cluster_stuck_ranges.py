@@ -7,8 +7,6 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption, scale
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page import attention
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.language import Translator
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import result, status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
@@ -21,6 +19,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     list_tables_sharing_range,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, wait_for_replicas
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import attention
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language import Translator
 
 from .factories import Engine, engine_health, gate_sentence, live, range_row, row, store
 from .fakes import Client, Clock

@@ -13,17 +13,17 @@ from unittest.mock import Mock
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.page.words import WORDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK, Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.look import NAMESPACED_KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.support.collect import collect_support_bundle
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.support.reading import TolerantClient
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_support_bundle
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.words import WORDS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._support.collect import collect_support_bundle
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._support.reading import TolerantClient
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
 from .factories import NAMES, index_by_name, kube_node, volume

@@ -11,12 +11,6 @@ from dataclasses import replace
 from functools import partial
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live import metrics, view, watcher
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.fleet import Fleet
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.metrics_requests import MetricsReader
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.node_answers import NodeStatistics
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.server import PageRequest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.live.watcher import WatchedCluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
@@ -29,6 +23,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.masking import Masker
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live import metrics, view, watcher
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.fleet import Fleet
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.metrics_requests import MetricsReader
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.node_answers import NodeStatistics
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.server import PageRequest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live.watcher import WatchedCluster
 
 from .factories import JOURNAL, NAMES, engine_health, observed, spec
 

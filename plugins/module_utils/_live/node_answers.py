@@ -8,15 +8,15 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ..state import failed_statements
-from ..state.each_node import NodeSessions
+from .._cluster.state import failed_statements
+from .._cluster.state.each_node import NodeSessions
 from . import database
 from .polling import QuerySchedule
 
 if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.parse import Row
-    from ..._kube.client import Client
+    from .._common.types import Object
+    from .._engine.parse import Row
+    from .._kube.client import Client
     from .metrics import MetricsRound
 
 

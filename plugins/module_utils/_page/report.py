@@ -7,23 +7,23 @@ from __future__ import annotations
 import typing as t
 from collections import defaultdict
 
-from ..._common.quantities import format_bytes
-from ..._common.times import to_unix_time
-from ..._common.types import Object
-from ..._kube.answers import get_last_event_time
-from ..run.condition import judge_cluster_health
-from ..run.status_lines import format_operation_change
-from ..state.journal import Operation
-from ..state.kube_nodes import zones_by_kube_node
-from ..state.pods import find_condition, restart_count_of
-from ..state.scheduling import is_kube_node_ready
+from .._cluster.run.condition import judge_cluster_health
+from .._cluster.run.status_lines import format_operation_change
+from .._cluster.state.journal import Operation
+from .._cluster.state.kube_nodes import zones_by_kube_node
+from .._cluster.state.pods import find_condition, restart_count_of
+from .._cluster.state.scheduling import is_kube_node_ready
+from .._common.quantities import format_bytes
+from .._common.times import to_unix_time
+from .._common.types import Object
+from .._kube.answers import get_last_event_time
 from . import attention
 from .attention import BAD, GOOD, STOPPED, UNKNOWN, WARNING, build_sentence
 from .language import Translator
 
 if t.TYPE_CHECKING:
-    from ..run.condition import ClusterInfo, Condition
-    from ..spec.names import Names
+    from .._cluster.run.condition import ClusterInfo, Condition
+    from .._cluster.spec.names import Names
     from .model import Sentence
 
 Data = t.Mapping[str, t.Any]

@@ -10,30 +10,30 @@ import typing as t
 from dataclasses import dataclass
 from functools import partial
 
-from ..._common.errors import TaskError
-from ..._common.tables import UNLIMITED_WIDTH, format_table
-from ..._common.times import to_unix_time
-from ..._common.types import Object
-from ..._common.wording import pluralize
-from ..._engine.errors import EngineError
-from ..._kube import masking
-from ..._kube.answers import get_last_event_time
-from ..._kube.errors import KubeError
-from ..page import report
-from ..page.document import render_document
-from ..page.operation_data import build_current_operation
-from ..run import status
-from ..spec import cert_manager
-from ..spec.names import ordinal_in_name
-from ..state.look import NAMESPACED_KINDS
-from ..state.run_progress import RunProgress
+from .._cluster.run import status
+from .._cluster.spec import cert_manager
+from .._cluster.spec.names import ordinal_in_name
+from .._cluster.state.look import NAMESPACED_KINDS
+from .._cluster.state.run_progress import RunProgress
+from .._common.errors import TaskError
+from .._common.tables import UNLIMITED_WIDTH, format_table
+from .._common.times import to_unix_time
+from .._common.types import Object
+from .._common.wording import pluralize
+from .._engine.errors import EngineError
+from .._kube import masking
+from .._kube.answers import get_last_event_time
+from .._kube.errors import KubeError
+from .._page import report
+from .._page.document import render_document
+from .._page.operation_data import build_current_operation
 from .reading import TolerantClient
 
 if t.TYPE_CHECKING:
-    from ..._common.call import ModuleCall
-    from ..._kube.client import Client
-    from ..page.model import ClusterData
-    from ..spec.names import Names
+    from .._cluster.spec.names import Names
+    from .._common.call import ModuleCall
+    from .._kube.client import Client
+    from .._page.model import ClusterData
 
 
 _README = """\

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..state.engine_health import MAX_FILL_PERCENT
+from .._cluster.state.engine_health import MAX_FILL_PERCENT
 from .health import render_state_icon, strip_version_prefix
 from .html import Html, render_table_section, tag
 from .language import format_number

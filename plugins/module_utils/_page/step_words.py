@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from ..plan.step_kinds import Kind
+from .._cluster.plan.step_kinds import Kind
 
 STEP_WORDS: dict[str, tuple[str, str]] = {
     Kind.CREATE: ("create {on}", "创建 {on}"),

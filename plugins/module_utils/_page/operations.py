@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.times import to_unix_time
+from .._common.times import to_unix_time
 from .html import Html, render_labelled_icon, render_section, tag
 from .operation_data import duration_of_step
 from .words import WORDS

@@ -18,7 +18,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from socketserver import TCPServer
 from urllib.parse import parse_qs, unquote, urlsplit
 
-from ..page.document import LIVE_POLICY
+from .._page.document import LIVE_POLICY
 
 ADDRESS = "127.0.0.1"
 DEFAULT_PORT = 8080  # only a default: if another program uses it, a free port is taken

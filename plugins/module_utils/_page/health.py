@@ -8,8 +8,8 @@ import re
 import time
 import typing as t
 
-from ..._common.times import format_utc
-from ..spec.names import Names
+from .._cluster.spec.names import Names
+from .._common.times import format_utc
 from . import report
 from .attention import BAD, GOOD, HINT, STOPPED, UNKNOWN, WARNING, build_concern
 from .html import Html, render_labelled_icon
@@ -17,7 +17,7 @@ from .language import Translator
 from .operation_data import build_current_operation
 
 if t.TYPE_CHECKING:
-    from ..run.condition import ClusterInfo
+    from .._cluster.run.condition import ClusterInfo
     from .model import ClusterData, Concern, CurrentOperation, Report, Sentence, StepProgress
 
 WORK = "work"  # an operation is under way, and there is no other problem

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.times import format_utc, to_unix_time
-from ..._common.wording import pluralize
+from .._common.times import format_utc, to_unix_time
+from .._common.wording import pluralize
 from .html import Html, tag
 from .step_words import STEP_WORDS
 from .words import LANGUAGES, WORDS

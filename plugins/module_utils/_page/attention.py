@@ -7,12 +7,12 @@ from __future__ import annotations
 import typing as t
 from shlex import quote
 
-from ..._tls import expiry
-from ..state.engine_health import MAX_FILL_PERCENT
+from .._cluster.state.engine_health import MAX_FILL_PERCENT
+from .._tls import expiry
 
 if t.TYPE_CHECKING:
-    from ..run.condition import ClusterInfo
-    from ..state.journal import Operation
+    from .._cluster.run.condition import ClusterInfo
+    from .._cluster.state.journal import Operation
     from .model import Concern, Sentence
 
 Data = t.Mapping[str, t.Any]

@@ -8,17 +8,17 @@ import threading
 import time
 import typing as t
 
-from ..._common.times import format_utc
-from ..page import health
-from ..page.document import render_document, render_main_element_content
-from ..page.language import Translator
+from .._common.times import format_utc
+from .._page import health
+from .._page.document import render_document, render_main_element_content
+from .._page.language import Translator
 from .watcher import WatchedCluster, Watcher
 
 if t.TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from ..._common.call import ModuleCall
-    from ..page.model import ClusterData, PageData
+    from .._common.call import ModuleCall
+    from .._page.model import ClusterData, PageData
     from .server import PageRequest
     from .watcher import OpenPage
 

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.quantities import format_bytes
-from ..state.failed_statements import ERROR_LABELS
+from .._cluster.state.failed_statements import ERROR_LABELS
+from .._common.quantities import format_bytes
 from .html import Html, join_html, render_section, render_table, render_table_section, tag
 from .language import format_exact_time, format_number
 

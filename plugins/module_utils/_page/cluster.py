@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from shlex import quote
 
-from ..._common.quantities import format_bytes
+from .._common.quantities import format_bytes
 from . import charts, database
 from .attention import GOOD, HINT, STOPPED
 from .health import (

@@ -7,7 +7,7 @@ Messages of Kubernetes, the database and runs are quoted unchanged.
 
 from __future__ import annotations
 
-from ..state.failed_statements import ERROR_LABELS
+from .._cluster.state.failed_statements import ERROR_LABELS
 
 LANGUAGES = {"en": "English", "zh": "中文"}
 
