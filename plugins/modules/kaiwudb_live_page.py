@@ -71,6 +71,12 @@ options:
       - Path of the file, if the page is not served. In a directory its name has the time. Only its owner can read the file.
     type: path
     default: .
+  page_files:
+    description:
+      - Only for the action plugin, not for use in a task. It sends the page's templates to a module that does not run in Ansible's process.
+      - The Python of such a module needs the library C(jinja2) for the page.
+    type: dict
+    version_added: 1.3.0
   inventory:
     description:
       - Inventory (C(-i)) in the commands that the page shows. By default the one of this run.

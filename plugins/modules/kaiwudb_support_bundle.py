@@ -43,6 +43,12 @@ options:
       - Seconds after which the module stops collecting and writes what it has. V(0) means no limit.
     type: int
     default: 300
+  page_files:
+    description:
+      - Only for the action plugin, not for use in a task. It sends the page's templates to a module that does not run in Ansible's process.
+      - The Python of such a module needs the library C(jinja2) for the page.
+    type: dict
+    version_added: 1.3.0
   inventory:
     description:
       - Inventory (C(-i)) in the commands that the report shows. By default the one of this run.

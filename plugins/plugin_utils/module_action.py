@@ -28,6 +28,7 @@ from ansible.utils.vars import load_extra_vars
 from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Refusal
 from ..module_utils._common.paths import parse_local_path
+from ..module_utils._page.files import load_page_files
 from . import in_process, mistyped_variables, option_variables, screen, typed_arguments, variable_checks
 
 if t.TYPE_CHECKING:
@@ -146,10 +147,12 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
 
     def _run_module(self) -> Result:
         """Run the module in this process if possible, else in a process of its own, and return its result."""
-        if self._task.async_val:
-            return dict(self._execute_module(task_vars=self._variables, wrap_async=self._task.async_val))
         if self._can_run_in_process():
             return self._run_in_process()
+        if "page_files" in self.MODULE.arguments:
+            self._task.args["page_files"] = load_page_files()
+        if self._task.async_val:
+            return dict(self._execute_module(task_vars=self._variables, wrap_async=self._task.async_val))
         if not self.MODULE.long:
             return dict(self._execute_module(task_vars=self._variables))
         run_id = uuid.uuid4().hex[:8]
@@ -166,7 +169,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
 
     def _can_run_in_process(self) -> bool:
         """Return whether the module would run on this machine anyway, with this user and this Python."""
-        if self._connection.transport != "local":
+        if self._task.async_val or self._connection.transport != "local":
             return False
         become = self._connection.become
         if become is not None:

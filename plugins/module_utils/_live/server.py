@@ -18,13 +18,12 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from socketserver import TCPServer
 from urllib.parse import parse_qs, unquote, urlsplit
 
-from .._page.document import LIVE_POLICY
+from .._page.document import format_live_policy
 
 ADDRESS = "127.0.0.1"
 DEFAULT_PORT = 8080  # only a default: if another program uses it, a free port is taken
 
 _HEADERS = {
-    "Content-Security-Policy": f"{LIVE_POLICY}; frame-ancestors 'none'",
     "X-Frame-Options": "DENY",
     "X-Content-Type-Options": "nosniff",
     "Cross-Origin-Resource-Policy": "same-origin",
@@ -134,6 +133,7 @@ class _Handler(BaseHTTPRequestHandler):
         body = body if status == HTTPStatus.OK else f"{status.phrase}\n".encode()
         headers = {
             **_HEADERS,
+            "Content-Security-Policy": f"{format_live_policy()}; frame-ancestors 'none'",
             "ETag": etag,
             "Allow": "GET, HEAD" if status == HTTPStatus.METHOD_NOT_ALLOWED else "",
             "Content-Type": f"text/{'html' if status == HTTPStatus.OK else 'plain'}; charset=utf-8",

@@ -29,7 +29,8 @@ from .._live import server
 from .._live.admin_ui import detect_admin_ui
 from .._live.fleet import Fleet, StateChanges
 from .._live.watcher import WatchedCluster
-from .._page.document import render_document
+from .._page.document import load_templates, render_document
+from .._page.files import load_page_files
 from .discreet_module import without_no_log_for_mixed_options
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
@@ -47,6 +48,7 @@ ARGUMENTS: ArgumentSpec = {
     "seconds": {"type": "int"},
     "dest": {"type": "path", "default": "."},
     "inventory": {"type": "str", "default": ""},
+    "page_files": {"type": "dict"},
 }
 _MAX_SECONDS = 65535**2  # more than a century; a much larger number would overflow the clock
 _NEWS_INTERVAL = 1.0  # seconds between two checks for news
@@ -101,6 +103,8 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     result: Result = {"changed": False, "others": others}
     if not shown:
         return {**result, "msg": "each of these clusters has its own Admin UI"}
+    load_page_files(params["page_files"])
+    load_templates()  # the threads of the server could not report a missing library
     count = pluralize(len(shown), "cluster")
     is_served = seconds is not None if params["serve"] is None else params["serve"]
     if module.check_mode:

@@ -7,7 +7,6 @@ from __future__ import annotations
 import errno
 import socket
 import time
-from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -15,6 +14,7 @@ from .._cluster.spec.names import Names
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
+from .._common.types import Object
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.stream import choose_address_family
@@ -32,7 +32,7 @@ ARGUMENTS: ArgumentSpec = {
 }
 
 
-def find_pod_and_port_number(pods: list[dict[str, Any]], port_name: str) -> tuple[str, int] | None:
+def find_pod_and_port_number(pods: list[Object], port_name: str) -> tuple[str, int] | None:
     """Return name and port number of a running pod, preferably one that is ready. Return None if none has this port."""
     ports = [(pod.pod, pod.port if port_name == "sql" else pod.http_port) for pod in list_database_pods(pods)]
     return next(((pod, number) for pod, number in ports if number), None)

@@ -29,6 +29,8 @@ from .._common.times import format_utc
 from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._page.document import load_templates
+from .._page.files import load_page_files
 from .._support.collect import collect_support_bundle
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
@@ -42,6 +44,7 @@ ARGUMENTS: ArgumentSpec = {
     "log_lines": {"type": "int", "default": 2000},
     "max_runtime": {"type": "int", "default": 300},
     "inventory": {"type": "str", "default": ""},
+    "page_files": {"type": "dict"},
     "inventory_host": {"type": "str"},
 }
 _ENDINGS = {"bundle": ("support", ".tar.gz"), "report": ("report", ".html")}
@@ -82,6 +85,9 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         if (number := params[option]) < 0:
             raise InputError(option, f"{number} is negative. Write 0 or more")
     path, write = choose_path_and_writer(params, names, created_at)
+    load_page_files(params["page_files"])
+    if content == "report" and not path.endswith(".json"):
+        load_templates()  # fails if a library is missing, without which a bundle only lacks its page
     client = Client(read_connection_options(module), retry_seconds=_RETRY_SECONDS, first_retry_seconds=_RETRY_SECONDS)
     lines = params["log_lines"] if content == "bundle" else 0
     origin = {"inventory": params["inventory"], "host": params["inventory_host"]}

@@ -12,7 +12,6 @@ from .._cluster.spec.names import Names
 from .._common.times import format_utc
 from . import report
 from .attention import BAD, GOOD, HINT, STOPPED, UNKNOWN, WARNING, build_concern
-from .html import Html, render_labelled_icon
 from .language import Translator
 from .operation_data import build_current_operation
 
@@ -28,10 +27,6 @@ CALM_STATES = (WORK, GOOD, STOPPED)  # states in which nobody has to do anything
 _CODES_WITH_COLUMNS = ("live", "data_whole", "all_whole", "one_whole")
 # Conditions that are normal for the pod of the current step.
 _TEMPORARY_CODES = ("not_ready", "not_ready_why", "not_live", "draining", "leaving")
-
-
-def render_state_icon(state: str, translator: Translator) -> Html:
-    return render_labelled_icon(SIGNS[state], translator(f"sign_{state}"), state)
 
 
 def find_current_step(work: CurrentOperation | None) -> StepProgress | None:

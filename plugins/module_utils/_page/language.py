@@ -8,7 +8,6 @@ import typing as t
 
 from .._common.times import format_utc, to_unix_time
 from .._common.wording import pluralize
-from .html import Html, tag
 from .step_words import STEP_WORDS
 from .words import LANGUAGES, WORDS
 
@@ -83,9 +82,6 @@ class Translator:
         """Return a duration as a time in the past: `5 h ago`."""
         span = self.format_rounded_duration(seconds)
         return f"{span} ago" if self.code == "en" else f"{span}前"
-
-    def render_age(self, moment: object) -> Html:
-        return tag("time", self.format_age(moment), title=f"{format_exact_time(moment)} UTC")
 
 
 class _SentenceValue:

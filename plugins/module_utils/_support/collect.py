@@ -109,8 +109,13 @@ def collect_support_bundle(
         "work": mask.mask_data(work),
         "insight": None,
     }
-    html = render_document({"made": created_at, "live": False, "inventory": inventory, "clusters": [cluster]})
-    files = {"report.html": html, "report.json": format_json(report_data)}
+    files = {"report.json": format_json(report_data)}
+    try:
+        files["report.html"] = render_document(
+            {"made": created_at, "live": False, "inventory": inventory, "clusters": [cluster]}
+        )
+    except KubeError as missing_library:
+        missing["report.html"] = str(missing_library)
     if cluster_info:
         masked = mask.mask_data(cluster_info)
         files["status.txt"] = mask.mask_text("\n".join(cluster_info["status"]) + "\n")

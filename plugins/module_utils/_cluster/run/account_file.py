@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import base64
 import json
+import typing as t
 from dataclasses import dataclass
 
 from ..._common.errors import InputError

@@ -13,13 +13,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import (
-    charts,
-    document,
-    health,
-    operations,
-    words,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import document, drawing, health, words
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language import Translator, format_number
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.step_words import STEP_WORDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.style import STYLE
@@ -201,10 +195,10 @@ def test_overview_has_panels_for_few_clusters_and_columns_for_many(count, panels
 
 def test_chart_scales_its_values_and_leaves_a_gap_where_no_node_answered():
     values, moments = [0.0, 10.0, None, 5.0], [100.0, 110.0, 120.0, 140.0]
-    assert 'd="M0.0 47.0h.1L60.0 5.3M240.0 26.2h.1"' in charts.render_sparkline(values, moments)
-    assert 'd="M0.0 47.0h.1"' in charts.render_sparkline([0.0], [100.0])
+    assert drawing.format_line_path(values, moments) == "M0.0 47.0h.1L60.0 5.3M240.0 26.2h.1"
+    assert drawing.format_line_path([0.0], [100.0]) == "M0.0 47.0h.1"
     for points, width, starts in ((1, "240.0", ["-120.0"]), (3, "120.0", ["-60.0", "60.0", "180.0"])):
-        html = charts.render_all_charts(pages.metric_lines(points=points), Translator("en"), with_tooltips=True)
+        html = page_html(insight=pages.insight(points=points))
         assert re.findall(r'<rect x="(\S+)" width="(\S+)"', html) == [(start, width) for start in starts] * 5
 
 
@@ -274,7 +268,7 @@ def test_long_operation_shows_three_steps_around_the_current_one_and_folds_the_o
     work = pages.running_upgrade(stopped=True)
     done, current, coming = work["steps"][2:5]
     work["steps"] = [*[done] * 10, {**current, "waits": "for 118 (≤ 0)"}, *[coming] * (count - 11)]
-    html = operations.render_current_operation(work, Translator("en"))
+    html = page_html(report=None, insight=None, work=work)
     assert re.findall(r"<summary>(\d+) ", html) == ["7", str(count - 14)] and ' start="8"' in html
     assert html.count("<i ") == pieces and f"10 of {count} steps" in html and 'class="work stopped"' in html
     assert html.count("118 (≤ 0)") == 1, "what the step waits for is not shown beside the same text of its gate"

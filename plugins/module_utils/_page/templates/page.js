@@ -1,14 +1,5 @@
-# Copyright (c) 2026, kaiwudb.kubernetes contributors
-# SPDX-License-Identifier: Apache-2.0
-"""The script of the served page. PRIVATE to the collection.
-
-It fetches the main part again and replaces only what differs, so that scroll position, focus, selection and unfolded
-sections stay.
-"""
-
-from __future__ import annotations
-
-SCRIPT = """
+// SPDX-License-Identifier: Apache-2.0
+// Fetches the main part again and replaces only what differs, so that scroll position, focus, selection and unfolded sections stay.
 "use strict";
 const EVERY = 1000, PATIENCE = 8000; // milliseconds
 const main = document.getElementById("main"), gone = document.getElementById("gone");
@@ -94,4 +85,3 @@ main.addEventListener("click", async event => {
   button.textContent = button.dataset.copied;
   setTimeout(() => { button.textContent = word; }, 1500);
 });
-"""
