@@ -247,7 +247,7 @@ def simulate_clock_and_connections(patch):
     patch.setattr(served_certificate, "read_served_fingerprint", read_served_fingerprint)
     patch.setattr(certificates, "_build_certificate_facts", cache(certificates._build_certificate_facts))
     patch.setattr(backups, "open_destination", lambda _options: None)
-    patch.setattr(packing, "build_archive", str.encode)
+    patch.setattr(packing, "build_archive", lambda name, max_pieces: [name.encode()])
     patch.setattr(packing, "hash_collection_code", lambda: "version")
     return clock
 

@@ -13,18 +13,20 @@ import io
 import json
 import os
 import re
+import sys
 import tarfile
+import typing as t
 from hashlib import sha256
-from importlib.util import find_spec
+from importlib.util import find_spec, resolve_name
 from pathlib import Path
 
 from .._common.errors import Refusal
 from .._common.wording import OPTION_VARIABLES
+from . import scheduled
 
 PACKAGE = "kaiwudb_backup"
-VARIABLES_FILE = "variables.json"  # file in the archive with the result of C(_read_variable_names_of_options)
-_EXCLUDED_PACKAGE = "_modules"  # the only package that imports Ansible, and is left out
-# Libraries by archive. There are two archives, because a ConfigMap can hold only 1 MiB.
+_MAX_PIECE_BYTES = 1_000_000  # a ConfigMap holds 1 MiB
+_RELATIVE_IMPORT = re.compile(r"^from (\.[\w.]*) import (\([^)]*\)|[^#\n]*)", re.MULTILINE)
 _LIBRARIES = {
     "program": ("psycopg", "typing_extensions", "yaml"),
     "s3": ("boto3", "botocore", "s3transfer", "jmespath", "dateutil", "six", "urllib3"),
@@ -45,27 +47,39 @@ def hash_collection_code() -> str:
     archives again and again.
     """
     digest = sha256()
-    for name, path in _list_module_utils_to_pack():
-        digest.update(name.encode() + path.read_bytes())
+    for name, code in sorted(_read_program_files().items()):
+        digest.update(name.encode() + code)
     return digest.hexdigest()[:16]
 
 
-def build_archive(archive_name: str) -> bytes:
-    """Return a tar.xz archive for the backup pods. Raise Refusal if a library is not installed on this machine.
+def build_archive(archive_name: str, max_pieces: int = 1) -> list[bytes]:
+    """Return an archive as tar.xz files that each fit into a ConfigMap. Raise Refusal if a library is not installed.
 
     The archive C(program) has the code and the libraries that every backup needs, C(s3) the libraries for buckets.
     """
-    files = _list_module_utils_to_pack() if archive_name == "program" else []
-    for library in _LIBRARIES[archive_name]:
-        files += _list_library_files(library)
-    contents = {target: path.read_bytes() for target, path in files}
+    contents = {
+        target: path.read_bytes()
+        for library in _LIBRARIES[archive_name]
+        for target, path in _list_library_files(library)
+    }
     if archive_name == "program":
-        contents[f"{PACKAGE}/{VARIABLES_FILE}"] = json.dumps(_read_variable_names_of_options()).encode()
+        contents |= _read_program_files()
+        contents[f"{PACKAGE}/{scheduled.VARIABLES_FILE}"] = json.dumps(_read_variable_names_of_options()).encode()
+    largest_first = sorted(contents.items(), key=lambda file: -len(file[1]))
+    for count in range(1, max_pieces + 1):
+        pieces = [_compress(sorted(largest_first[start::count])) for start in range(count)]
+        if max(map(len, pieces)) <= _MAX_PIECE_BYTES:
+            return pieces
+    problem = f"the libraries {', '.join(_LIBRARIES[archive_name])} do not fit into {max_pieces} ConfigMaps"
+    raise Refusal(problem, "library_missing", "Install older releases of them.", resumable=False)
+
+
+def _compress(files: list[tuple[str, bytes]]) -> bytes:
     content = io.BytesIO()
     with tarfile.open(fileobj=content, mode="w:xz") as packed:
-        for target, data in contents.items():
+        for target, data in files:
             entry = tarfile.TarInfo(target)
-            entry.size, entry.mode = len(data), 0o644
+            entry.size = len(data)
             packed.addfile(entry, io.BytesIO(data))
     return content.getvalue()
 
@@ -81,11 +95,25 @@ def _read_variable_names_of_options() -> dict[str, str]:
     }
 
 
-def _list_module_utils_to_pack() -> list[tuple[str, Path]]:
-    """Return the Python files of module_utils that the backup pods get, each with its name in the archive."""
-    root = Path(__file__).resolve().parents[1]
-    files = ((path.relative_to(root), path) for path in sorted(root.rglob("*.py")))
-    return [(f"{PACKAGE}/{name.as_posix()}", path) for name, path in files if name.parts[0] != _EXCLUDED_PACKAGE]
+def _read_program_files() -> dict[str, bytes]:
+    """Return scheduled.py and the files that it imports, directly or not, by their names in the archive.
+
+    Their loaders read them, because a module in a process of its own runs from a zip file.
+    """
+    root = scheduled.__name__.removesuffix("._backup.scheduled")
+    files = {}
+    pending = [scheduled.__name__]
+    while pending:
+        name = pending.pop()
+        module: t.Any = sys.modules.get(name)
+        target = f"{PACKAGE}{name.removeprefix(root).replace('.', '/')}.py"
+        if module is None or hasattr(module, "__path__") or target in files:
+            continue  # a function or class, a package, or a file that was read before
+        files[target] = module.__spec__.loader.get_data(module.__file__)
+        for origin, imported in _RELATIVE_IMPORT.findall(files[target].decode()):
+            base = resolve_name(origin, name.rpartition(".")[0])
+            pending += [base, *(f"{base}.{word}" for word in re.findall(r"\w+", imported))]
+    return files
 
 
 def _list_library_files(library: str) -> list[tuple[str, Path]]:

@@ -30,13 +30,13 @@ from .._sql.psycopg_session import WireSession
 from .._sql.session import Login
 from . import run
 from .destination import open_destination
-from .packing import VARIABLES_FILE
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 
 if t.TYPE_CHECKING:
     from .._kube.client import Client
 
 SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
+VARIABLES_FILE = "variables.json"  # in the program's archive: the name of the Ansible variable for each option
 CERTIFICATES = Path("/certificates")
 IDENTITY = Path(identity_secrets.MOUNT_PATH)
 CLAIM = Path("/backups")

@@ -167,7 +167,12 @@ def _build_backup_pod_template(spec: Spec) -> Manifest:
         "temporary": ("/tmp", {"emptyDir": {}}),  # noqa: S108 - inside the pod
     }
     for name in list_required_program_archives(spec):
-        volumes[name] = f"/program/{name}", {"configMap": {"name": names.program_configmap_name(name)}}
+        first, *others = names.program_configmap_names(name)
+        sources = [
+            {"configMap": {"name": first}},
+            *({"configMap": {"name": other, "optional": True}} for other in others),
+        ]
+        volumes[name] = f"/program/{name}", {"projected": {"sources": sources}}
     if spec.is_secure:
         files = [certificates.CA, f"{certificates.ROOT}.crt", f"{certificates.ROOT}.key"]
         items = [{"key": name, "path": name} for name in files]

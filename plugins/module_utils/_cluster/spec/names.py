@@ -134,9 +134,10 @@ class Names:
         metadata = {"name": name, "namespace": self.namespace, "labels": self.labels, "annotations": all_annotations}
         return {"apiVersion": KINDS[kind].api_version, "kind": kind, "metadata": metadata, **body}
 
-    def program_configmap_name(self, archive_name: str) -> str:
-        """Return the name of the ConfigMap with an archive of the program that scheduled backups run."""
-        return f"{self.scheduled_backups}-{archive_name}"
+    def program_configmap_names(self, archive_name: str) -> list[str]:
+        """Return the names of the eight ConfigMaps that can hold pieces of an archive for scheduled backups."""
+        first = f"{self.scheduled_backups}-{archive_name}"
+        return [first, *(f"{first}-{number}" for number in range(2, 9))]
 
     def pod_name(self, ordinal: int) -> str:
         return f"{self.name}-{ordinal}"

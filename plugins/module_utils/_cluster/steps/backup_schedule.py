@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import base64
 import typing as t
+from itertools import zip_longest
 
 from ..._backup import packing
 from ..._kube.errors import KubeError
@@ -35,7 +36,7 @@ def install_backup_program(ctx: Context, step: ScheduleStep) -> None:
     owner = {"apiVersion": "batch/v1", "kind": "CronJob", "name": name, "uid": cronjob["metadata"]["uid"]}
     for archive_name in backup_schedule.list_required_program_archives(ctx.spec):
         ctx.raise_if_lock_lost()
-        client.apply(_build_program_configmap(ctx, archive_name, owner))
+        _install_archive(ctx, archive_name, owner)
     ctx.refresh_objects()
     identity = fingerprint_identity_to_save(ctx.spec, ctx.observed)
     if step.starts_backup:
@@ -44,7 +45,23 @@ def install_backup_program(ctx: Context, step: ScheduleStep) -> None:
     client.patch("CronJob", name, namespace, {"metadata": {"annotations": annotations}})
 
 
-def _build_program_configmap(ctx: Context, archive_name: str, owner: Object) -> dict[str, t.Any]:
+def _install_archive(ctx: Context, archive_name: str, owner: Object) -> None:
+    """Write the pieces of an archive, and delete those that are left of a larger one.
+
+    The first piece comes last, because a pod starts as soon as it exists.
+    """
+    names = ctx.names.program_configmap_names(archive_name)
+    pieces = packing.build_archive(archive_name, max_pieces=len(names))
+    for name, piece in reversed(list(zip_longest(names, pieces))):
+        if piece:
+            ctx.client.apply(_build_program_configmap(ctx, name, piece, owner))
+            continue
+        leftover = ctx.client.get("ConfigMap", name, ctx.names.namespace)
+        if leftover and owner in leftover["metadata"].get("ownerReferences", ()):
+            ctx.client.delete("ConfigMap", name, ctx.names.namespace)
+
+
+def _build_program_configmap(ctx: Context, name: str, piece: bytes, owner: Object) -> dict[str, t.Any]:
     """Return the ConfigMap with one part of the backup program. It is deleted together with the CronJob.
 
     It is large, so it lacks the labels by which every run lists the cluster's ConfigMaps.
@@ -53,12 +70,14 @@ def _build_program_configmap(ctx: Context, archive_name: str, owner: Object) -> 
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {
-            "name": ctx.names.program_configmap_name(archive_name),
+            "name": name,
             "namespace": ctx.names.namespace,
             "labels": {MANAGED_BY: MANAGER, COMPONENT: "backup"},
             "ownerReferences": [owner],
         },
-        "binaryData": {f"{archive_name}.tar.xz": base64.b64encode(packing.build_archive(archive_name)).decode()},
+        "binaryData": {
+            f"{name.removeprefix(ctx.names.scheduled_backups + '-')}.tar.xz": base64.b64encode(piece).decode()
+        },
     }
 
 

@@ -53,7 +53,7 @@ SCHEDULE = {"backup_schedule": "daily 02:30 Asia/Shanghai", "backup_options": BU
 
 @pytest.fixture
 def world(world, monkeypatch):
-    monkeypatch.setattr(backup_schedule.packing, "build_archive", lambda name: name.encode())
+    monkeypatch.setattr(backup_schedule.packing, "build_archive", lambda name, max_pieces: [name.encode()])
     monkeypatch.setattr(packing, "hash_collection_code", lambda: "v1")
     return world
 
@@ -105,6 +105,17 @@ def test_new_schedule_installs_the_program_and_starts_a_first_backup(world):
         assert world[f"ConfigMap/kw-backups-{archive}"]["metadata"]["ownerReferences"] == [owner]
     assert job["metadata"]["ownerReferences"] == [{**owner, "controller": True}]
     assert job["spec"] == cronjob["spec"]["jobTemplate"]["spec"] and any("has begun" in line for line in progress)
+
+
+def test_pods_mount_every_piece_of_a_large_archive_and_no_piece_outlives_it(world, monkeypatch):
+    for count in (3, 1):
+        monkeypatch.setattr(packing, "build_archive", lambda _name, max_pieces, count=count: [b"piece"] * count)
+        monkeypatch.setattr(packing, "hash_collection_code", lambda count=count: str(count))
+        deploy_with_schedule(world)
+        volumes = world["CronJob/kw-backups"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]["volumes"]
+        (sources,) = (volume["projected"]["sources"] for volume in volumes if volume["name"] == "s3")
+        mounted = filter(world.has, (f"ConfigMap/{source['configMap']['name']}" for source in sources))
+        assert len({file for name in mounted for file in world[name]["binaryData"]}) == count
 
 
 def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled_world, clock):
@@ -431,7 +442,7 @@ def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist():
 def test_packed_backup_program_names_an_invalid_option_as_typed(tmp_path, monkeypatch, variables, called):
     monkeypatch.setenv(OPTION_VARIABLES, variables)
     monkeypatch.setattr(packing, "_LIBRARIES", {"program": ("typing_extensions",)})
-    with tarfile.open(fileobj=io.BytesIO(packing.build_archive("program"))) as content:
+    with tarfile.open(fileobj=io.BytesIO(*packing.build_archive("program"))) as content:
         content.extractall(tmp_path)
     monkeypatch.delenv(OPTION_VARIABLES)
     about = {**KW, "port": 1, "domain": "lab", "secure": False, "claim": "night"}
