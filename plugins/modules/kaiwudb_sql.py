@@ -41,7 +41,7 @@ options:
     elements: raw
   named_args:
     description:
-      - Values for each C(%(name\)s) in the statement. Otherwise like O(positional_args).
+      - Values for each "%(name)s" in the statement. Otherwise like O(positional_args).
     type: dict
   unless:
     description:
@@ -125,7 +125,7 @@ notes:
     change. C(INSERT), C(UPDATE), C(UPSERT) and C(DELETE) are a change if they affect a row. All other statements are a change. It does not notice if a function
     in a C(SELECT) changes something.
   - Integers, floats, booleans, JSON and arrays keep their type. C(DECIMAL), C(INTERVAL), C(UUID), C(INET) and C(TIME) are returned as text, so that no digit is
-    lost, C(DATE), C(TIMESTAMP) and C(TIMESTAMPTZ) as ISO 8601, and C(BYTES) as Base64 (use V(b64decode\) in Jinja). NULL is V(null). If two columns have the
+    lost, C(DATE), C(TIMESTAMP) and C(TIMESTAMPTZ) as ISO 8601, and C(BYTES) as Base64 (use C(b64decode) in Jinja). NULL is V(null). If two columns have the
     same name, the second becomes C(name_2).
   - The module keeps all rows of a result in memory. Use C(EXPORT) for the contents of a large table.
   - Ansible prints the statements, but not the values of O(positional_args) and O(named_args). So give secrets there. To set passwords of users, use

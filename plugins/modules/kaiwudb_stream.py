@@ -35,7 +35,7 @@ options:
     type: str
   query:
     description:
-      - The C(SELECT), with C(AS) for every column. The first two must be C(first(ts)) and C(last(ts)), the last part of C(GROUP BY) a C(time_bucket) or
+      - The C(SELECT), with C(AS) for every column. The first two must be "first(ts)" and "last(ts)", the last part of C(GROUP BY) a C(time_bucket) or
         another window.
       - If the query changes, the stream is created again and recomputes the rows that the source still has. If its windows differ, give it another O(table).
       - Needed with O(state=present).

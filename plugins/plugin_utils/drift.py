@@ -83,7 +83,8 @@ def build_drift_report(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
     stopped = [host for host, result in results.items() if result.get("reason") == "stopped"]
     lines += [f"{host}: not compared: {results[host].get('msg')}" for host in stopped]
     same = len(clusters) - len(differ) - len(unknown) - len(stopped)
-    lines += [f"{same} of {len(clusters)} clusters are as the inventory says"]
+    if compared := len(clusters) - len(stopped):
+        lines.append(f"{same} of {compared} clusters are as the inventory says")
     return {"clusters": clusters, "differ": differ, "unknown": unknown, "lines": lines}
 
 

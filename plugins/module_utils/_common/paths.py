@@ -25,7 +25,9 @@ def parse_local_path(option: str, value: object, advice: str = "write a path on 
     """
     typed = str(value).strip()
     path = os.path.expanduser(os.path.expandvars(typed))
-    if not path or _NOT_LOCAL.search(path):
+    if not path:
+        raise InputError(option, f"is required; {advice}")
+    if _NOT_LOCAL.search(path):
         raise InputError(option, f"{typed!r} is not allowed; {advice}")
     absolute = os.path.abspath(path)
     return os.path.join(absolute, "") if path.endswith("/") else absolute

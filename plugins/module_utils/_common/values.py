@@ -104,7 +104,10 @@ def parse_list_or_dict(option: str, value: t.Any, expected_type: type) -> t.Any:
         except (ValueError, RecursionError):
             value = _parse_yaml_or_none(value)
             if not isinstance(value, expected_type):
-                raise InputError(option, f"is neither a {type_name} nor JSON or YAML for one") from None
+                example = "[first, second]" if expected_type is list else "{name: value}"
+                raise InputError(
+                    option, f"is neither a {type_name} nor JSON or YAML for one, such as {example}"
+                ) from None
     if not isinstance(value, expected_type):
         raise InputError(option, f"must be a {type_name}")
     return value

@@ -8,6 +8,7 @@ import typing as t
 
 from .._cluster.spec.names import Names
 from .._common.call import ModuleCall
+from .._common.errors import Refusal
 from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
@@ -61,10 +62,22 @@ def _plan_and_apply_changes(
     secret = login.password or next((user.password for user in declared.users if user.password), None)
     names = Names(params["name"], params["namespace"])
     with open_admin_session(client, names, list_running_pods_or_fail(client, names, password=secret), login) as session:
-        changes = declared.plan_changes(session.read_text_rows)
+        try:
+            changes = declared.plan_changes(session.read_text_rows)
+        except Refusal as refusal:
+            if not check_mode or refusal.facts.get("missing") not in ("user or role", "database", "table"):
+                raise
+            # In check mode, an earlier task or item of a loop has not created it.
+            warning = f"{refusal.why}. This task will fail, unless an earlier one creates it."
+            return _build_module_result([], session.pod, check_mode) | {
+                "changed": True,
+                "msg": warning,
+                "warnings": [warning],
+            }
         refuse_unconfirmed_deletion(changes, params.get("confirm"), params["name"])
-        for change in () if check_mode else changes:
-            session.apply_change(change)
+        if not check_mode:
+            for change in changes:
+                session.apply_change(change)
     return _build_module_result(changes, session.pod, check_mode)
 
 

@@ -11,7 +11,7 @@ import typing as t
 from .._cluster.spec.names import Names
 from .._common.times import format_utc
 from . import report
-from .attention import BAD, GOOD, HINT, STOPPED, UNKNOWN, WARNING, build_concern
+from .attention import BAD, GOOD, HINT, STOPPED, UNKNOWN, WARNING, build_concern, build_sentence
 from .language import Translator
 from .operation_data import build_current_operation
 
@@ -27,6 +27,7 @@ CALM_STATES = (WORK, GOOD, STOPPED)  # states in which nobody has to do anything
 _CODES_WITH_COLUMNS = ("live", "data_whole", "all_whole", "one_whole")
 # Conditions that are normal for the pod of the current step.
 _TEMPORARY_CODES = ("not_ready", "not_ready_why", "not_live", "draining", "leaving")
+_ALL_PODS_STEPS = ("start/", "full_stop/")
 
 
 def find_current_step(work: CurrentOperation | None) -> StepProgress | None:
@@ -85,7 +86,10 @@ def _is_caused_by_current_step(condition: Sentence | None, pod: str, step_target
     """
     if condition is None or condition["code"] not in _TEMPORARY_CODES:
         return False
-    return re.search(rf"(?<![\w-]){re.escape(pod)}(?![\w-])", step_targets) is not None
+    return (
+        step_targets.startswith(_ALL_PODS_STEPS)
+        or re.search(rf"(?<![\w-]){re.escape(pod)}(?![\w-])", step_targets) is not None
+    )
 
 
 def format_state_line(cluster: ClusterData, translator: Translator) -> str:
@@ -145,6 +149,8 @@ def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
         else node
         for node in report["nodes"]
     ]
+    if step_targets.startswith(_ALL_PODS_STEPS):
+        return {**report, "nodes": nodes, "verdict": [build_sentence("planned_stop")]}
     return {**report, "nodes": nodes}
 
 
@@ -155,7 +161,7 @@ def judge_displayed_state(cluster: ClusterData) -> str:
     state, step_targets = str(cluster["report"]["state"]), _format_current_step_and_pods(cluster)
     if state in (UNKNOWN, STOPPED):
         return state
-    if step_targets.startswith(("start/", "full_stop/")):
+    if step_targets.startswith(_ALL_PODS_STEPS):
         return WORK
     problem_states = {concern["state"] for concern in find_unexpected_concerns(cluster)} - {HINT}
     if BAD in (state, *problem_states):

@@ -98,9 +98,10 @@ WORDS: dict[str, tuple[str, str]] = {
     "history_reaches": ("time series have all values back to {reaches}", "时序数据已完整回溯到 {reaches}"),
     "backup_overdue": ("a new backup is {late:span} overdue", "新的备份已逾期 {late:span}"),
     "backup_failed": ("the last backup failed {since:ago}: {why}", "最近一次备份于 {since:ago}失败：{why}"),
+    "planned_stop": ("All nodes start again, as planned", "所有节点正按计划重新启动"),
     "no_backup": (
-        "this cluster has no record of a backup; backups of an earlier cluster may still exist at their destination",
-        "这里没有备份记录；先前集群的备份可能仍在原处",
+        "this cluster has no record of a backup; backups of an earlier cluster may still exist at their destination. A new one needs kaiwudb_backup_location",
+        "这里没有备份记录；先前集群的备份可能仍在原处。新的备份需要设置 kaiwudb_backup_location",
     ),
     "insecure": ("insecure: neither TLS nor passwords", "不安全：没有 TLS，也没有密码"),
     "certificates_end": ("certificates end in {days:day}", "证书将在 {days} 天后到期"),

@@ -12,7 +12,7 @@ from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
 from . import kept_options
 from .step import VolumeStep
-from .step_kinds import Trait
+from .step_kinds import Kind, Trait
 
 if t.TYPE_CHECKING:
     from ..gates.gate import Gate
@@ -85,7 +85,7 @@ class Plan:
             lines.append(f"zones  {self.zones}")
         lines += kept_options.format_options_kept_from_earlier_runs(self.kept)
         if self.gates:
-            lines.append("gates  " + " · ".join(gate.format_gate_line() for gate in self.gates))
+            lines.append("gates  " + " · ".join(dict.fromkeys(gate.format_gate_line() for gate in self.gates)))
         if self.remaining:
             summary = "left for a later run" if self.held or self.paused else "not allowed in this run"
             lines.append(f"{summary}: {', '.join(step.id for step in self.remaining)}")
@@ -139,7 +139,18 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
         raise _build_prerequisite_refusal(spec, requested_step, initialization)
     allowed = tuple(step for step in plan.steps[:end] if step not in disallowed_steps)
     excluded = [step for step in plan.steps if step not in allowed]
-    return replace(plan, steps=allowed, remaining=(*excluded, *plan.remaining))
+    untouched = {_name_changed_object(step, spec) for step in excluded} - {
+        _name_changed_object(step, spec) for step in allowed
+    }
+    untouched.discard(f"StatefulSet/{spec.name}")  # steps for pods change it, too
+    changes = {path: change for path, change in plan.changes.items() if path.partition(" ")[0] not in untouched}
+    return replace(plan, steps=allowed, changes=changes, remaining=(*excluded, *plan.remaining))
+
+
+def _name_changed_object(step: Step, spec: Spec) -> str:
+    """Return the name under which the diff shows the step's object."""
+    secrets = {Kind.ACCOUNT: spec.names.app, Kind.LOGIN: step.subject}
+    return f"Secret/{secrets[step.kind]}" if step.kind in secrets else step.subject
 
 
 def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:

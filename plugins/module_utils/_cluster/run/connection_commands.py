@@ -45,6 +45,9 @@ def format_connection_commands(ctx: Context) -> list[str]:
         f"JDBC, {_WHILE_FORWARDING}": local.jdbc_uri(),
         "from outside Kubernetes": _format_outside_address(ctx),
     }
+    if "sslrootcert" in commands["from outside Kubernetes"]:
+        get_ca = f"{kubectl} get secret {names.app} -o jsonpath='{{.data.ca\\.crt}}' | base64 --decode"
+        commands["the file ca.crt for this address"] = f"{get_ca} > ca.crt"
     # Each command has a line of its own, so that a triple click selects it.
     lines = [line for purpose, command in commands.items() if command for line in (f"  {purpose}", f"    {command}")]
     return [*lines, _format_http_address(ctx)]

@@ -309,7 +309,7 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "env",
         "dict",
-        "Environment variables of the database container, as a mapping of names to texts. The text is not changed: C($$) and C($(NAME\\)) have "
+        "Environment variables of the database container, as a mapping of names to texts. The text is not changed: $$ and $(NAME) have "
         "no special meaning.",
         "Write numbers, C(yes) and similar values in quotes.",
         scope="template",

@@ -70,7 +70,8 @@ def parse_load(devices: t.Any, interval: t.Any = "1s", columns: t.Any = 1, reten
 
 def _parse_count(option: str, value: t.Any) -> int:
     if (number := values.parse_integer(value)) is None or number < 1:
-        raise InputError(option, f"{value!r} is not allowed. Use a whole number, 1 or more")
+        problem = "is required" if value in ("", None) else f"{value!r} is not allowed"
+        raise InputError(option, f"{problem}. Use a whole number, 1 or more")
     return number
 
 
