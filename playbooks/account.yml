@@ -6,15 +6,10 @@
   connection: local
   gather_facts: false
   strategy: linear
-  # Ansible ends at a batch that fails as a whole. If all clusters may fail, they form one batch, and take turns in it.
-  serial: >-
-    {{ '100%' if kaiwudb_serial | default(0) | int and kaiwudb_max_fail_percentage | default('') | string in ['100', '100%']
-    else kaiwudb_serial | default('100%', true) }}
-  throttle: "{{ kaiwudb_serial | default(0) | int }}"
-  max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
-  vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
+  serial: "{{ __kaiwudb_serial }}"
+  throttle: "{{ __kaiwudb_throttle }}"
+  max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
+  vars_files: [vars/controller.yml, vars/batches.yml]
   tasks:
     - name: Create the account
       ansible.builtin.import_tasks: tasks/account.yml

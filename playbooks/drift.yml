@@ -6,11 +6,9 @@
   connection: local
   gather_facts: false
   strategy: linear
+  vars_files: [vars/controller.yml]
   vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
-    __kaiwudb_results: "{{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kaiwudb_result', default={}) }}"
-    __kaiwudb_drift: "{{ dict(ansible_play_hosts_all | zip(__kaiwudb_results)) | kaiwudb.kubernetes.drift }}"
+    __kaiwudb_drift: "{{ __kaiwudb_results | kaiwudb.kubernetes.drift }}"
   tasks:
     - name: Compare the cluster with the inventory
       ansible.builtin.import_tasks: tasks/compare.yml
@@ -18,6 +16,12 @@
         __kaiwudb_operations: [create, initialize, reconfigure, scale_out, scale_in, upgrade]
         __kaiwudb_shows_plans: false # the table has what differs
         kaiwudb_confirm: "{{ kaiwudb_name | default(inventory_hostname, true) }}" # nothing goes: this only looks
+
+    - name: Keep the results
+      ansible.builtin.import_tasks: tasks/artifacts.yml
+      vars:
+        __kaiwudb_changed: "{{ __kaiwudb_drift.differ }}"
+        __kaiwudb_failed_hosts: "{{ __kaiwudb_drift.unknown }}"
 
     - name: Show the differences
       kaiwudb.kubernetes.kaiwudb_show:

@@ -10,9 +10,7 @@
   gather_facts: false
   strategy: linear
   any_errors_fatal: true # half of the directories would look like all of them
-  vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
+  vars_files: [vars/controller.yml]
   tasks:
     - name: Plan the volumes
       ansible.builtin.include_role:
@@ -28,12 +26,10 @@
   gather_facts: false
   strategy: linear
   become: true
-  # Ansible ends at a batch that fails as a whole. If all nodes may fail, they form one batch, and take turns in it.
-  serial: >-
-    {{ '100%' if kaiwudb_serial | default(0) | int and kaiwudb_max_fail_percentage | default('') | string in ['100', '100%']
-    else kaiwudb_serial | default('100%', true) }}
-  throttle: "{{ kaiwudb_serial | default(0) | int }}"
-  max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
+  serial: "{{ __kaiwudb_serial }}"
+  throttle: "{{ __kaiwudb_throttle }}"
+  max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
+  vars_files: [vars/batches.yml]
   vars:
     # Never the local connection that clusters of the same inventory have: it would prepare the disks of the machine that runs Ansible.
     ansible_connection: "{{ kaiwudb_nodes_connection | default('ssh', true) }}"

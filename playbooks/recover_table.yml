@@ -7,10 +7,8 @@
   gather_facts: false
   strategy: linear
   serial: "{{ kaiwudb_serial | default('100%', true) }}"
-  max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
-  vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
+  max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
+  vars_files: [vars/controller.yml, vars/batches.yml]
   tasks:
     - name: Recover
       block:
@@ -53,8 +51,7 @@
   connection: local
   gather_facts: false
   strategy: linear
-  vars:
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
+  vars_files: [vars/controller.yml]
   tasks:
     - name: Report a failure
       ansible.builtin.import_tasks: tasks/turn/fail.yml

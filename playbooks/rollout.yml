@@ -9,9 +9,8 @@
   strategy: linear
   serial: "{{ query('kaiwudb.kubernetes.waves') and ['100%'] }}" # whatever is wrong with the waves is said first
   max_fail_percentage: "{{ kaiwudb_max_fail_percentage | default(0, true) }}"
+  vars_files: [vars/controller.yml]
   vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
     __kaiwudb_looks: >-
       {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kaiwudb_health', default={}))) }}
     __kaiwudb_obstacles: "{{ __kaiwudb_looks | kaiwudb.kubernetes.obstacles(ansible_limit | default('')) }}"
@@ -42,13 +41,9 @@
   strategy: linear
   serial: "{{ query('kaiwudb.kubernetes.waves') }}"
   max_fail_percentage: 0
+  vars_files: [vars/controller.yml]
   vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
-    __kaiwudb_all: "{{ ansible_play_hosts_all | map('extract', hostvars) }}"
-    __kaiwudb_results: >-
-      {{ dict(ansible_play_hosts_all | zip(__kaiwudb_all | map(attribute='kaiwudb_result', default={}))) }}
-    __kaiwudb_failures: "{{ __kaiwudb_all | map(attribute='__kaiwudb_failure', default='') }}"
+    __kaiwudb_failures: "{{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='__kaiwudb_failure', default='') }}"
     __kaiwudb_rollout: "{{ __kaiwudb_results | kaiwudb.kubernetes.rollout(__kaiwudb_failures, kaiwudb_waves | default('')) }}"
     __kaiwudb_frozen: "{{ kaiwudb_freeze | default('') | kaiwudb.kubernetes.frozen }}"
   tasks:
@@ -100,6 +95,11 @@
         - name: Note why the rollout stops
           ansible.builtin.set_fact:
             __kaiwudb_failure: "{{ (ansible_failed_result | default({})).msg | default('stopped with its wave', true) }}"
+
+    - name: Keep the results
+      ansible.builtin.import_tasks: tasks/artifacts.yml
+      vars:
+        __kaiwudb_failed_hosts: "{{ ansible_play_hosts_all | zip(__kaiwudb_failures) | selectattr('1') | map('first') }}"
 
     - name: Show the results
       kaiwudb.kubernetes.kaiwudb_show:

@@ -6,9 +6,7 @@
   connection: local
   gather_facts: false
   strategy: linear
-  vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
+  vars_files: [vars/controller.yml]
   tasks:
     - name: Show the proposal
       kaiwudb.kubernetes.kaiwudb_show:

@@ -7,17 +7,10 @@
   connection: local
   gather_facts: false
   strategy: linear
-  # Ansible ends at a batch that fails as a whole. If all clusters may fail, they form one batch, and take turns in it.
-  serial: >-
-    {{ '100%' if kaiwudb_serial | default(0) | int and kaiwudb_max_fail_percentage | default('') | string in ['100', '100%']
-    else kaiwudb_serial | default('100%', true) }}
-  throttle: "{{ kaiwudb_serial | default(0) | int }}"
-  max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
-  vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
-    __kaiwudb_results: >-
-      {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kaiwudb_result', default={}))) }}
+  serial: "{{ __kaiwudb_serial }}"
+  throttle: "{{ __kaiwudb_throttle }}"
+  max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
+  vars_files: [vars/controller.yml, vars/batches.yml]
   tasks:
     - name: Status
       block:
@@ -35,6 +28,9 @@
             failure: "{{ kaiwudb_result.problems | join('; ') }}"
           when: kaiwudb_alert | default(false, true) | bool
       always:
+        - name: Keep the results
+          ansible.builtin.import_tasks: tasks/artifacts.yml
+
         - name: Show the status
           kaiwudb.kubernetes.kaiwudb_show:
             lines: "{{ __kaiwudb_results | kaiwudb.kubernetes.status(kaiwudb_details | default('')) }}"

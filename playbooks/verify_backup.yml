@@ -7,10 +7,9 @@
   gather_facts: false
   strategy: linear
   serial: "{{ kaiwudb_serial | default('100%', true) }}"
-  max_fail_percentage: "{{ 100 if kaiwudb_max_fail_percentage | default('') in ['', none] else kaiwudb_max_fail_percentage }}"
+  max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
+  vars_files: [vars/controller.yml, vars/batches.yml]
   vars:
-    ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python, true) }}"
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
     __kaiwudb_proven: "{{ kaiwudb_name | default(inventory_hostname, true) }}"
     # A cluster's name has 40 characters at most: of a long one only the beginning, and what tells it from others.
     __kaiwudb_scratch: >-
@@ -36,8 +35,7 @@
   connection: local
   gather_facts: false
   strategy: linear
-  vars:
-    ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
+  vars_files: [vars/controller.yml]
   tasks:
     - name: Report a failure
       ansible.builtin.import_tasks: tasks/turn/fail.yml

@@ -72,6 +72,11 @@ bugfixes:
     A table with thousands of columns no longer ends a node.
   - >-
     kaiwudb_cluster - it warns if options of backups do not reach the schedule, because ``backup_schedule`` is left out.
+  - >-
+    kaiwudb_cluster - scheduled backups get their program also if the module runs on a jump host or with ``async``, and take larger libraries. The next ``deploy``
+    changes their CronJob, and starts one backup.
+  - >-
+    modules for SQL objects - in check mode, a role, database or table that an earlier task would create gives a warning instead of a failure.
 security_fixes:
   - >-
     kaiwudb_cluster - opening an insecure cluster with ``outside`` or a load balancer needs ``confirm``. One that is open stays so, with a warning in every
@@ -103,6 +108,11 @@ minor_changes:
   - >-
     status - it reports streams that have stopped or miss a node, also in its alert and as ``streams`` of ``kaiwudb_cluster_info``. ``start`` starts them
     again.
+  - >-
+    all playbooks - they no longer change Ansible's default callback. With that callback a failure has only ``msg`` and ``reason``; ``-v``, other callbacks, AWX
+    and your own plays get the whole result. In AWX, the artifact ``kaiwudb_job`` tells the next job which clusters changed or failed.
+  - >-
+    ui and report - the page needs ``jinja2``. Ansible's own Python has it; on a jump host, install ``requirements.txt`` again.
 release_summary: >-
   An upgrade does only what is proven for its two releases. Clusters with time series need ``kaiwudb_upgrade_offline=true``: read ``docs/en/upgrade.md``
   first.

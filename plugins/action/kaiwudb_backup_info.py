@@ -8,15 +8,15 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime, timezone
 
+from ..module_utils._modules import kaiwudb_backup_info
 from ..plugin_utils import backups_table
-from ..plugin_utils.compiled import import_module_code
 from ..plugin_utils.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):
     """Runs the module and prints its backups as a table."""
 
-    MODULE = import_module_code("kaiwudb_backup_info")
+    MODULE = kaiwudb_backup_info.MODULE
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result = super().run(tmp, task_vars)

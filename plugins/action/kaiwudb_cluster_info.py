@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-from ..plugin_utils.compiled import import_module_code
+from ..module_utils._modules import kaiwudb_cluster_info
 from ..plugin_utils.module_action import ModuleAction
 
 
 class ActionModule(ModuleAction):
-    MODULE = import_module_code("kaiwudb_cluster_info")
+    MODULE = kaiwudb_cluster_info.MODULE

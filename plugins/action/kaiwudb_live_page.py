@@ -10,7 +10,7 @@ import sys
 
 from ansible.utils.display import Display
 
-from ..plugin_utils.compiled import import_module_code
+from ..module_utils._modules import kaiwudb_live_page
 from ..plugin_utils.module_action import AWX, ModuleAction, Result
 
 # Whether a user watches the run in a terminal. This is found out in Ansible's main process, because its workers have no
@@ -21,7 +21,7 @@ ATTENDED = sys.stdout is not None and sys.stdout.isatty() and not any(map(os.env
 class ActionModule(ModuleAction):
     """Runs the module. In a terminal it serves the page by default, because the user can open its address at once."""
 
-    MODULE = import_module_code("kaiwudb_live_page")
+    MODULE = kaiwudb_live_page.MODULE
 
     def _run_in_process(self) -> Result:
         if ATTENDED and self._task.args.get("serve") in (None, ""):

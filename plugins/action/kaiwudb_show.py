@@ -7,23 +7,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible.errors import AnsibleAction
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._common.errors import Refusal
-from ..plugin_utils import option_variables, screen, variable_checks
+from ..plugin_utils import option_variables, screen, short_failures, variable_checks
 
 OPTIONS = {
     "lines": {"type": "list", "elements": "str", "default": []},
     "msg": {"type": "raw"},
     "failure": {"type": "str", "default": ""},
 }
-
-
-class Failure(AnsibleAction):  # type: ignore[misc]  # Ansible ships no types
-    """A failure whose message ansible-core 2.19 and later print once instead of twice."""
-
-    omit_exception_key = True
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible ships no types
@@ -46,10 +39,7 @@ class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             screen.print_immediately("\n".join(lines))
         result.update(changed=False, msg=lines if wanted["msg"] is None else wanted["msg"])
         if wanted["failure"]:
-            result["msg"] = wanted["failure"]
-            if hasattr(AnsibleAction, "omit_exception_key"):
-                raise Failure(wanted["failure"], result=result)
-            result["failed"] = True
+            return short_failures.fail_once({**result, "msg": wanted["failure"]})
         return result
 
     def _check_variables(self, variables: option_variables.Values) -> None:

@@ -24,15 +24,26 @@ requirements:
 
 import typing as t
 
+from ansible import constants
 from ansible.plugins.callback.default import CallbackModule as Default
-
-from ..plugin_utils import short_failures
 
 
 class CallbackModule(Default):  # type: ignore[misc]  # Ansible ships no types
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"
-    CALLBACK_NAME = f"{short_failures.COLLECTION}plain"
+    CALLBACK_NAME = "kaiwudb.kubernetes.plain"
 
     def v2_runner_on_failed(self, result: t.Any, ignore_errors: bool = False) -> None:
-        short_failures.print_failure(self, result, ignore_errors)
+        task = result.task if hasattr(result, "task") else result._task  # the names for callbacks before 2.19
+        failure = result.result if hasattr(result, "result") else result._result
+        is_own = str(task.action).startswith("kaiwudb.kubernetes.")
+        if not is_own or "msg" not in failure or task.loop or self._display.verbosity:
+            super().v2_runner_on_failed(result, ignore_errors)
+            return
+        if not (self.get_option("display_ok_hosts") and self.get_option("display_skipped_hosts")):
+            self._display.banner(f"TASK [{task.get_name()}]")  # it was not printed when the task began
+        self._handle_warnings(failure)
+        line = f"fatal: [{self.host_label(result)}]: {failure['msg']}"
+        self._display.display(line, color=constants.COLOR_ERROR, stderr=self.get_option("display_failed_stderr"))
+        if ignore_errors:
+            self._display.display("...ignoring", color=constants.COLOR_SKIP)

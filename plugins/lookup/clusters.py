@@ -55,7 +55,7 @@ from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
 
-from ..plugin_utils import inventory_files, short_failures
+from ..plugin_utils import inventory_files
 
 if t.TYPE_CHECKING:
     from ansible.parsing.dataloader import DataLoader
@@ -67,7 +67,6 @@ NAMESPACE = "kaiwudb_namespace"
 
 class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
     def run(self, terms: list[t.Any], variables: dict[str, t.Any] | None = None, **_options: t.Any) -> list[str]:
-        short_failures.patch_default_callback()  # here, because every playbook of the collection uses this lookup
         play_vars = variables or {}
         groups = play_vars.get("groups", {})
         patterns = [str(term) for term in self._flatten(terms) if term]

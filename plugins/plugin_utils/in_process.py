@@ -5,6 +5,8 @@
 
 That starts no Python, because a worker shares the imports of the main process, from which it is forked. And the module
 can show its progress.
+
+This is the only file that uses private parts of Ansible. With a release that it does not know, modules run as usual.
 """
 
 from __future__ import annotations
@@ -15,6 +17,7 @@ import os
 import tempfile
 import typing as t
 
+from ansible import release
 from ansible.module_utils import basic
 from ansible.module_utils.common import warnings
 
@@ -34,6 +37,20 @@ with contextlib.suppress(ImportError):
     import websocket  # noqa: F401  # pylint: disable=unused-import
 
 Result = dict[str, t.Any]
+_KNOWN_RELEASES = ("2.16.", "2.17.", "2.18.", "2.19.", "2.20.", "2.21.", "2.22.")
+
+
+def is_known_release() -> bool:
+    return str(release.__version__).startswith(_KNOWN_RELEASES)
+
+
+def prepare_call(action: t.Any, variables: t.Mapping[str, t.Any]) -> tuple[Result, dict[str, str]]:
+    """Return the arguments and environment variables that Ansible would give to the module of this action plugin."""
+    arguments = dict(action._task.args)
+    environment: dict[str, str] = {}
+    action._update_module_args(action._task.action, arguments, variables)
+    action._compute_environment_string(environment)
+    return arguments, environment
 
 
 def run_in_process(module: Module, arguments: t.Mapping[str, t.Any], show: t.Callable[[str], None]) -> Result:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 KNOWN = frozenset(
     {
+        "kaiwudb_OPTION",
         "kaiwudb_account",
         "kaiwudb_account_cluster_wide",
         "kaiwudb_account_hours",
@@ -83,6 +84,7 @@ KNOWN = frozenset(
         "kaiwudb_image_pull_secrets",
         "kaiwudb_in_cluster",
         "kaiwudb_issuer",
+        "kaiwudb_job",
         "kaiwudb_kubeconfig",
         "kaiwudb_kubernetes_node",
         "kaiwudb_kubernetes_nodes",

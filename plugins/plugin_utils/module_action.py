@@ -29,7 +29,16 @@ from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Refusal
 from ..module_utils._common.paths import parse_local_path
 from ..module_utils._page.files import load_page_files
-from . import in_process, mistyped_variables, option_variables, screen, typed_arguments, variable_checks
+from . import (
+    in_process,
+    mistyped_variables,
+    option_variables,
+    screen,
+    short_failures,
+    typed_arguments,
+    unsaved_extra_vars,
+    variable_checks,
+)
 
 if t.TYPE_CHECKING:
     from ..module_utils._modules.module import Module
@@ -78,7 +87,9 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             os.kill(os.getpid(), ended.number)
             raise
         if result.get("failed"):
-            screen.hide_task_source(self._task)
+            # In a user's play, or with failed_when, other tasks may read the whole result.
+            if "__kaiwudb_in_playbook" in self._variables and "reason" in result and not self._task.failed_when:
+                return short_failures.fail_once(short_failures.shorten_for_terminal(result))
         elif result.get("changed") and "operations" in self.MODULE.arguments and not self._task.check_mode:
             result["inventory"] = self._find_extra_vars_to_save()
         return result
@@ -98,14 +109,11 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
     def _find_extra_vars_to_save(self) -> Result:
         """Return the variables given by C(-e) that have another value in the inventory; {} if it is not known."""
         given = load_extra_vars(self._loader) if self._variable_names else {}
-        if not given:
+        if given.keys().isdisjoint(map(self._variable_names.get, unsaved_extra_vars.OPTIONS)):
             return {}
-        # Imported here, because most runs do not need it.
-        from . import unsaved_extra_vars
-
         # This is only a hint, so no error may fail the task, such as one in a template of the inventory.
         with suppress(Exception):
-            inventory = unsaved_extra_vars.read_inventory_variables(self._variables)
+            inventory = unsaved_extra_vars.read_inventory_variables(self._loader, self._variables)
             names = [name for name in self._variable_names.values() if name in given and name in inventory]
             saved = {name: self._templar.template(inventory[name]) for name in names}
             return unsaved_extra_vars.diff_extra_vars_with_inventory(given, saved, self._variable_names)
@@ -169,7 +177,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
 
     def _can_run_in_process(self) -> bool:
         """Return whether the module would run on this machine anyway, with this user and this Python."""
-        if self._task.async_val or self._connection.transport != "local":
+        if not in_process.is_known_release() or self._task.async_val or self._connection.transport != "local":
             return False
         become = self._connection.become
         if become is not None:
@@ -185,10 +193,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         return is_current_interpreter(str(self._templar.template(python)).strip())
 
     def _run_in_process(self) -> Result:
-        arguments = dict(self._task.args)
-        environment: dict[str, str] = {}
-        self._update_module_args(self._task.action, arguments, self._variables)
-        self._compute_environment_string(environment)
+        arguments, environment = in_process.prepare_call(self, self._variables)
         host = self._variables.get("inventory_hostname")
         self._display.vvv("runs in Ansible's own process: same machine, user and Python", host=host)
         with in_process.use_temporary_environment(environment):

@@ -59,11 +59,12 @@ def _has_written_backup(result: Result) -> bool:
 
 
 def _repeat_error_messages(results: t.Mapping[str, Result]) -> list[str]:
-    """Return the failed clusters' error messages, to print below the table. Return none if there is one cluster."""
+    """Return the failed clusters' error messages, to print below the table, unless the only one was printed briefly."""
     failed = {
         host: str(result["msg"]) for host, result in results.items() if result.get("failed") and result.get("msg")
     }
-    if len(results) < 2 or not failed:
+    was_brief = len(results) == 1 and all("plan" not in result for result in results.values())
+    if was_brief or not failed:
         return []
     more = [f"and {len(failed) - _MAX_CAUSES} more"] if len(failed) > _MAX_CAUSES else []
     return ["", *(f"{host}: {why}" for host, why in [*failed.items()][:_MAX_CAUSES]), *more]

@@ -8,14 +8,12 @@ from __future__ import annotations
 import os
 import re
 import select
-import typing as t
 from contextlib import suppress
 
 from ansible import constants
 from ansible.utils.display import Display
 
 _JSON_CALLBACKS = re.compile(r"(?:^|\.)jsonl?$")  # they print one JSON document, such as ansible.posix.json
-_COLLECTION = f"{os.path.abspath(__file__).rpartition('/plugins/')[0]}/"
 
 
 # Standard output of Ansible's main process, which imports this file. Its workers have none.
@@ -40,12 +38,3 @@ def _is_output_closed() -> bool:
     poll = select.poll()
     poll.register(_OUTPUT, 0)
     return any(event & select.POLLERR for _file, event in poll.poll(0))
-
-
-def hide_task_source(task: t.Any) -> None:
-    """Stop ansible-core 2.19 and later from printing a failed task's YAML, if the task belongs to this collection.
-
-    The source of the user's own tasks is still shown. This changes only the worker's copy of the task.
-    """
-    if str(task.get_path() or "").startswith(_COLLECTION):
-        task._ds = None  # pylint: disable=protected-access

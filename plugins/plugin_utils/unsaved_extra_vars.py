@@ -12,6 +12,10 @@ import json
 import typing as t
 
 import yaml
+from ansible.inventory.helpers import get_group_vars, sort_groups
+from ansible.inventory.manager import InventoryManager
+from ansible.parsing.dataloader import DataLoader
+from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ..module_utils._cluster.spec.options import DESCRIBING
 from ..module_utils._kube import masking
@@ -51,19 +55,28 @@ def format_inventory_lines(differences: t.Mapping[str, Variables]) -> list[str]:
     ]
 
 
-def read_inventory_variables(task_vars: Variables) -> Variables:
-    """Return a host's variables without those of C(-e), and without rendering templates.
+def read_inventory_variables(loader: DataLoader, task_vars: Variables) -> Variables:
+    """Return a host's variables in the inventory, without rendering templates.
 
-    Ansible has no function for that. So this removes the extra variables from the worker's copy of the variable manager
-    for a moment.
+    A task cannot see the values that -e overrides, so this reads the inventory again. It leaves out the sources of
+    inventory plugins, which would ask their servers once more for every host.
     """
-    hosts = task_vars["hostvars"]
-    manager = hosts._variable_manager  # pylint: disable=protected-access
-    extra, manager._extra_vars = manager._extra_vars, {}
-    try:
-        return t.cast("Variables", hosts.raw_get(task_vars["inventory_hostname"]))
-    finally:
-        manager._extra_vars = extra
+    sources = [source for source in task_vars["ansible_inventory_sources"] if not _configures_plugin(loader, source)]
+    host = InventoryManager(loader, sources).hosts.get(task_vars["inventory_hostname"]) if sources else None
+    if host is None:
+        return {}
+    groups = sort_groups(host.get_groups())
+    folders = [*sources, loader.get_basedir()]
+    return {
+        **get_group_vars(groups),
+        **get_vars_from_inventory_sources(loader, folders, groups, "all"),
+        **host.get_vars(),
+        **get_vars_from_inventory_sources(loader, folders, [host], "all"),
+    }
+
+
+def _configures_plugin(loader: DataLoader, source: str) -> bool:
+    return source.endswith((".yml", ".yaml")) and "plugin" in (loader.load_from_file(source) or {})
 
 
 def _parse_extra_var_value(value: t.Any) -> t.Any:

@@ -6,11 +6,12 @@ match their documentation and modules.
 
 import inspect
 import re
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import compiled, option_variables
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import option_variables
 from ansible_collections.kaiwudb.kubernetes.tests.tools import generate
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -95,7 +96,9 @@ def test_task_of_a_role_has_only_options_of_its_module_and_all_required_ones(pat
 @pytest.mark.parametrize("role", ["cluster", "remove", "replace_node", "maintain_node", "local_pv"])
 def test_role_documents_the_variables_that_its_task_reads(role):
     module, given, task = TASKS[f"roles/{role}/tasks/main.yml"]
-    arguments = compiled.import_module_code(module).arguments
+    arguments = import_module(
+        f"ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.{module}"
+    ).MODULE.arguments
     variables = option_variables.find_variables_to_read(arguments, task["vars"]["__kaiwudb_reads"], given)
     variables.pop("backup_options", None)  # its variables are those of the playbook backup
     written = re.findall(r"\bkaiwudb_\w+", str(given))

@@ -6,6 +6,7 @@ pure files, frozen dataclasses, and parameters in docstrings.
 
 import ast
 import re
+from graphlib import TopologicalSorter
 from pathlib import Path
 
 UTILS = Path(__file__).resolve().parents[2] / "plugins" / "module_utils"
@@ -22,11 +23,13 @@ def parse(path):
     return ast.parse(path.read_text(encoding="utf-8"))
 
 
-def imported(path):
-    """Yield the imports of a file at runtime, each as the parts of its name. Names of the collection begin below module_utils."""
+def imported(path, *, for_types=False):
+    """Yield the imports of a file, each as the parts of its name. Names of the collection begin below module_utils."""
     tree = parse(path)
     typing = {id(inner) for node in ast.walk(tree) if isinstance(node, ast.If) and "TYPE_CHECKING" in ast.unparse(node.test)
               for inner in ast.walk(node)}  # fmt: skip
+    if for_types:
+        typing.clear()
     for node in ast.walk(tree):
         if isinstance(node, ast.ImportFrom) and id(node) not in typing:
             home = path.relative_to(UTILS).parts[: -node.level] if node.level else ()
@@ -46,7 +49,16 @@ def test_no_file_imports_a_higher_layer():
     files = {path: path.relative_to(UTILS) for path in UTILS.rglob("*.py")}
     assert {layer_of(file.parts) for file in files.values()} >= {*range(len(LAYERS))}
     for path, file in files.items():
-        assert [name for name in imported(path) if layer_of(name) > layer_of(file.parts)] == [], file
+        assert [name for name in imported(path, for_types=True) if layer_of(name) > layer_of(file.parts)] == [], file
+
+
+def test_no_files_import_each_other_in_a_circle():
+    graph = TopologicalSorter()
+    for path in UTILS.rglob("*.py"):
+        for name in imported(path, for_types=True):
+            graph.add(path.relative_to(UTILS).with_suffix("").parts, name, name[:-1])  # a module, or a name in it
+    order = list(graph.static_order())  # raises CycleError, which names the files
+    assert order.index(("_cluster", "plan", "step_kinds")) < order.index(("_cluster", "steps", "scale"))
 
 
 def test_pure_file_imports_no_library_for_network_or_processes():

@@ -14,8 +14,9 @@ PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
 def test_local_plays_ignore_ansible_become_of_the_inventory():
     """Inventories often set C(ansible_become) for all hosts, but mean only remote machines."""
     plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
-    local = [play["vars"] for play in plays if play.get("connection") == "local"]
-    assert len(local) > 20 and all(play["ansible_become"].startswith("{{ ansible_connection") for play in local)
+    assert {play["vars_files"][0] for play in plays if play.get("connection") == "local"} == {"vars/controller.yml"}
+    shared = yaml.safe_load((ROOT / "playbooks/vars/controller.yml").read_text(encoding="utf-8"))
+    assert shared["ansible_become"].startswith("{{ ansible_connection")
 
 
 def test_plays_keep_their_brakes_whatever_strategy_the_user_has_configured():

@@ -254,7 +254,7 @@ argument_specs:
       kaiwudb_env:
         description:
           - 'Environment variables of the database container, as a mapping of names to texts. The text is not changed:
-            C($$) and C($(NAME\)) have no special meaning.'
+            $$ and $(NAME) have no special meaning.'
           - Write numbers, C(yes) and similar values in quotes.
           - A change restarts the nodes, one by one.
         type: raw

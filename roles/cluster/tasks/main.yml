@@ -7,5 +7,6 @@
     operations: "{{ __kaiwudb_operations | default(kaiwudb_operations | default(omit)) }}"
     state: "{{ 'present' if __kaiwudb_operations is defined else kaiwudb_state | default('present', true) }}"
   vars:
+    # The action plugin gives every other option of the module the value of the variable kaiwudb_OPTION, if that is set.
     __kaiwudb_reads: ["*"]
   register: kaiwudb_result

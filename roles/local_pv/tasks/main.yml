@@ -6,5 +6,6 @@
     namespace: "{{ kaiwudb_namespace | default('') }}"
     state: "{{ kaiwudb_local_pv_state | default('present', true) }}"
   vars:
+    # The action plugin gives every other option of the module the value of the variable kaiwudb_OPTION, if that is set.
     __kaiwudb_reads: ["*"]
   register: kaiwudb_result

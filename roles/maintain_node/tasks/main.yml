@@ -8,5 +8,6 @@
     state: "{{ kaiwudb_maintenance_state }}"
     window: "{{ kaiwudb_window | default(omit) }}"
   vars:
+    # The action plugin gives every other option of the module the value of the variable kaiwudb_OPTION, if that is set.
     __kaiwudb_reads: ["*"]
   register: kaiwudb_result

@@ -6,5 +6,6 @@
     namespace: "{{ kaiwudb_namespace | default('') }}"
     node: "{{ kaiwudb_node }}"
   vars:
+    # The action plugin gives every other option of the module the value of the variable kaiwudb_OPTION, if that is set.
     __kaiwudb_reads: ["*"]
   register: kaiwudb_result

@@ -9,5 +9,6 @@
     port: http
     seconds: "{{ kaiwudb_ui_forward_seconds }}"
   vars:
+    # The action plugin takes these options from the variables kaiwudb_OPTION. "connection" is kubeconfig, context and so on.
     __kaiwudb_reads: [connection]
   register: kaiwudb_result

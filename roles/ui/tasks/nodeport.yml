@@ -8,5 +8,6 @@
     operations: reconfigure
     state: present
   vars:
+    # The action plugin takes these options from the variables kaiwudb_OPTION. "connection" is kubeconfig, context and so on.
     __kaiwudb_reads: [connection, ui_node_port, wait_timeout]
   register: kaiwudb_result

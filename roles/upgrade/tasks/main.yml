@@ -1,8 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Upgrade the cluster
-  ansible.builtin.import_role:
-    name: kaiwudb.kubernetes.cluster
+- name: Upgrade the database nodes
+  kaiwudb.kubernetes.kaiwudb_cluster:
+    name: "{{ kaiwudb_name | default(inventory_hostname, true) }}"
+    namespace: "{{ kaiwudb_namespace | default('') }}"
+    operations: "{{ __kaiwudb_operations }}"
+    state: present
   vars:
     __kaiwudb_operations: [upgrade]
-    kaiwudb_defer: true
+    kaiwudb_defer: true # leave all other changes to the other roles
+    # The action plugin gives every other option of the module the value of the variable kaiwudb_OPTION, if that is set.
+    __kaiwudb_reads: ["*", state] # kaiwudb_state is only read to warn that it has no effect
+  register: kaiwudb_result

@@ -71,14 +71,6 @@ def test_mistyped_pattern_of_hosts_for_a_playbook_is_refused(tmp_path, pattern, 
     assert found == ([hosts] if hosts else []) and message in " ".join(printed.split())
 
 
-def test_playbook_prints_the_failure_of_a_host_without_the_json_of_its_result(tmp_path, monkeypatch):
-    monkeypatch.setenv("ANSIBLE_DISPLAY_FAILED_STDERR", "yes")
-    inventory = {"kaiwudb": {"hosts": {"orders": {"kaiwudb_namespace": "db"}}}}
-    _hosts, message = run(tmp_path, inventory, "kaiwudb.kubernetes.remove", "-e", "kaiwudb_confirm=billing", fails=True)
-    (line,) = (line for line in message.splitlines() if line.startswith("fatal: "))
-    assert line.startswith("fatal: [orders]: kaiwudb_confirm: ") and line.endswith(" 'orders'")
-
-
 @pytest.mark.parametrize(("encoding", "message"), [("utf-16", "UTF-8"), ("", "exist")])
 def test_lookup_of_hosts_fails_with_the_name_of_an_unreadable_inventory(tmp_path, encoding, message):
     """Windows saves files like this. Ansible's own warnings do not name the cause."""

@@ -39,7 +39,7 @@ class Action(module_action.ModuleAction):
     def __init__(self, answers, args=None, module=None, **task):
         self.MODULE = module or Module(ARGUMENTS, work, long=True)
         usual = {"check_mode": False, "no_log": False, "async_val": 0, "delegate_to": None, "action": "kaiwudb_cluster",
-                 "get_ds": lambda: None, "get_path": lambda: None, "vars": {}, "environment": []}  # fmt: skip
+                 "get_ds": lambda: None, "vars": {}, "environment": []}  # fmt: skip
         self._task = SimpleNamespace(args={**KW, **(args or {})}, **{**usual, **task})
         self._connection = SimpleNamespace(transport="ssh", become=None)
         self._templar = SimpleNamespace(template=lambda text: text)
@@ -108,6 +108,11 @@ def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local, 
     result = action.run_with_this_python()
     assert not action.calls and (result["base"], result["changed"], result["told"]) == (True, True, "by the task")
     assert lines == ["kw    kw-2 waits"] and "TOLD" not in os.environ
+
+
+def test_module_runs_as_usual_with_an_unknown_release_of_ansible(local, monkeypatch):
+    monkeypatch.setattr(module_action.in_process.release, "__version__", "2.99.0")
+    assert local().run_with_this_python()["as"] == "module"
 
 
 def test_module_does_not_run_in_process_with_another_python_or_over_a_remote_connection(local, remote):
@@ -296,16 +301,6 @@ def test_task_with_no_log_shows_nothing(remote, local, lines):
 
 
 @pytest.mark.parametrize(
-    ("path", "is_hidden"), [(f"{PLUGINS.parent}/roles/x.yml:3", True), ("/mine.yml:3", False)], ids=["ours", "theirs"]
-)
-@pytest.mark.parametrize("failed", [True, False])
-def test_action_hides_the_yaml_only_of_a_failed_task_of_the_collection(remote, path, is_hidden, failed):
-    action = remote({"failed": failed}, get_path=lambda: path, _ds="yaml")
-    action.run()
-    assert (action._task._ds is None) is (is_hidden and failed)
-
-
-@pytest.mark.parametrize(
     ("host", "label"), [("orders-eu", "orders-eu"), ("localhost", "kw"), ("127.0.0.1", "kw"), (None, "kw")]
 )
 def test_progress_lines_begin_with_the_inventory_host(remote, local, lines, host, label):
@@ -397,11 +392,11 @@ def test_action_reports_extra_vars_that_differ_from_the_inventory_after_a_run_th
             raise errors.AnsibleUndefinedVariable("'nowhere' is undefined")
         return value
 
-    extra_vars, inventory = {"kaiwudb_image": "a:2", "kaiwudb_replicas": 4}, {"kaiwudb_image": saved, "kaiwudb_cpu": 1}
-    manager = SimpleNamespace(_extra_vars=extra_vars)
-    hostvars = SimpleNamespace(_variable_manager=manager, raw_get=lambda _host: inventory | manager._extra_vars)
+    extra_vars = {"kaiwudb_image": "a:2", "kaiwudb_replicas": 4}
+    inventory = {"kaiwudb_image": saved, "kaiwudb_cpu": 1}
+    monkeypatch.setattr(module_action.unsaved_extra_vars, "read_inventory_variables", lambda *_arguments: inventory)
     monkeypatch.setattr(module_action, "load_extra_vars", lambda _loader: extra_vars)
     action = remote({"changed": True}, check_mode=check_mode, **ROLE_TASK)
     action._templar.template = render
-    result = action.run(task_vars={"hostvars": hostvars, "inventory_hostname": "kw", **extra_vars})
-    assert result.get("inventory") == expected and manager._extra_vars is extra_vars
+    result = action.run(task_vars={"inventory_hostname": "kw", **extra_vars})
+    assert result.get("inventory") == expected

@@ -3,10 +3,8 @@
 """Text that the collection prints in Ansible's output."""
 
 import json
-from types import SimpleNamespace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import short_failures
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
 PLAY = """
@@ -60,29 +58,6 @@ def test_plain_callback_prints_a_failure_once(tmp_path):
     assert said == ["fatal: [b]: so it is"] and done.returncode == 2, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize(
-    ("action", "prefix", "verbosity", "expected"),
-    [
-        ("kaiwudb.kubernetes.kaiwudb_cluster", "", 0, ["banner", "warnings", "fatal: [kw]: no", "...ignoring"]),
-        ("kaiwudb.kubernetes.kaiwudb_cluster", "_", 0, ["banner", "warnings", "fatal: [kw]: no", "...ignoring"]),
-        ("kaiwudb.kubernetes.kaiwudb_cluster", "", 1, ["whole result"]),
-        ("kaiwudb.kubernetes.kaiwudb_cluster", "renamed_", 0, ["whole result"]),  # by a later release of Ansible
-        ("ansible.builtin.fail", "", 0, ["whole result"]),
-    ],
-)
-def test_failure_of_the_collection_is_printed_as_one_line_and_any_other_in_full(
-    monkeypatch, action, prefix, verbosity, expected
-):
-    shown = []
-    monkeypatch.setattr(short_failures, "_PRINT_WHOLE_RESULT", lambda *_failure: shown.append("whole result"))
-    callback = SimpleNamespace(
-        _display=SimpleNamespace(verbosity=verbosity, display=lambda line, **_how: shown.append(line)),
-        _last_task_banner="of another task",
-        _print_task_banner=lambda _task: shown.append("banner"),
-        _handle_warnings=lambda _result: shown.append("warnings"),
-        get_option=lambda _name: False,
-    )
-    task, host = SimpleNamespace(action=action, loop=None, _uuid="1"), SimpleNamespace(get_name=lambda: "kw")
-    result = SimpleNamespace(**{f"{prefix}task": task, f"{prefix}host": host, f"{prefix}result": {"msg": "no"}})
-    short_failures.print_failure(callback, result, ignore_errors=True)
-    assert shown == expected
+def test_plain_callback_prints_the_whole_result_with_v(tmp_path):
+    done = play(tmp_path, ANSIBLE_STDOUT_CALLBACK="kaiwudb.kubernetes.plain", ANSIBLE_VERBOSITY="1")
+    assert '"msg": "so it is"' in done.stdout
