@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from ..module_utils._cluster.plan.step_kinds import STEP_KINDS
+from ..module_utils._common.errors import Reason
 from ..module_utils._common.tables import format_table
 
 Result = t.Mapping[str, t.Any]
@@ -80,7 +81,7 @@ def build_drift_report(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
     lines = [line for host, result in results.items() for line in _format_diff(host, result)]
     lines += format_table(["cluster", "drift", "what", "live", "inventory", "changed by"], rows)
     lines += [f"{host}: could not be compared: {clusters[host]['unknown']}" for host in unknown]
-    stopped = [host for host, result in results.items() if result.get("reason") == "stopped"]
+    stopped = [host for host, result in results.items() if result.get("reason") == Reason.STOPPED]
     lines += [f"{host}: not compared: {results[host].get('msg')}" for host in stopped]
     same = len(clusters) - len(differ) - len(unknown) - len(stopped)
     if compared := len(clusters) - len(stopped):
@@ -107,9 +108,9 @@ def _summarize_cluster_drift(result: Result) -> dict[str, t.Any]:
     rows: list[Difference] = []
     unknown = ""
     reason = result.get("reason")  # of a failure, even if the playbook ignores it
-    if reason == "paused":  # the failure contains the first step that a run would do
+    if reason == Reason.PAUSED:  # the failure contains the first step that a run would do
         rows = [_convert_step_to_difference(str(result.get("step") or ""), "paused")]
-    elif reason == "stopped":  # on purpose; it is compared again when it runs
+    elif reason == Reason.STOPPED:  # on purpose; it is compared again when it runs
         pass
     elif "plan" not in result or reason or result.get("failed"):
         unknown = str(result.get("msg") or "it was not reached")

@@ -26,7 +26,7 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.vars import load_extra_vars
 
 from ..module_utils._common import interruption, values, wording
-from ..module_utils._common.errors import InputError, Refusal
+from ..module_utils._common.errors import InputError, Reason, Refusal
 from ..module_utils._common.paths import parse_local_path
 from ..module_utils._page.files import load_page_files
 from . import (
@@ -151,7 +151,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                 except InputError as error:
                     problems.append(error.msg)
         if problems:
-            raise Refusal("; ".join(problems), "invalid_option", resumable=False)
+            raise Refusal("; ".join(problems), Reason.INVALID_OPTION, resumable=False)
 
     def _run_module(self) -> Result:
         """Run the module in this process if possible, else in a process of its own, and return its result."""

@@ -11,12 +11,13 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
+from ..module_utils._cluster.run.condition import State
 from ..module_utils._cluster.spec.names import Names
 from ..module_utils._common.tables import format_table
 from ..module_utils._common.times import format_utc, to_unix_time
 from ..module_utils._common.values import parse_boolean
 from ..module_utils._common.wording import pluralize
-from ..module_utils._page import attention, health, report
+from ..module_utils._page import health, report
 from ..module_utils._page.language import Translator
 from ..module_utils._page.operation_data import build_current_operation
 from .run_table import name_clusters_not_begun
@@ -111,6 +112,6 @@ def _describe_cluster_problem(cluster: ClusterData, result: Result, language: Tr
         return str(result["status"][0]).removeprefix(result["cluster"]["name"]).strip()
     return (
         ""
-        if health.judge_displayed_state(cluster) in (health.WORK, attention.GOOD)
+        if health.judge_displayed_state(cluster) in (State.WORK, State.GOOD)
         else health.format_state_line(cluster, language)
     )

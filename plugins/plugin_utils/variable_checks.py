@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..module_utils._common.errors import Refusal
+from ..module_utils._common.errors import Reason, Refusal
 from ..module_utils._common.values import parse_boolean
 from ..module_utils._kube.connection_options import AUTH_ARGS
 from . import mistyped_variables
@@ -45,14 +45,14 @@ def check_variables(
     undefined = {name: f"{name} has no value, because {why}" for name, why in sorted(reader.undefined.items())}
     if fatal := [line for name, line in undefined.items() if is_strict or name in ESSENTIAL]:
         remedy = "Define what is missing, or add | default(omit) to the template to leave the option out."
-        raise Refusal("; ".join(fatal), "undefined_variable", remedy)
+        raise Refusal("; ".join(fatal), Reason.UNDEFINED_VARIABLE, remedy)
     if misspelt := mistyped_variables.explain_misspellings_of(ESSENTIAL.intersection(reader.rendered), variables):
         remedy = "Correct the name. If it is a variable of your own, give it another prefix."
-        raise Refusal("; ".join(misspelt), "unknown_variable", remedy)
+        raise Refusal("; ".join(misspelt), Reason.UNKNOWN_VARIABLE, remedy)
     unknown = mistyped_variables.explain_unknown_variables(variables)
     if unknown and is_strict:
         remedy = "Correct the name, or remove the variable: kaiwudb_strict=true allows only known variables."
-        raise Refusal("; ".join(unknown), "unknown_variable", remedy)
+        raise Refusal("; ".join(unknown), Reason.UNKNOWN_VARIABLE, remedy)
     ignored = [f"{line}; it is ignored" for line in undefined.values()]
     ignored += _check_state(variables, reader, must_stop=is_strict or _STATE in extra_vars)
     return [*ignored, *unknown, *mistyped_variables.explain_misspelt_prefixes(variables)]
@@ -66,5 +66,5 @@ def _check_state(variables: Values, reader: VariableReader, *, must_stop: bool) 
     problem = f"{_STATE} is {state!r}, but only the role cluster follows it"
     remedy = "To stop, start or remove a cluster, use that role, or the playbooks stop, start and remove."
     if must_stop:
-        raise Refusal(problem, "invalid_option", remedy, option="state", resumable=False)
+        raise Refusal(problem, Reason.INVALID_OPTION, remedy, option="state", resumable=False)
     return [f"{problem}; it is ignored. {remedy}"]

@@ -202,53 +202,11 @@ def _read_permissions(role: str, path: Path) -> Interface:
 
 # ---- reasons of failures
 
-# Function or class -> position of the argument that is a reason.
-REASON_POSITIONS = {"TaskError": 1, "Refusal": 1, "build_refusal": 1, "_refuse": 2, "Verdict": 2, "SqlError": 0}
-# Variables that contain reasons.
-REASON_VARIABLES = {"reason", "never", "_HOPELESS", "_REASONS", "_WAYS_OUT"}
-
-
-def _literal_reasons(node: ast.AST | None) -> set[str]:
-    """Return the reasons that an expression may have as its value; none if the value is computed."""
-    if isinstance(node, ast.Constant):
-        return {node.value} if isinstance(node.value, str) and re.fullmatch(r"[a-z]+(_[a-z]+)*", node.value) else set()
-    parts = {ast.IfExp: ("body", "orelse"), ast.Dict: ("keys", "values"), ast.Tuple: ("elts",)}.get(type(node), ())
-    inner = [getattr(node, part) for part in parts]
-    return {
-        word
-        for part in inner
-        for item in (part if isinstance(part, list) else [part])
-        for word in _literal_reasons(item)
-    }
-
-
-def _reasons_in(tree: ast.AST) -> set[str]:
-    """Return all reasons that a file's source code gives to failures."""
-    found: set[str] = set()
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Call):
-            position = REASON_POSITIONS.get(getattr(node.func, "id", getattr(node.func, "attr", "")))
-            if position is not None and len(node.args) > position:
-                found |= _literal_reasons(node.args[position])
-            named = (keyword.value for keyword in node.keywords if keyword.arg in ("never", "reason"))
-            found |= {word for value in named for word in _literal_reasons(value)}
-        elif isinstance(node, (ast.Assign, ast.AnnAssign)):
-            target = node.targets[0] if isinstance(node, ast.Assign) else node.target
-            is_unpacking = isinstance(target, ast.Tuple) and isinstance(node.value, ast.Tuple)
-            pairs = zip(target.elts, node.value.elts, strict=True) if is_unpacking else [(target, node.value)]
-            found |= {
-                word
-                for name, value in pairs
-                if getattr(name, "id", "") in REASON_VARIABLES
-                for word in _literal_reasons(value)
-            }
-    return found
-
 
 def find_reasons(root: Path) -> set[str]:
-    """Return all reasons that a failure may have, except those that begin with engine_."""
-    sources = [path for path in root.glob("plugins/*_utils/**/*.py") if "_engine" not in path.parts]
-    return {"invalid_option", "sql"} | {word for path in sources for word in _reasons_in(_parse(path))}
+    """Return the members of the enum Reason that the code uses."""
+    sources = (path.read_text(encoding="utf-8") for path in root.glob("plugins/*_utils/**/*.py"))
+    return {name.lower() for source in sources for name in re.findall(r"\bReason\.([A-Z_]+)", source)}
 
 
 # ---- comparing two releases

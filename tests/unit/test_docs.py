@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS, Trait
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Reason
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import release_pairs
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
@@ -125,6 +126,7 @@ def test_exactly_the_existing_failure_reasons_are_documented(language):
     Reasons that begin with engine_ have one common entry.
     """
     known = interface.find_reasons(ROOT)
+    assert known == set(Reason)
     gates, others = (
         set(re.findall(r"^\| `(\w+)`", read(DOCS[language] / page), re.MULTILINE))
         for page in ("gates.md", "troubleshooting.md")

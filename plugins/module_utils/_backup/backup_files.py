@@ -25,7 +25,7 @@ import typing as t
 import zlib
 from dataclasses import asdict, dataclass, field, replace
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.parallel import run_parallel
 from .._common.times import format_utc
 from . import catalogue, changed_rows, older_formats
@@ -219,7 +219,7 @@ def read_backup(destination: Destination, folder: str) -> Backup | None:
             raise TaskError(
                 f"{folder}/{file_name} is damaged, for example by an incomplete copy. Copy this file again. If you "
                 "cannot, the backup is lost: delete only this file, because other backups may need the other files.",
-                "damaged",
+                Reason.DAMAGED,
                 resumable=False,
             ) from error
     return None
@@ -276,7 +276,7 @@ def list_backups(destination: Destination, cluster: str = "") -> BackupList:
                 summary = backup.summary
             return replace(summary, window=0) if summary and "dead.json" in sizes_by_folder[folder] else summary
         except TaskError as error:
-            if error.reason not in ("damaged", "format"):
+            if error.reason not in (Reason.DAMAGED, Reason.FORMAT):
                 raise
             return error.msg
 

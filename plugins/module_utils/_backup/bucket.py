@@ -14,7 +14,7 @@ import typing as t
 from contextlib import contextmanager
 from urllib.parse import urlsplit
 
-from .._common.errors import InputError, TaskError
+from .._common.errors import InputError, Reason, TaskError
 from .._common.wording import user_option_name
 
 S3_ARGS: dict[str, dict[str, t.Any]] = {
@@ -110,7 +110,7 @@ class Bucket:
             raise TaskError(
                 f"S3 buckets need the Python library boto3, which is missing on the machine that runs the module "
                 f"({error}). Nothing was written. Run pip install boto3.",
-                "library_missing",
+                Reason.LIBRARY_MISSING,
                 resumable=False,
             ) from error
         # The last two come from libraries that boto3 uses, for example for a full disk or an invalid header.
@@ -208,7 +208,7 @@ class Bucket:
             cause = self._describe_failure(error)
             advice = _suggest_remedy(_parse_status_and_error_code(error)[1], operation, self._lacks_token)
             # Omit the original error, because its message may contain the secret key.
-            raise TaskError(f"{self.url} cannot be {operation}: {cause}.", "destination", advice) from None
+            raise TaskError(f"{self.url} cannot be {operation}: {cause}.", Reason.DESTINATION, advice) from None
 
     def _describe_failure(self, error: BaseException) -> str:
         """Return the cause of a failure for a message, without the secret key and the session token."""

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
 from typing import Any, TypeVar
 
-from .._common.errors import InputError, TaskError
+from .._common.errors import InputError, Reason, TaskError
 from .._sql.objects import settings
 from .._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from . import functions_and_triggers
@@ -182,7 +182,7 @@ def read_catalogue(
 def _build_not_found_error(object_kind: str, name: str, existing: Iterable[str]) -> TaskError:
     existing_names = join_first_few(sorted(existing), 10) or "none"
     explanation = f"there is no {object_kind} {name}. Nothing was written. These exist: {existing_names}."
-    return TaskError(explanation, "not_found", resumable=False)
+    return TaskError(explanation, Reason.NOT_FOUND, resumable=False)
 
 
 def _query_checksum_of_definitions(run_query: RunQuery) -> str:
@@ -252,7 +252,7 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
             raise TaskError(
                 f"a schema change of {item.display_name} is running ({row['state'].lower()}). Nothing was written. "
                 "Run again when SHOW JOBS shows that it has ended.",
-                "schema_change",
+                Reason.SCHEMA_CHANGE,
             )
         items.append(_add_current_value_if_sequence(run_query, item))
     has_other_schemas = any(item.schema != "public" for item in items)

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 
+from .._common.errors import Reason
 from .reconnecting_session import REFUSAL_REASONS, RetryingSession
 from .refusals import ignore_failures
 from .restore_plan import RestoredItem
@@ -27,7 +28,7 @@ def restore_check_constraints(session: RetryingSession, table: RestoredItem) -> 
     """Add the missing CHECK constraints again, and validate those that all rows satisfy."""
     for name, check in _CHECK.findall(table.item.create):
         # A database that does not support adding a constraint has not dropped it either.
-        with ignore_failures("exists", "unsupported"):
+        with ignore_failures(Reason.EXISTS, Reason.UNSUPPORTED):
             session.run_sql(f"ALTER TABLE {table.temporary_sql_name} ADD CONSTRAINT {name} {check} NOT VALID")
         # Also validate an existing one, because an earlier run may have been interrupted before this.
         with ignore_failures(*REFUSAL_REASONS):

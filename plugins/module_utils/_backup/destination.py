@@ -12,7 +12,7 @@ import tempfile
 import typing as t
 from contextlib import contextmanager, suppress
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.paths import parse_local_path
 from .bucket import Bucket
 
@@ -137,4 +137,4 @@ class Directory:
                 " Free some space, and run again to continue." if error.errno in (errno.ENOSPC, errno.EDQUOT) else ""
             )
             cause = os.strerror(error.errno) if error.errno else str(error)
-            raise TaskError(f"{self.url} cannot be {operation}: {cause}.{remedy}", "destination") from error
+            raise TaskError(f"{self.url} cannot be {operation}: {cause}.{remedy}", Reason.DESTINATION) from error

@@ -9,7 +9,7 @@ import json
 from dataclasses import asdict, dataclass, field, replace
 
 from .._common import stored_format
-from .._common.errors import InputError, Refusal
+from .._common.errors import InputError, Reason, Refusal
 from .._common.identity_secrets import Secrets
 from .._common.wording import user_option_name
 from .._sql.objects.password_hashes import decode_password_hash
@@ -74,6 +74,6 @@ def read_identity(destination: Destination, folder: str, key: str) -> Identity |
         except ValueError:
             problem = f"{user_option_name('key')} does not open {folder}/{FILE}, or that file is damaged"
             remedy = "Give the key with which this backup was made, or none to go on without its CA and passwords."
-            raise Refusal(problem, "wrong_key", remedy, resumable=False) from None
+            raise Refusal(problem, Reason.WRONG_KEY, remedy, resumable=False) from None
     stored_format.get_supported_format_number(stored, _FORMAT, f"{folder}/{FILE}")
     return Identity(secrets=stored["secrets"], hashes=stored["hashes"], settings=stored["settings"])

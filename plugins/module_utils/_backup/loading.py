@@ -9,7 +9,7 @@ import typing as t
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.parallel import TaskQueue
 from . import changed_rows, check_constraints, comparison, saved_rows, series, table_csv, tags
 from .backup_files import Backup
@@ -261,7 +261,7 @@ def _insert_or_return_error(session: RetryingSession, table: RestoredItem, state
             if error.reason not in REFUSAL_REASONS:
                 raise
             error_message = error.msg
-            if error.reason != "constraint":
+            if error.reason != Reason.CONSTRAINT:
                 break
     return error_message
 

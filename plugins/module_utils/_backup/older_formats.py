@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 
 FORMAT = 3
 SUMMARY_FORMATS = (2, 3)  # formats with the current form of C(summary.json)
@@ -19,7 +19,7 @@ def convert_to_current_format(manifest: dict[str, t.Any]) -> dict[str, t.Any]:
         raise TaskError(
             f"a newer release of this collection made this backup (format {format_number}; this release reads up to "
             f"format {FORMAT}). Update the collection.",
-            "format",
+            Reason.FORMAT,
             resumable=False,
         )
     if format_number == 1:  # no backup reused parts of older ones

@@ -20,7 +20,7 @@ from hashlib import sha256
 from importlib.util import find_spec, resolve_name
 from pathlib import Path
 
-from .._common.errors import Refusal
+from .._common.errors import Reason, Refusal
 from .._common.wording import OPTION_VARIABLES
 from . import scheduled
 
@@ -71,7 +71,7 @@ def build_archive(archive_name: str, max_pieces: int = 1) -> list[bytes]:
         if max(map(len, pieces)) <= _MAX_PIECE_BYTES:
             return pieces
     problem = f"the libraries {', '.join(_LIBRARIES[archive_name])} do not fit into {max_pieces} ConfigMaps"
-    raise Refusal(problem, "library_missing", "Install older releases of them.", resumable=False)
+    raise Refusal(problem, Reason.LIBRARY_MISSING, "Install older releases of them.", resumable=False)
 
 
 def _compress(files: list[tuple[str, bytes]]) -> bytes:
@@ -125,7 +125,7 @@ def _list_library_files(library: str) -> list[tuple[str, Path]]:
         package = "boto3" if library in _LIBRARIES["s3"] else "psycopg[binary]"
         raise Refusal(
             f"scheduled backups need the Python library {library}, which is missing on the machine that runs Ansible",
-            "library_missing",
+            Reason.LIBRARY_MISSING,
             f"Run pip install '{package}'.",
             resumable=False,
         )

@@ -8,7 +8,7 @@ import math
 import typing as t
 from functools import partial
 
-from .._common.errors import Refusal, TaskError
+from .._common.errors import Reason, Refusal, TaskError
 from .._common.times import format_rounded_duration
 from .._common.wording import user_option_name
 from .._sql.errors import SqlError
@@ -94,7 +94,7 @@ def add_readable_period_to_error(
             duration = format_rounded_duration(kept_seconds)
             return Refusal(
                 f"{table} did not exist in the last {duration}, and the cluster keeps no older data",
-                "not_found",
+                Reason.NOT_FOUND,
                 "Check the name, or restore the table from a backup.",
                 resumable=False,
             )

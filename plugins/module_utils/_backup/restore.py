@@ -14,7 +14,7 @@ import typing as t
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
-from .._common.errors import Refusal, TaskError
+from .._common.errors import Reason, Refusal, TaskError
 from .._common.parallel import TaskQueue
 from .._common.times import format_utc, parse_duration
 from .._common.wording import pluralize, user_option_name
@@ -72,7 +72,7 @@ def refuse_damaged_files(destination: Destination, plan: RestorePlan, thread_cou
         damaged.sort()
         damaged_files = join_first_few(damaged, 3, "; ")
         explanation = f"backup {plan.backup.folder} is damaged: {damaged_files}"
-        raise Refusal(explanation, "damaged", "Restore another backup.", damaged=damaged, resumable=False)
+        raise Refusal(explanation, Reason.DAMAGED, "Restore another backup.", damaged=damaged, resumable=False)
 
 
 def restore_backup(
@@ -144,7 +144,7 @@ def _build_tables_differ_error(
         remedy += " To restore them once more, drop them and run again."
     return TaskError(
         f"some tables differ from the backup: {differences}. Everything else is restored{exceptions}. {remedy}",
-        "differs",
+        Reason.DIFFERS,
         tables=[vars(table) for table in comparisons.values()],
         left_out=left_out,
     )
@@ -164,7 +164,7 @@ def _create_databases_and_tables(session: RetryingSession, plan: RestorePlan, le
         if comments.get(name) != plan.comment_while_renaming:
             kind = "TS DATABASE" if series_options[saved_name] else "DATABASE"
             options = _RETENTIONS.sub("retentions 0s", series_options[saved_name])
-            with ignore_failures("exists"):
+            with ignore_failures(Reason.EXISTS):
                 session.run_sql(f"CREATE {kind} {quote_identifier(name)} {options}".rstrip())
             session.run_sql(
                 f"COMMENT ON DATABASE {quote_identifier(name)} IS {quote_literal(plan.comment_while_loading)}"
@@ -193,7 +193,7 @@ def _create_object_if_absent(session: RetryingSession, target: RestoredItem, cre
     Then the response to an earlier attempt was lost: C(restore_obstacles) has checked before that it did not exist.
     """
     hashed = (_ENABLE_HASHED_INDEXES,) if "USING HASH" in create_statement else ()
-    with ignore_failures("exists"):
+    with ignore_failures(Reason.EXISTS):
         session.run_in_database(target.database, (target.item.schema,), *hashed, create_statement)
 
 
@@ -278,7 +278,7 @@ def finish_after_last_row(
     for database in plan.backup.catalogue.databases:
         if database.name in complete:
             comment = quote_literal(database.comment) if database.comment else "NULL"
-            with ignore_failures("not_found"):  # a user has dropped it while the history was loading
+            with ignore_failures(Reason.NOT_FOUND):  # a user has dropped it while the history was loading
                 session.run_sql(f"COMMENT ON DATABASE {quote_identifier(plan.databases[database.name])} IS {comment}")
     return left_out
 
@@ -334,7 +334,10 @@ def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Le
                 say(f"checking the foreign keys of {table.display_name}")
             for statement in statements:
                 title = f"foreign key of {table.display_name}: {statement}"
-                with catch_and_record_refusal(left_out, title, ("constraint", "not_found")), ignore_failures("exists"):
+                with (
+                    catch_and_record_refusal(left_out, title, ("constraint", "not_found")),
+                    ignore_failures(Reason.EXISTS),
+                ):
                     # The engine's statement omits the schema of the other table if that is public.
                     schemas = (table.item.schema, "public")
                     session.run_in_database(
@@ -352,7 +355,7 @@ def _rename_tables_to_final_names(session: RetryingSession, loaded_tables: t.Seq
     for table in sorted(loaded_tables, key=lambda table: table.item.schema == "public"):
         statement = f"ALTER TABLE {quote_identifier(table.temporary_name)} RENAME TO {quote_identifier(table.name)}"
         # Either somebody has taken the name, which is reported below, or the response to the first attempt was lost.
-        with ignore_failures("exists", "not_found"):
+        with ignore_failures(Reason.EXISTS, Reason.NOT_FOUND):
             session.run_in_database(table.database, (table.item.schema,), statement)
     existing = {
         database: restore_obstacles.read_table_names(session, database)
@@ -363,7 +366,7 @@ def _rename_tables_to_final_names(session: RetryingSession, loaded_tables: t.Seq
             raise TaskError(
                 f"somebody has created a table {table.display_name} during the restore. It was not changed, and the "
                 f"restored table keeps its temporary name {table.temporary_sql_name}. Rename one of them.",
-                "exists",
+                Reason.EXISTS,
             )
 
 
@@ -381,10 +384,13 @@ def _add_indexes_partitions_and_comments(session: RetryingSession, table: Restor
     try:
         session.run_in_database(*database_and_schema, *statements)
     except TaskError as error:
-        if error.reason not in ("exists", *REFUSAL_REASONS):
+        if error.reason not in (Reason.EXISTS, *REFUSAL_REASONS):
             raise
         for statement in statements:
-            with ignore_failures("exists"), catch_and_record_refusal(left_out, f"{table.display_name}: {statement}"):
+            with (
+                ignore_failures(Reason.EXISTS),
+                catch_and_record_refusal(left_out, f"{table.display_name}: {statement}"),
+            ):
                 session.run_in_database(*database_and_schema, statement)
     return left_out
 

@@ -12,7 +12,7 @@ import re
 import typing as t
 from dataclasses import dataclass
 
-from .._common.errors import Refusal, TaskError
+from .._common.errors import Reason, Refusal, TaskError
 from .._common.wording import user_option_name
 from .._sql.objects.change import quote_identifier, quote_literal
 from .catalogue import SYSTEM_NAMES
@@ -50,7 +50,7 @@ def check_target_and_find_leftovers(session: RetryingSession, plan: RestorePlan)
     for target in plan.targets:
         if target.database not in comments and not plan.databases:
             remedy = "Create it, or restore the table into another database."
-            raise Refusal(f"there is no database {target.database}", "not_found", remedy, resumable=False)
+            raise Refusal(f"there is no database {target.database}", Reason.NOT_FOUND, remedy, resumable=False)
         tables = existing.get(target.database, set())
         is_loading = (target.item.schema, target.temporary_name) in tables
         if target.item.kind != "sequence" and (target.item.schema, target.name) in tables:
@@ -138,4 +138,4 @@ def _build_table_exists_error(target: RestoredItem, is_whole_database: bool) -> 
 
 
 def _build_exists_error(problem: str, remedy: str) -> TaskError:
-    return Refusal(problem, "exists", remedy, resumable=False)
+    return Refusal(problem, Reason.EXISTS, remedy, resumable=False)

@@ -9,7 +9,7 @@ import typing as t
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from .._common.errors import Refusal, TaskError
+from .._common.errors import Reason, Refusal, TaskError
 from .._sql.objects.change import quote_identifier
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from .backup_files import Backup
@@ -175,7 +175,7 @@ def _choose_temporary_name(item: Item, name: str, backup: Backup) -> str:
 def _build_not_found_error(backup: Backup, object_kind: str, name: str, existing: t.Iterable[str]) -> TaskError:
     existing_names = join_first_few(sorted(existing), 10) or "none"
     explanation = f"backup {backup.folder} has no {object_kind} {name}; it contains: {existing_names}"
-    return Refusal(explanation, "not_found", resumable=False)
+    return Refusal(explanation, Reason.NOT_FOUND, resumable=False)
 
 
 def _remove_dangling_foreign_keys(plan: RestorePlan) -> RestorePlan:

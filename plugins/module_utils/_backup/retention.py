@@ -19,7 +19,7 @@ import time
 import typing as t
 from contextlib import contextmanager, suppress
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from . import backup_files
 from .backup_files import Backup
 from .destination import Destination
@@ -134,7 +134,7 @@ def delete_unneeded_files(destination: Destination, cluster_folder: str) -> None
         try:
             backup = backup_files.read_backup(destination, summary.folder)
         except TaskError as error:
-            if error.reason not in ("damaged", "format"):
+            if error.reason not in (Reason.DAMAGED, Reason.FORMAT):
                 raise
             unreadable.add(summary.folder)
             continue

@@ -8,7 +8,7 @@ import re
 import time
 import typing as t
 
-from .._common.errors import InputError, Refusal, TaskError
+from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.identity_secrets import Secrets
 from .._common.times import parse_duration
 from . import identity, readable_period, retention, take
@@ -124,4 +124,6 @@ def _refuse_half_rebuilt_databases(backup: Backup) -> None:
     for database in backup.catalogue.databases:
         if database.comment.endswith(REBUILD_COMMENT):
             problem = f"database {database.name} is being rebuilt, so a backup would lack a part of the history"
-            raise Refusal(problem, "rebuilding", "Wait for playbook rebuild, or run it again if it was interrupted.")
+            raise Refusal(
+                problem, Reason.REBUILDING, "Wait for playbook rebuild, or run it again if it was interrupted."
+            )

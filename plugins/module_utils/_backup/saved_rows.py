@@ -9,7 +9,7 @@ import io
 import typing as t
 from itertools import islice
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from . import changed_rows, table_csv, tags
 from .backup_files import Backup
 from .destination import Destination
@@ -59,7 +59,9 @@ def _read_rows_of_file(
     path = backup.path_of_data_file(data_file)
     content = destination.open_file(path)
     if content is None:
-        raise TaskError(f"the backup file {path} was deleted during the restore. Restore another backup.", "damaged")
+        raise TaskError(
+            f"the backup file {path} was deleted during the restore. Restore another backup.", Reason.DAMAGED
+        )
     with content, gzip.open(content) as packed, io.TextIOWrapper(packed, "utf-8", newline="\n") as lines:
         rows = table_csv.parse_csv_rows(lines)
         header, names = next(rows, []), [column.name for column in table.columns]

@@ -21,7 +21,7 @@ from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
 from .._common import identity_secrets
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
 from .._sql.login import open_logged_in_session
@@ -112,7 +112,7 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
             raise TaskError(
                 f"the backup pods run as user {user_id}, who cannot write to PersistentVolumeClaim "
                 f"{settings['claim']}. Make this user the owner of the volume's directory (chown).",
-                "destination",
+                Reason.DESTINATION,
             )
     if CA_FILE.exists():
         params["s3_ca_cert"] = str(CA_FILE)

@@ -12,7 +12,7 @@ import re
 import typing as t
 from dataclasses import dataclass, replace
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.parallel import TaskQueue
 from .._common.quantities import format_bytes
 from .._common.wording import pluralize, user_option_name
@@ -224,14 +224,14 @@ def save_planned_backup(
         tag_slices = TaskQueue(slices.build_device_tags_slice(item, older.get(item.id, ())) for item in time_series)
         run_in_parallel_sessions(open_session, tag_slices, session_count, reader.save_device_tags, report_progress)
     except TaskError as error:
-        if error.reason != "too_old":
+        if error.reason != Reason.TOO_OLD:
             raise
         backup_files.mark_as_abandoned(destination, backup, error.msg)
         raise TaskError(
             f"the cluster no longer has the rows of {backup.formatted_time}, so this backup cannot be completed "
             f"({error.msg}). Run again for a new backup. If this happens again, raise {user_option_name('parallel')}, "
             "or keep old rows longer (gc_ttlseconds of the default zone).",
-            "too_old",
+            Reason.TOO_OLD,
         ) from error
     backup = replace(
         backup,
@@ -255,7 +255,7 @@ def _abandon_backup_if_row_counts_differ(destination: Destination, backup: Backu
             raise TaskError(
                 f"{problem}. The backup was abandoned. Run again with {user_option_name('reread')}=true, which reads "
                 "everything from the database, and report this error.",
-                "differs",
+                Reason.DIFFERS,
             )
 
 
@@ -271,7 +271,7 @@ def _raise_if_reused_files_are_missing(destination: Destination, backup: Backup)
         raise TaskError(
             f"{missing_files} of an older backup disappeared during this backup. Find out what deletes files in "
             f"{destination.url}. Then run again: the backup continues and reads these rows from the database.",
-            "damaged",
+            Reason.DAMAGED,
         )
 
 

@@ -9,7 +9,7 @@ import typing as t
 from dataclasses import replace
 from graphlib import TopologicalSorter
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._sql.objects import grants, settings, users
 from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.objects.declared import answer_query_as_new_cluster
@@ -135,7 +135,7 @@ def _create_user(retrying_session: RetryingSession, saved_user: dict[str, t.Any]
             execute_sql(session, text, arguments)
         session.commit()
 
-    with ignore_failures("exists"):  # the response to COMMIT was lost, or somebody has created the user meanwhile
+    with ignore_failures(Reason.EXISTS):  # the response to COMMIT was lost, or somebody has created the user meanwhile
         retrying_session.run_with_retries(run_in_transaction)
 
 

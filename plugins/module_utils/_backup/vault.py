@@ -12,7 +12,7 @@ import hashlib
 import hmac
 import os
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 
 _HEADER = "$ANSIBLE_VAULT;1.1;AES256"
 _BLOCK_BYTES = 16
@@ -61,7 +61,7 @@ def _apply_aes_ctr_with_openssl(key: bytes, counter: bytes, data: bytes) -> byte
     """Call OpenSSL's library. Backup pods get no compiled Python package, but their libpq needs this library, too."""
     path = ctypes.util.find_library("crypto")
     if path is None:
-        raise TaskError("encryption needs OpenSSL", "library_missing", "Install the Python library cryptography.")
+        raise TaskError("encryption needs OpenSSL", Reason.LIBRARY_MISSING, "Install the Python library cryptography.")
     openssl = ctypes.CDLL(path)
     openssl.EVP_CIPHER_CTX_new.restype = openssl.EVP_aes_256_ctr.restype = ctypes.c_void_p
     context = ctypes.c_void_p(openssl.EVP_CIPHER_CTX_new())
@@ -71,5 +71,7 @@ def _apply_aes_ctr_with_openssl(key: bytes, counter: bytes, data: bytes) -> byte
         openssl.EVP_EncryptUpdate(context, result, ctypes.byref(length), data, len(data))
     openssl.EVP_CIPHER_CTX_free(context)
     if length.value != len(data):
-        raise TaskError("OpenSSL refuses AES-256-CTR", "library_missing", "Install the Python library cryptography.")
+        raise TaskError(
+            "OpenSSL refuses AES-256-CTR", Reason.LIBRARY_MISSING, "Install the Python library cryptography."
+        )
     return result.raw

@@ -12,7 +12,7 @@ import typing as t
 from contextlib import suppress
 from dataclasses import fields
 
-from .errors import Refusal
+from .errors import Reason, Refusal
 
 FORMAT_KEY = "format"
 _TYPES: dict[str, t.Any] = {"str": str, "bool": bool, "int": int, "float": (int, float), "t.Mapping": dict}
@@ -45,5 +45,5 @@ def get_supported_format_number(stored: t.Mapping[str, t.Any], newest_format: in
         limit = f"this release of the collection only reads formats up to {newest_format}"
         why = f"{data_name} has format {number}, but {limit}: a newer release has written it"
         advice = "Update the collection (docs/en/update.md)."
-        raise Refusal(why, "format", advice, resumable=False)
+        raise Refusal(why, Reason.FORMAT, advice, resumable=False)
     return number

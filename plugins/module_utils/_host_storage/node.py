@@ -15,7 +15,7 @@ import struct
 import tempfile
 import typing as t
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.store_files import ARCHIVE_DIRECTORY
 from .._common.wording import user_option_name
 from . import parse
@@ -55,7 +55,7 @@ class Node:
         text = _read_file_or_empty(FSTAB)
         if "\0" in text:
             problem = f"{FSTAB} is not UTF-8 but most likely UTF-16, so this node cannot mount the disks in it"
-            raise TaskError(problem, "fstab", "Save it as UTF-8 and run again.", resumable=False)
+            raise TaskError(problem, Reason.FSTAB, "Save it as UTF-8 and run again.", resumable=False)
         device = None if spec.device is None else self._read_device(spec.device)
         planned = parse.find_planned_fstab_entry(text, spec.path)
         entries = (*parse.parse_fstab(text), *([planned] if planned else ()))
@@ -88,7 +88,7 @@ class Node:
                 fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except OSError as error:
                 problem = "another run is preparing this node"
-                raise TaskError(problem, "locked", "Wait until it ends, and run again.") from error
+                raise TaskError(problem, Reason.LOCKED, "Wait until it ends, and run again.") from error
             yield
 
     def apply_host_step(self, step: HostStep, spec: StorageSpec) -> None:
@@ -126,11 +126,11 @@ class Node:
         program = _find_program(program_name)
         if program is None:
             advice = "Install it (util-linux, e2fsprogs, xfsprogs) and run again."
-            raise TaskError(f"the program {program_name} is not on this node", "no_tool", advice)
+            raise TaskError(f"the program {program_name} is not on this node", Reason.NO_TOOL, advice)
         exit_code, out, err = self._run_command([program, *args[1:]], **options)
         if exit_code not in allowed_exit_codes:
             command, output = " ".join(args), (err or out).strip()
-            raise TaskError(f"{command} failed ({exit_code}): {output}", "command_failed")
+            raise TaskError(f"{command} failed ({exit_code}): {output}", Reason.COMMAND_FAILED)
         return exit_code, out
 
     def _read_device(self, device_path: str) -> Device | None:
@@ -140,7 +140,7 @@ class Node:
             return None
         if not is_block_device:
             problem = f"{device_path} is not a block device"
-            raise build_refusal("device", "device_kind", problem, "Look at lsblk, and correct the name.")
+            raise build_refusal("device", Reason.DEVICE_KIND, problem, "Look at lsblk, and correct the name.")
         _code, listed = self._run_program("lsblk", "--json", "--bytes", "--output", "NAME,MAJ:MIN,TYPE,SIZE,RO", path)
         # --probe reads the device itself, because blkid's cache may be old. Exit code 2: nothing found; 8: ambiguous.
         code, probed = self._run_program("blkid", "--probe", "--output", "export", path, allowed_exit_codes=(0, 2, 8))
@@ -179,7 +179,7 @@ class Node:
             if self._count_fstab_errors(FSTAB) < self._count_fstab_errors(new):
                 problem = "findmnt cannot read the new line for /etc/fstab, so the file was not changed"
                 advice = f"Correct {user_option_name('mount_options')} or {user_option_name('path')}, and run again."
-                raise TaskError(problem, "fstab", advice)
+                raise TaskError(problem, Reason.FSTAB, advice)
             if not os.path.exists(FSTAB):
                 os.chmod(new, 0o644)
             self._replace_file(new, FSTAB)
@@ -204,7 +204,7 @@ class Node:
         entry, device = require_not_none(step.entry), require_not_none(step.device)
         if self._read_device(require_not_none(spec.device)) != device:
             problem = f"{user_option_name('device')}: {spec.device} has changed during this run, so it was not touched"
-            raise TaskError(problem, "device_changed", "Find out which program uses it, and run again.")
+            raise TaskError(problem, Reason.DEVICE_CHANGED, "Find out which program uses it, and run again.")
         uuid = entry.source.partition("=")[2]
         uuid_arguments = ["-m", f"uuid={uuid}"] if entry.fstype == "xfs" else ["-U", uuid]
         self._run_program(f"mkfs.{entry.fstype}", "-q", *uuid_arguments, device.real_path, data="n\n")
@@ -288,6 +288,6 @@ def _is_device_busy(device_path: str) -> bool:
     except OSError as error:
         if error.errno != errno.EBUSY:
             problem = f"{user_option_name('device')}: {device_path} cannot be opened: {error}"
-            raise TaskError(problem, "device_unreadable") from error
+            raise TaskError(problem, Reason.DEVICE_UNREADABLE) from error
         return True
     return False

@@ -13,7 +13,7 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from .._common import quantities
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.wording import user_option_name
 from . import parse
 from .options import StorageSpec
@@ -93,7 +93,7 @@ def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostP
     entries = [entry for entry in parse.parse_fstab(observed.fstab) if entry.target == spec.path]
     if (count := len(entries)) > 1:
         problem = f"/etc/fstab has {count} lines for {spec.path}"
-        raise build_refusal("path", "fstab", problem, "Keep only one of them and run again.")
+        raise build_refusal("path", Reason.FSTAB, problem, "Keep only one of them and run again.")
     existing_entry = entries[0] if entries else None
     _refuse_path_on_unmounted_disk(spec, observed)
     steps = [HostStep("directory", spec.path, "absent", "directory 0:0 0755")] if observed.path is None else []
@@ -105,7 +105,7 @@ def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostP
     elif device is None:
         problem = f"there is no block device {spec.device} on this node"
         advice = "Look at lsblk and /dev/disk/by-id, and correct the name."
-        raise build_refusal("device", "device_missing", problem, advice)
+        raise build_refusal("device", Reason.DEVICE_MISSING, problem, advice)
     elif mount is not None:
         _refuse_wrong_mount_at_path(spec, mount, device)
         _refuse_conflicting_fstab_entry(spec, observed, device, existing_entry)
@@ -133,7 +133,7 @@ def _check_huge_pages_and_clock(spec: StorageSpec, observed: HostState) -> list[
             "Set them to madvise (/sys/kernel/mm/transparent_hugepage/enabled, and transparent_hugepage=madvise on "
             "the kernel's command line)."
         )
-        failures.append((spec.huge_pages, build_refusal("transparent_hugepages", "huge_pages", finding, remedy)))
+        failures.append((spec.huge_pages, build_refusal("transparent_hugepages", Reason.HUGE_PAGES, finding, remedy)))
     if not observed.synchronised:
         problem = "the kernel says that this node's clock is not synchronised"
         if observed.synchronised is None:
@@ -142,7 +142,7 @@ def _check_huge_pages_and_clock(spec: StorageSpec, observed: HostState) -> list[
             "A database node stops if its clock is wrong by 400 ms. Run chronyd (with rtcsync), systemd-timesyncd or "
             f"ntpd. If something else keeps the time, set {user_option_name('clock')} to ignore."
         )
-        failures.append((spec.clock, build_refusal("clock", "clock", problem, advice)))
+        failures.append((spec.clock, build_refusal("clock", Reason.CLOCK, problem, advice)))
     for reaction, failure in failures:
         if reaction == "fail":
             raise failure
@@ -153,10 +153,10 @@ def _refuse_non_directory(spec: StorageSpec, observed: HostState) -> None:
     """Refuse a path that is a file or a link, or that leads through a link."""
     if observed.path is not None and observed.path.kind != "directory":
         problem = f"{spec.path} is a {observed.path.kind}, not a directory"
-        raise build_refusal("path", "path_kind", problem, "Choose another path, or move it away.")
+        raise build_refusal("path", Reason.PATH_KIND, problem, "Choose another path, or move it away.")
     if observed.real_path != spec.path:
         problem = f"{spec.path} is a link to {observed.real_path}"
-        raise build_refusal("path", "path_kind", problem, f"Use {observed.real_path} as the path.")
+        raise build_refusal("path", Reason.PATH_KIND, problem, f"Use {observed.real_path} as the path.")
 
 
 def _refuse_path_on_unmounted_disk(spec: StorageSpec, observed: HostState) -> None:
@@ -168,7 +168,7 @@ def _refuse_path_on_unmounted_disk(spec: StorageSpec, observed: HostState) -> No
         if ((is_path and spec.device is None) or is_above) and find_mount_at(observed.mounts, entry.target) is None:
             problem = f"/etc/fstab mounts {entry.source} at {entry.target}, but nothing is mounted there"
             advice = "New files would land on another disk. Mount the disk, or remove that line from fstab."
-            raise build_refusal("path", "not_mounted", problem, advice)
+            raise build_refusal("path", Reason.NOT_MOUNTED, problem, advice)
 
 
 def _check_existing_filesystem(spec: StorageSpec, mount: Mount | None) -> list[str]:
@@ -176,11 +176,11 @@ def _check_existing_filesystem(spec: StorageSpec, mount: Mount | None) -> list[s
     mount_point, found_fstype = (mount.target, mount.fstype) if mount else ("?", "unknown")
     if found_fstype in VOLATILE_FILESYSTEMS:
         problem = f"{spec.path} is on {mount_point}, a {found_fstype}, which loses its files at a restart"
-        raise build_refusal("path", "volatile", problem, "Choose a path on a disk.")
+        raise build_refusal("path", Reason.VOLATILE, problem, "Choose a path on a disk.")
     if spec.fstype and found_fstype != spec.fstype:
         problem = f"{spec.path} is on {mount_point}, whose filesystem is {found_fstype}, not {spec.fstype}"
         advice = "Give the device to mount there, or leave fstype out."
-        raise build_refusal("fstype", "other_filesystem", problem, advice)
+        raise build_refusal("fstype", Reason.OTHER_FILESYSTEM, problem, advice)
     warning = f"path: {spec.path} is on {found_fstype}; the database's guide advises against NFS, CIFS and Ceph."
     return [warning] if found_fstype in REMOTE_FILESYSTEMS else []
 
@@ -190,11 +190,11 @@ def _refuse_wrong_mount_at_path(spec: StorageSpec, mount: Mount, device: Device)
     if mount.number != device.block.number:
         wanted = f"{spec.device} ({device.real_path})"
         problem = f"{spec.path} is mounted from {mount.source} ({mount.fstype}), not from {wanted}"
-        raise build_refusal("path", "other_mount", problem, "Correct the device, or choose another path.")
+        raise build_refusal("path", Reason.OTHER_MOUNT, problem, "Correct the device, or choose another path.")
     if spec.fstype and (found_fstype := mount.fstype) != spec.fstype:
         problem = f"{spec.device} is mounted at {spec.path} with {found_fstype}, not {spec.fstype}"
         advice = f"Set fstype to {found_fstype}, or leave it out: an existing filesystem is never replaced."
-        raise build_refusal("fstype", "other_filesystem", problem, advice)
+        raise build_refusal("fstype", Reason.OTHER_FILESYSTEM, problem, advice)
 
 
 def _refuse_device_in_use(spec: StorageSpec, observed: HostState, device: Device) -> None:
@@ -202,18 +202,20 @@ def _refuse_device_in_use(spec: StorageSpec, observed: HostState, device: Device
     name = spec.device if spec.device == device.real_path else f"{spec.device} ({device.real_path})"
     if mount := next((mount for mount in observed.mounts if mount.number == device.block.number), None):
         problem = f"{name} is mounted at {mount.target}, not at {spec.path}"
-        raise build_refusal("device", "device_mounted", problem, f"Choose another device, or {mount.target} as path.")
+        raise build_refusal(
+            "device", Reason.DEVICE_MOUNTED, problem, f"Choose another device, or {mount.target} as path."
+        )
     if device.swap:
         advice = "Choose another device, or free it by hand (swapoff)."
-        raise build_refusal("device", "device_in_use", f"{name} is used as swap", advice)
+        raise build_refusal("device", Reason.DEVICE_IN_USE, f"{name} is used as swap", advice)
     if partitions := ", ".join(device.block.parts):
         advice = "Choose an unused device, or one of them."
-        raise build_refusal("device", "device_in_use", f"{name} has {partitions}", advice)
+        raise build_refusal("device", Reason.DEVICE_IN_USE, f"{name} has {partitions}", advice)
     if device.holders or device.busy:
         users = ", ".join(device.holders) or "a program or another mount namespace"
-        raise build_refusal("device", "device_in_use", f"{name} is used by {users}", "Choose an unused device.")
+        raise build_refusal("device", Reason.DEVICE_IN_USE, f"{name} is used by {users}", "Choose an unused device.")
     if device.block.read_only:
-        raise build_refusal("device", "device_read_only", f"{name} is read-only", "Choose a writable device.")
+        raise build_refusal("device", Reason.DEVICE_READ_ONLY, f"{name} is read-only", "Choose a writable device.")
 
 
 def _entry_refers_to_device(entry: FstabEntry, observed: HostState, device: Device) -> bool:
@@ -234,11 +236,11 @@ def _require_entry_of_existing_filesystem(
             f"Choose an empty device. If this is the disk of {spec.path}, mount it there yourself and run "
             "again. If nobody needs its content, erase it yourself (wipefs --all)."
         )
-        raise build_refusal("device", "device_signature", problem, advice)
+        raise build_refusal("device", Reason.DEVICE_SIGNATURE, problem, advice)
     if spec.fstype and (found_fstype := device.fstype) != spec.fstype:
         problem = f"{spec.device} holds {found_fstype}, not {spec.fstype}"
         advice = f"Set fstype to {found_fstype}, or leave it out: an existing filesystem is never replaced."
-        raise build_refusal("fstype", "other_filesystem", problem, advice)
+        raise build_refusal("fstype", Reason.OTHER_FILESYSTEM, problem, advice)
     return entry
 
 
@@ -250,14 +252,14 @@ def _choose_entry_for_new_filesystem(
     if existing_entry is not None:
         problem = f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but {name} is another disk: it is empty"
         advice = "If it replaces the old one, remove that line from fstab and run again."
-        raise build_refusal("path", "fstab", problem, advice)
+        raise build_refusal("path", Reason.FSTAB, problem, advice)
     if f"mkfs.{fstype}" not in observed.tools:
         package = FILESYSTEM_PACKAGES[fstype]
-        raise build_refusal("fstype", "no_tool", f"mkfs.{fstype} is not on this node", f"Install {package} there.")
+        raise build_refusal("fstype", Reason.NO_TOOL, f"mkfs.{fstype} is not on this node", f"Install {package} there.")
     if device.block.size < MIN_DEVICE_BYTES[fstype]:
         size, minimum = (quantities.format_bytes(count) for count in (device.block.size, MIN_DEVICE_BYTES[fstype]))
         problem = f"{name} has {size}; {fstype} needs {minimum} or more"
-        raise build_refusal("device", "device_too_small", problem, "Choose a larger device.")
+        raise build_refusal("device", Reason.DEVICE_TOO_SMALL, problem, "Choose a larger device.")
     # Keep the UUID that a killed run has planned, unless that run gave it to another device.
     planned = parse.find_planned_fstab_entry(observed.fstab, spec.path)
     if planned and observed.sources.get(planned.source) in (None, device.real_path):
@@ -272,17 +274,17 @@ def _refuse_conflicting_fstab_entry(
     for entry in parse.parse_fstab(observed.fstab):
         if entry.target != spec.path and _entry_refers_to_device(entry, observed, device):
             problem = f"/etc/fstab mounts {spec.device} ({entry.source}) at {entry.target}, not at {spec.path}"
-            raise build_refusal("device", "fstab", problem, f"Choose another device, or {entry.target} as path.")
+            raise build_refusal("device", Reason.FSTAB, problem, f"Choose another device, or {entry.target} as path.")
     if existing_entry and (other_device := observed.sources.get(existing_entry.source)) not in (None, device.real_path):
         wanted = f"{spec.device} ({device.real_path})"
         problem = f"/etc/fstab mounts {existing_entry.source} ({other_device}) at {spec.path}, not {wanted}"
-        raise build_refusal("path", "fstab", problem, "Correct the device, or choose another path.")
+        raise build_refusal("path", Reason.FSTAB, problem, "Correct the device, or choose another path.")
 
 
 def _refuse_mount_over_files(spec: StorageSpec, observed: HostState) -> None:
     if observed.path is not None and not observed.path.empty:
         problem = f"{spec.path} is not empty, and a mount of {spec.device} there would hide its content"
-        raise build_refusal("path", "path_not_empty", problem, "Move the content away, or choose another path.")
+        raise build_refusal("path", Reason.PATH_NOT_EMPTY, problem, "Move the content away, or choose another path.")
 
 
 def _build_fstab_entry(spec: StorageSpec, source: str, fstype: str, existing: FstabEntry | None) -> FstabEntry:
@@ -314,12 +316,12 @@ def _plan_fstab_steps(
         if observed.sources.get(existing_entry.source) is None:
             problem = f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but that device does not exist"
             advice = f"{name} is mounted there instead. Remove that line from fstab and run again."
-            raise build_refusal("path", "fstab", problem, advice)
+            raise build_refusal("path", Reason.FSTAB, problem, advice)
         if not _is_unstable_device_name(existing_entry.source):
             source = existing_entry.source
     if source == "UUID=":
         problem = f"{name} has no UUID by which fstab could mount it"
-        raise build_refusal("device", "fstab", problem, "Add its line to /etc/fstab by hand.")
+        raise build_refusal("device", Reason.FSTAB, problem, "Add its line to /etc/fstab by hand.")
     old_entry = existing_entry or parse.find_planned_fstab_entry(observed.fstab, spec.path)
     entry = _build_fstab_entry(spec, source, fstype, old_entry)
     if existing_entry == entry:
@@ -382,11 +384,11 @@ def _plan_directory_steps(spec: StorageSpec, children: t.Mapping[str, PathState 
             state = PathState("directory")
         elif state.kind != "directory":
             problem = f"{path} is a {state.kind}, not a directory"
-            raise build_refusal("directories", "path_kind", problem, "Move it away.")
+            raise build_refusal("directories", Reason.PATH_KIND, problem, "Move it away.")
         elif name in spec.new_directories and not state.empty:
             problem = f"{path} is not empty, so a new database node would start with the old data in it"
             advice = "Find out whose data it is, and move it away."
-            raise build_refusal("new_directories", "directory_not_empty", problem, advice)
+            raise build_refusal("new_directories", Reason.DIRECTORY_NOT_EMPTY, problem, advice)
         steps += _plan_ownership_steps(spec, f"ownership/{name}", path, state)
     return steps
 
@@ -399,5 +401,5 @@ def _check_free_space(spec: StorageSpec, capacity: int, steps: t.Sequence[HostSt
     problem = f"{spec.path} has {size} free, less than {minimum}"
     if any(step.kind in ("directory", "filesystem", "mount") for step in steps):
         advice = "Choose a larger device, free some space, or lower min_free."
-        raise build_refusal("min_free", "too_small", problem, advice)
+        raise build_refusal("min_free", Reason.TOO_SMALL, problem, advice)
     return [f"{user_option_name('min_free')}: {problem}."]

@@ -24,7 +24,7 @@ from .._cluster.spec import backup_schedule
 from .._cluster.spec.names import PROVED, Names
 from .._cluster.state.journal import Journal
 from .._common import text_files
-from .._common.errors import InputError, TaskError
+from .._common.errors import InputError, Reason, TaskError
 from .._common.times import format_utc
 from .._common.wording import user_option_name
 from .._kube.client import Client
@@ -58,10 +58,10 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
         try:
             pods = list_running_pods_or_fail(client, names, password=login.password)
         except TaskError as error:
-            if error.reason != "no_cluster":
+            if error.reason != Reason.NO_CLUSTER:
                 raise
             explanation = f"somebody removed cluster {names.name} in namespace {names.namespace} during this run."
-            raise TaskError(explanation, "no_cluster", resumable=False) from error
+            raise TaskError(explanation, Reason.NO_CLUSTER, resumable=False) from error
         candidates = [target for target in pods if target.ready] or pods
         if address:  # it begins with the pod's name
             candidates = [target for target in candidates if target.pod == address.partition(".")[0]] or candidates

@@ -23,7 +23,7 @@ from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
 from .._common import identity_secrets
 from .._common.call import ModuleCall
-from .._common.errors import Refusal
+from .._common.errors import Reason, Refusal
 from .._common.paths import refuse_path_in_installed_collection
 from .._common.quantities import format_bytes
 from .._common.times import format_duration
@@ -97,7 +97,7 @@ def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
     busy_pod = next((pod["metadata"] for pod in pods if backups.is_making_backup(pod)), None)
     if busy_pod:
         explanation = f"a scheduled backup of {names.name} is running since {busy_pod['creationTimestamp']}"
-        raise Refusal(explanation, "backup_running", "Wait until playbook status shows that it is complete.")
+        raise Refusal(explanation, Reason.BACKUP_RUNNING, "Wait until playbook status shows that it is complete.")
 
 
 def _record_backup_in_lease(

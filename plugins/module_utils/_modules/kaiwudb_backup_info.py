@@ -20,7 +20,7 @@ from .._backup.summary import Summary
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
 from .._common.call import ModuleCall
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.times import format_rounded_duration
 from .._common.wording import pluralize
 from .._kube.client import Client
@@ -78,7 +78,7 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         explanation = f"backups of {cluster} in {location.url} are too old: {', '.join(exceeded_ages)}"
         if namesakes:
             explanation += f". Backups of other clusters with the same name do not count: {', '.join(namesakes)}"
-        raise TaskError(explanation, "backup_too_old", "Check the backup schedule and its last job.", **result)
+        raise TaskError(explanation, Reason.BACKUP_TOO_OLD, "Check the backup schedule and its last job.", **result)
     return result | {"msg": msg, "warnings": list(unreadable.values())}
 
 

@@ -14,7 +14,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._common import values
 from .._common.call import ModuleCall
-from .._common.errors import InputError, Refusal, TaskError
+from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._host_storage.node import Node
 from .._host_storage.options import StorageSpec, parse_bytes, parse_optional_file_mode, refuse_invalid_spec
 from .._host_storage.plan import HostStep, plan_storage
@@ -93,9 +93,9 @@ def prepare_disk(node: Node, spec: StorageSpec, check_mode: bool) -> Result:
                 done.append(step)
         else:
             problem = f"{spec.path}: step {plan.steps[0].id} was repeated, but had no lasting effect"
-            raise TaskError(problem, "not_settled", "Find out which program undoes it.")
+            raise TaskError(problem, Reason.NOT_SETTLED, "Find out which program undoes it.")
     except (TaskError, OSError) as error:
-        failed = error if isinstance(error, TaskError) else TaskError(str(error), "system")
+        failed = error if isinstance(error, TaskError) else TaskError(str(error), Reason.SYSTEM)
         done_steps = [step.id for step in done]
         facts = {**failed.facts, "changed": bool(done), "steps": done_steps}
         if not done:

@@ -19,7 +19,7 @@ from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.state.series import parse_silence_limits
 from .._common.call import ModuleCall
-from .._common.errors import InputError, TaskError
+from .._common.errors import InputError, Reason, TaskError
 from .._common.paths import parse_file_path
 from .._common.private_file import write_private_file
 from .._common.times import format_rounded_duration, format_utc
@@ -122,7 +122,9 @@ def _serve_page(fleet: Fleet, call: ModuleCall, port: int | None, seconds: int |
         page = server.create_page_server(fleet.render_page, port)
     except OSError as error:
         problem = f"cannot listen on {server.ADDRESS}:{port}: {error.strerror or error}"
-        raise TaskError(problem, "address", "Set port (kaiwudb_ui_port) to a free port, or leave it out.") from error
+        raise TaskError(
+            problem, Reason.ADDRESS, "Set port (kaiwudb_ui_port) to a free port, or leave it out."
+        ) from error
     page.serve_in_background()
     fleet.start()
     duration = f"for {format_rounded_duration(seconds)}" if seconds else "Ctrl-C ends it"

@@ -21,7 +21,7 @@ from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state.engine_health import may_hold_replicas
 from .._cluster.state.journal import NODE_OPERATIONS
 from .._common import values
-from .._common.errors import InputError, Refusal
+from .._common.errors import InputError, Reason, Refusal
 from .._common.wording import user_option_name
 from .module import Result
 from .task_module import build_task_module
@@ -64,14 +64,16 @@ class DecommissionTask(Task):
         observed = ctx.observed
         if observed.nodes is None:
             explanation = f"no database node answers: {observed.engine_silence}"
-            raise Refusal(explanation, "engine_answers", "Look at the pods' logs first.")
+            raise Refusal(explanation, Reason.ENGINE_ANSWERS, "Look at the pods' logs first.")
         if self._by_id:
             row = next((node for node in observed.nodes if node.id == self._number), None)
         else:
             row = observed.database_node_of(observed.names.pod_name(self._number))
         if row is None:
             nodes = ", ".join(f"{node.id} ({node.address})" for node in observed.nodes)
-            raise Refusal(f"there is no node {self.node}; the cluster has {nodes}", "unknown_node", resumable=False)
+            raise Refusal(
+                f"there is no node {self.node}; the cluster has {nodes}", Reason.UNKNOWN_NODE, resumable=False
+            )
         return row
 
     def _plan_decommission_or_recommission(self, ctx: Context, row: NodeRow) -> Plan:
@@ -79,7 +81,7 @@ class DecommissionTask(Task):
         if self.state == "active":
             if row.is_decommissioning and not row.is_live:
                 explanation = f"node {row.id} has left and no longer runs; only a running node can become active again"
-                raise Refusal(explanation, "node_gone", resumable=False)
+                raise Refusal(explanation, Reason.NODE_GONE, resumable=False)
             if not row.is_decommissioning:
                 return Plan(f"{name}: node {row.id} stays", self._plan_closing_earlier_operation(ctx, row, pod))
             title, changes = "accepts replicas again", {f"node/{row.id}": ("decommissioning", "active")}

@@ -20,7 +20,7 @@ from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state.pods import is_pod_ready
 from .._cluster.steps.maintenance import restore_dead_node_timeout
 from .._common import values
-from .._common.errors import InputError, TaskError
+from .._common.errors import InputError, Reason, TaskError
 from .._engine.errors import EngineError
 from .._kube.errors import KubeError
 from .module import Result
@@ -81,7 +81,7 @@ class MaintenanceTask(Task):
         """Return whether the longer timeout is no longer needed: the maintenance is over, or no pod was evicted."""
         # If uncordoning fails, the node is still down. If the window was opened for another node, it stays open.
         window = ctx.observed.journal.window
-        if error.reason == "lock_lost" or window.get("node") != self.node or isinstance(step, plans.UndoStep):
+        if error.reason == Reason.LOCK_LOST or window.get("node") != self.node or isinstance(step, plans.UndoStep):
             return False
         pods = map(ctx.observed.pods.get, ctx.observed.expected_pods())
         return self.state == "ready" or all(pod and is_pod_ready(pod) for pod in pods)

@@ -21,7 +21,7 @@ from .._cluster.spec.names import ordinal_in_name
 from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state import lost_node
 from .._common import values
-from .._common.errors import InputError, Refusal, TaskError
+from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.wording import user_option_name
 from .._kube.errors import fallback_if_forbidden
 from .module import Result
@@ -116,19 +116,21 @@ class ReplaceTask(Task):
     def _refuse_irreplaceable_pod(self, ctx: Context) -> None:
         if ctx.spec.single_node:
             explanation = f"{ctx.spec.name} is a single node, so no other node has its data"
-            raise Refusal(explanation, "single_node", "Bring its volume back, or restore a backup.", resumable=False)
+            raise Refusal(
+                explanation, Reason.SINGLE_NODE, "Bring its volume back, or restore a backup.", resumable=False
+            )
         if ctx.observed.keeps_single_copy:
             raise single_replica.build_replacement_refusal(ctx.observed, self.pod)
         if self.pod not in ctx.observed.expected_pods():
             pods = ", ".join(ctx.observed.expected_pods())
             explanation = f"{ctx.spec.name} has no pod {self.pod}; it has {pods}"
-            raise Refusal(explanation, "unknown_node", resumable=False)
+            raise Refusal(explanation, Reason.UNKNOWN_NODE, resumable=False)
         if self.target and ctx.spec.storage != "local":
             problem = f"only works with local volumes; with {user_option_name('storage')}=dynamic leave it out"
             raise InputError("kubernetes_node", problem)
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
-        if error.reason == "volume_not_empty":
+        if error.reason == Reason.VOLUME_NOT_EMPTY:
             advice = "to archive, which keeps the old data under another name"
             error.add_remedy(f"Or set {user_option_name('volumes')} {advice}.")
 

@@ -13,7 +13,7 @@ from ansible.module_utils.basic import AnsibleModule
 from .._cluster.spec.names import Names
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.types import Object
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
@@ -59,7 +59,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if chosen is None:
         refuse_missing_or_stopped_cluster(client, names)
         problem = f"no running pod of {names.name} in namespace {names.namespace} has a port called {params['port']}"
-        raise TaskError(problem, "no_pod", "Playbook status shows the state of the pods.")
+        raise TaskError(problem, Reason.NO_POD, "Playbook status shows the state of the pods.")
     pod, number = chosen
     result: Result = {"changed": False, "pod": pod, "server": client.server}
     if module.check_mode:
@@ -75,7 +75,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     except OSError as error:
         cause = error.strerror or error
         problem = f"cannot listen on {address}:{params['local_port']}: {cause}"
-        raise TaskError(problem, "address", "Set local_port to a free port, or to 0 for any.") from error
+        raise TaskError(problem, Reason.ADDRESS, "Set local_port to a free port, or to 0 for any.") from error
     return {**result, "address": shown, "msg": f"{scheme}{shown} led to {pod} for {seconds} s"}
 
 

@@ -25,7 +25,7 @@ from .._cluster.state.observed import Observed
 from .._cluster.state.rebuild import Phase, Rebuild
 from .._cluster.steps.objects import refuse_foreign_object
 from .._common.call import Handover, ModuleCall
-from .._common.errors import InputError, Refusal, TaskError
+from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
 from .._kube.client import Client
@@ -200,7 +200,7 @@ def _open_identity(location: Destination, backup: Backup, params: t.Mapping[str,
     if folder and params["confirm"] != params["name"]:
         problem = f"backup {folder} has the CA and the passwords, but {user_option_name('key')} is not set"
         remedy = f"Set it. If it is lost, accept new logins with {user_option_name('confirm')}={params['name']}."
-        raise Refusal(problem, "wrong_key", remedy, resumable=False)
+        raise Refusal(problem, Reason.WRONG_KEY, remedy, resumable=False)
     return None
 
 

@@ -22,7 +22,7 @@ from .._cluster.run.lock import Lock, wrap_show_with_lock_check
 from .._cluster.spec.names import Names
 from .._common import values
 from .._common.call import ModuleCall
-from .._common.errors import InputError, Refusal, TaskError
+from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.times import format_duration, format_utc
 from .._common.unquoted_texts import parse_text, refuse_unquoted_number
 from .._common.wording import pluralize, user_option_name
@@ -130,14 +130,16 @@ def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Sho
         return backup
     for folder, explanation in unreadable.items():
         if name != LATEST and name in folder:
-            raise Refusal(explanation, "damaged", resumable=False)
+            raise Refusal(explanation, Reason.DAMAGED, resumable=False)
     if candidate and not candidate.finished:
-        raise Refusal(f"backup {candidate.name} is incomplete", "unfinished", "Choose another backup.", resumable=False)
+        raise Refusal(
+            f"backup {candidate.name} is incomplete", Reason.UNFINISHED, "Choose another backup.", resumable=False
+        )
     if not finished:
-        raise Refusal(explain_missing_backups(location, cluster), "not_found", resumable=False)
+        raise Refusal(explain_missing_backups(location, cluster), Reason.NOT_FOUND, resumable=False)
     newest_names = ", ".join(backup.name for backup in finished[:5])
     remedy = f"Choose another one, such as {newest_names}."
-    raise Refusal(f"{location.url} has no backup {name} of {cluster}", "not_found", remedy, resumable=False)
+    raise Refusal(f"{location.url} has no backup {name} of {cluster}", Reason.NOT_FOUND, remedy, resumable=False)
 
 
 def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[str, str], warn: Show) -> Summary | None:
@@ -244,7 +246,7 @@ def _check_files_and_restore(
             open_session, location, plan, params["parallel"], show, params["accept_differences"]
         )
     except TaskError as error:
-        if error.reason == "differs":
+        if error.reason == Reason.DIFFERS:
             _save_comparison_in_backup(module, location, plan, error.facts["tables"])
         error.facts["changed"] = True
         raise

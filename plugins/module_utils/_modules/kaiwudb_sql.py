@@ -18,6 +18,7 @@ from ansible.module_utils.basic import AnsibleModule
 from .._cluster.spec.names import Names
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
+from .._common.errors import Reason
 from .._common.paths import parse_local_path, refuse_unwritable_path
 from .._common.private_file import write_private_file
 from .._common.wording import pluralize, user_option_name
@@ -73,7 +74,7 @@ def build_statement_request(params: dict[str, Any], check_mode: bool) -> Stateme
     statements = read_statements(params["query"], params["src"])
     arguments = params["positional_args"] if params["positional_args"] is not None else params["named_args"]
     if arguments is not None and len(statements) != 1:
-        raise SqlError("input", f"arguments need exactly one statement, but there are {len(statements)}")
+        raise SqlError(Reason.INPUT, f"arguments need exactly one statement, but there are {len(statements)}")
     for option in ("positional_args", "named_args", "password", "tls", "single_transaction"):
         if params[option] and params["transport"] == "exec":
             raise _build_input_error(option, "needs transport: wire; the database's command line does not support it")
@@ -91,7 +92,7 @@ def build_statement_request(params: dict[str, Any], check_mode: bool) -> Stateme
 
 
 def _build_input_error(option: str, problem: str) -> SqlError:
-    return SqlError("input", f"{user_option_name(option)}: {problem}")
+    return SqlError(Reason.INPUT, f"{user_option_name(option)}: {problem}")
 
 
 def build_login(params: dict[str, Any]) -> Login:
@@ -122,10 +123,10 @@ def list_running_pods_or_fail(
             refuse_missing_or_stopped_cluster(client, names)
         problem = f"no running pod {pod}" if pod else "no running pod"
         location = f"cluster {names.name} in namespace {names.namespace}"
-        raise SqlError("no_pod", f"{problem} of {location} ({len(pods)} pods in all)")
+        raise SqlError(Reason.NO_POD, f"{problem} of {location} ({len(pods)} pods in all)")
     if password and any(target.insecure for target in pods_to_ask):
         explanation = f"cluster {names.name} is insecure and has no passwords; leave this option out"
-        raise SqlError("security", f"{user_option_name('password')}: {explanation}")
+        raise SqlError(Reason.SECURITY, f"{user_option_name('password')}: {explanation}")
     return pods_to_ask
 
 
@@ -198,7 +199,7 @@ def summarize_outcomes(report: StatementReport, check_mode: bool) -> str:
 def _explain_missing_shell_quotes(error: SqlError, params: Mapping[str, Any]) -> str:
     """Return a hint if a syntax error is in a query of one word, because the shell has cut off the rest; else ""."""
     query = str(params["query"] or "").strip()
-    is_cut_off = error.reason == "syntax" and len(query.split()) == 1
+    is_cut_off = error.reason == Reason.SYNTAX and len(query.split()) == 1
     return f". The query is only {query!r}: are the inner quotes missing on the command line?" if is_cut_off else ""
 
 

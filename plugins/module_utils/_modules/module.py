@@ -23,6 +23,7 @@ from .._cluster.spec.options import ArgumentSpec as ArgumentSpec  # other files 
 from .._common import interruption, values
 from .._common.call import Handover, ModuleCall
 from .._common.errors import TaskError
+from .._common.types import StrEnum
 from .._engine.errors import EngineError
 from .._kube.errors import KubeError
 from .._sql.errors import SqlError
@@ -66,11 +67,11 @@ class Module:
             plain_message = {} if self.long else {"msg": str(error)}
             result = {**failure.result(), **plain_message}
             _pop_and_show_warnings(module, result)
-            module.fail_json(**result)
+            module.fail_json(**_replace_enums(result))
         if not module._diff:
             result.pop("diff", None)
         _pop_and_show_warnings(module, result)
-        module.exit_json(**result)
+        module.exit_json(**_replace_enums(result))
         raise AssertionError("exit_json ends the process")
 
     def main(self) -> None:
@@ -80,6 +81,15 @@ class Module:
                 self.run()
         except interruption.Interrupted as ended:
             sys.exit(128 + ended.number)  # pylint: disable=ansible-bad-function
+
+
+def _replace_enums(value: t.Any) -> t.Any:
+    """Return a result with plain texts for the members of enums, which Ansible does not accept."""
+    if isinstance(value, dict):
+        return {key: _replace_enums(item) for key, item in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_replace_enums(item) for item in value]
+    return str(value) if isinstance(value, StrEnum) else value
 
 
 def _pop_and_show_warnings(module: DiscreetModule, result: Result) -> None:

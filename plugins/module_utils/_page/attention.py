@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from shlex import quote
 
+from .._cluster.run.condition import State
 from .._cluster.state.engine_health import MAX_FILL_PERCENT
 from .._tls import expiry
 
@@ -16,8 +17,6 @@ if t.TYPE_CHECKING:
     from .model import Concern, Sentence
 
 Data = t.Mapping[str, t.Any]
-GOOD, WARNING, BAD, UNKNOWN, HINT = "good", "warning", "bad", "unknown", "hint"
-STOPPED = "stopped"  # playbook stop has stopped the cluster, so nothing is wrong
 _MAX_NAMED_TABLES = 5  # silent tables that are listed by name
 _DISK_WARNING_DAYS = 30  # days before the disks are full: time enough to buy one
 _PLAYBOOKS = {
@@ -49,7 +48,7 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
     """
     cluster, ranges = (cluster_info.get(name) or {} for name in ("cluster", "ranges"))
     if cluster.get("stopped"):
-        return [build_concern(HINT, "asleep", "start")]
+        return [build_concern(State.HINT, "asleep", "start")]
     rebuild = cluster_info.get("rebuild")
     concerns = [
         *_find_stuck_upgrade_concerns(cluster),
@@ -65,11 +64,13 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
     ]
     # During an operation the difference is only what it has still to do.
     if cluster_info.get("drift") and not (cluster_info.get("journal") or {}).get("operation"):
-        concerns.append(build_concern(HINT, "drift", "deploy --check --diff", steps=", ".join(cluster_info["drift"])))
-    return sorted(concerns, key=lambda item: (BAD, WARNING, HINT).index(item["state"]))
+        concerns.append(
+            build_concern(State.HINT, "drift", "deploy --check --diff", steps=", ".join(cluster_info["drift"]))
+        )
+    return sorted(concerns, key=lambda item: (State.BAD, State.WARNING, State.HINT).index(item["state"]))
 
 
-def build_concern(state: str, code: str, remedy: str = "", about: str = "", **figures: object) -> Concern:
+def build_concern(state: State, code: str, remedy: str = "", about: str = "", **figures: object) -> Concern:
     """Return a problem or hint. C(remedy) is the playbook that solves it, and C(about) the pod or table that has it.
 
     C(code) selects its text in words.py, and C(figures) are the values to fill in.
@@ -80,7 +81,7 @@ def build_concern(state: str, code: str, remedy: str = "", about: str = "", **fi
 def _find_stuck_upgrade_concerns(cluster: Data) -> t.Iterator[Concern]:
     if cluster.get("upgrade_stuck"):
         remedy = f"upgrade -e kaiwudb_image={quote(cluster['image'])}"
-        yield build_concern(BAD, "upgrade_stuck", remedy, image=cluster["image"])
+        yield build_concern(State.BAD, "upgrade_stuck", remedy, image=cluster["image"])
 
 
 def _find_stream_concerns(cluster_info: ClusterInfo) -> t.Iterator[Concern]:
@@ -90,7 +91,7 @@ def _find_stream_concerns(cluster_info: ClusterInfo) -> t.Iterator[Concern]:
         return
     for stream in cluster_info.get("streams") or ():
         if stream["trouble"]:
-            yield build_concern(WARNING, "stream_stopped", "start", name=stream["name"], why=stream["trouble"])
+            yield build_concern(State.WARNING, "stream_stopped", "start", name=stream["name"], why=stream["trouble"])
 
 
 def _find_stuck_range_concerns(ranges: Data) -> t.Iterator[Concern]:
@@ -98,7 +99,7 @@ def _find_stuck_range_concerns(ranges: Data) -> t.Iterator[Concern]:
     for item in ranges.get("stuck") or ():
         tables = ", ".join(item["tables"][:5]) + (" …" if item["tables"][5:] else "")
         figures = {"tables": tables, "setting": item["setting"], "value": item["value"]}
-        yield build_concern(WARNING, f"stuck_{item['cause']}", item["remedy"], **figures)
+        yield build_concern(State.WARNING, f"stuck_{item['cause']}", item["remedy"], **figures)
 
 
 def _find_node_concerns(nodes: t.Sequence[Data], *, is_majority_lost: bool) -> t.Iterator[Concern]:
@@ -112,12 +113,12 @@ def _find_node_concerns(nodes: t.Sequence[Data], *, is_majority_lost: bool) -> t
         successor, name = by_address.get(node["address"]) if not pod else None, pod or f"node {node['id']}"
         if successor:
             remedy = f"replace_node -e kaiwudb_node={quote(successor['pod'])}"
-            yield build_concern(WARNING, "store_lost", remedy, successor["pod"], id=node["id"])
+            yield build_concern(State.WARNING, "store_lost", remedy, successor["pod"], id=node["id"])
         elif condition:
             remedy = "" if is_majority_lost else _suggest_playbook_for_lost_node(node)
-            yield build_concern(WARNING, condition["code"], remedy, name, **condition["figures"])
+            yield build_concern(State.WARNING, condition["code"], remedy, name, **condition["figures"])
         if (percent := node["disk_percent"]) and percent >= MAX_FILL_PERCENT:
-            yield build_concern(WARNING, "disk_full", _suggest_scale_out_playbook(nodes), name, percent=percent)
+            yield build_concern(State.WARNING, "disk_full", _suggest_scale_out_playbook(nodes), name, percent=percent)
 
 
 def _suggest_scale_out_playbook(nodes: t.Sequence[Data]) -> str:
@@ -129,7 +130,9 @@ def _find_restart_concerns(nodes: t.Sequence[Data]) -> t.Iterator[Concern]:
     """Yield one hint for all restarted containers, because one support bundle has the logs of all."""
     restarts = {node["pod"]: node["restarts"] for node in nodes if node["restarts"]}
     if restarts:
-        yield build_concern(HINT, "restarted", "support_bundle", ", ".join(restarts), count=sum(restarts.values()))
+        yield build_concern(
+            State.HINT, "restarted", "support_bundle", ", ".join(restarts), count=sum(restarts.values())
+        )
 
 
 def _suggest_playbook_for_lost_node(node: Data) -> str:
@@ -137,7 +140,7 @@ def _suggest_playbook_for_lost_node(node: Data) -> str:
 
     They include --check, because the node may still come back.
     """
-    if node["state"] == BAD and node["id"]:
+    if node["state"] == State.BAD and node["id"]:
         return f"replace_node -e kaiwudb_node={quote(node['pod'])} --check"
     if node["condition"]["code"] == "podless":
         return f"decommission -e kaiwudb_node=id={node['id']} --check"
@@ -148,22 +151,24 @@ def _find_unfinished_changes(cluster_info: ClusterInfo) -> t.Iterator[Concern]:
     """Yield a concern for each change that was begun and not finished, such as a pause or a maintenance."""
     journal = cluster_info.get("journal") or {}
     if why := (cluster_info.get("cluster") or {}).get("paused"):
-        yield build_concern(HINT, "paused", "pause -e kaiwudb_pause=false", why=why)
+        yield build_concern(State.HINT, "paused", "pause -e kaiwudb_pause=false", why=why)
     held = journal.get("unfinalized") or {}
     if held and held.get("set", True):
-        yield build_concern(HINT, "version_held", "finalize", version=held.get("version"))
+        yield build_concern(State.HINT, "version_held", "finalize", version=held.get("version"))
     if window := journal.get("window"):
         node = str(window.get("node"))
         remedy = f"maintain_node -e kaiwudb_kubernetes_node={quote(node)} -e kaiwudb_maintenance_state=ready"
-        yield build_concern(WARNING, "window", remedy, node=node, since=window.get("since"), who=window.get("who"))
+        yield build_concern(
+            State.WARNING, "window", remedy, node=node, since=window.get("since"), who=window.get("who")
+        )
     for pod, lost in sorted((journal.get("replacing") or {}).items()):
         remedy = f"replace_node -e kaiwudb_node={quote(pod)}"
-        yield build_concern(WARNING, "replacing", remedy, pod, since=lost.get("since"), who=lost.get("who"))
+        yield build_concern(State.WARNING, "replacing", remedy, pod, since=lost.get("since"), who=lost.get("who"))
     for line in cluster_info.get("status", ()):  # the result has these two facts only in its text
         if line.startswith("  CA "):
-            yield build_concern(HINT, "ca_before", "finalize")
+            yield build_concern(State.HINT, "ca_before", "finalize")
         elif line.startswith("  volume "):
-            yield build_concern(HINT, "volume", text=line.removeprefix("  volume ").lstrip())
+            yield build_concern(State.HINT, "volume", text=line.removeprefix("  volume ").lstrip())
 
 
 def _find_silent_table_concerns(tables: t.Sequence[Data]) -> t.Iterator[Concern]:
@@ -171,46 +176,46 @@ def _find_silent_table_concerns(tables: t.Sequence[Data]) -> t.Iterator[Concern]
     silent = [item for item in tables if item["silent"]]
     for item in silent[:_MAX_NAMED_TABLES]:
         code = "table_silent" if item["newest"] else "table_empty"
-        yield build_concern(WARNING, code, about=f"{item['database']}.{item['table']}", since=item["newest"])
+        yield build_concern(State.WARNING, code, about=f"{item['database']}.{item['table']}", since=item["newest"])
     if silent[_MAX_NAMED_TABLES:]:
-        yield build_concern(WARNING, "tables_silent", tables=len(silent) - _MAX_NAMED_TABLES)
+        yield build_concern(State.WARNING, "tables_silent", tables=len(silent) - _MAX_NAMED_TABLES)
 
 
 def _find_disk_forecast_concerns(disks: Data, nodes: t.Sequence[Data]) -> t.Iterator[Concern]:
     days = disks.get("days_left")
     if days is not None and days < _DISK_WARNING_DAYS:
         remedy = _suggest_scale_out_playbook(nodes)
-        yield build_concern(WARNING, "disks_fill", remedy, days=days, day=disks["full_at"][:10])
+        yield build_concern(State.WARNING, "disks_fill", remedy, days=days, day=disks["full_at"][:10])
 
 
 def _find_rebuild_concerns(rebuild: Data) -> t.Iterator[Concern]:
     if not rebuild["loading"]:
-        yield build_concern(WARNING, "rebuild_unfinished", "rebuild", percent=rebuild["percent"])
+        yield build_concern(State.WARNING, "rebuild_unfinished", "rebuild", percent=rebuild["percent"])
     elif rebuild["seconds_left"]:
-        yield build_concern(WARNING, "history_loads", percent=rebuild["percent"], left=rebuild["seconds_left"])
+        yield build_concern(State.WARNING, "history_loads", percent=rebuild["percent"], left=rebuild["seconds_left"])
     else:
-        yield build_concern(WARNING, "history_begins")
+        yield build_concern(State.WARNING, "history_begins")
     if rebuild["reaches"]:
-        yield build_concern(WARNING, "history_reaches", reaches=rebuild["reaches"])
+        yield build_concern(State.WARNING, "history_reaches", reaches=rebuild["reaches"])
 
 
 def _find_backup_concerns(backup: Data) -> t.Iterator[Concern]:
     if backup.get("failed"):
-        yield build_concern(WARNING, "backup_failed", "backup", since=backup["failed"], why=backup["why"])
+        yield build_concern(State.WARNING, "backup_failed", "backup", since=backup["failed"], why=backup["why"])
     if backup and not any(backup.get(what) for what in ("last", "schedule", "running", "failed")):
-        yield build_concern(HINT, "no_backup", "backup")
+        yield build_concern(State.HINT, "no_backup", "backup")
     if backup.get("overdue"):
-        yield build_concern(WARNING, "backup_overdue", "backup", late=backup["overdue"])
+        yield build_concern(State.WARNING, "backup_overdue", "backup", late=backup["overdue"])
 
 
 def _find_certificate_concerns(cluster: Data) -> t.Iterator[Concern]:
     days = cluster.get("certificate_days")
     if cluster.get("security") == "insecure":
-        yield build_concern(HINT, "insecure")
+        yield build_concern(State.HINT, "insecure")
     elif days is not None and days < 0:
-        yield build_concern(BAD, "certificates_ended", "deploy", days=-days)
+        yield build_concern(State.BAD, "certificates_ended", "deploy", days=-days)
     elif days is not None and days < expiry.WARNING_DAYS:
-        yield build_concern(WARNING, "certificates_end", "deploy", days=days)
+        yield build_concern(State.WARNING, "certificates_end", "deploy", days=days)
 
 
 def suggest_playbook_to_continue(operation: Operation, current_replicas: int | None) -> str:

@@ -8,10 +8,11 @@ import re
 import time
 import typing as t
 
+from .._cluster.run.condition import State
 from .._cluster.spec.names import Names
 from .._common.times import format_utc
 from . import report
-from .attention import BAD, GOOD, HINT, STOPPED, UNKNOWN, WARNING, build_concern, build_sentence
+from .attention import build_concern, build_sentence
 from .language import Translator
 from .operation_data import build_current_operation
 
@@ -19,10 +20,9 @@ if t.TYPE_CHECKING:
     from .._cluster.run.condition import ClusterInfo
     from .model import ClusterData, Concern, CurrentOperation, Report, Sentence, StepProgress
 
-WORK = "work"  # an operation is under way, and there is no other problem
-SIGNS = {GOOD: "✓", WARNING: "!", BAD: "✕", UNKNOWN: "?", WORK: "↻", STOPPED: "–"}
-STATES_BY_URGENCY = (BAD, UNKNOWN, WARNING, WORK, GOOD, STOPPED)  # problems first
-CALM_STATES = (WORK, GOOD, STOPPED)  # states in which nobody has to do anything
+SIGNS = {State.GOOD: "✓", State.WARNING: "!", State.BAD: "✕", State.UNKNOWN: "?", State.WORK: "↻", State.STOPPED: "–"}
+STATES_BY_URGENCY = (State.BAD, State.UNKNOWN, State.WARNING, State.WORK, State.GOOD, State.STOPPED)  # problems first
+CALM_STATES = (State.WORK, State.GOOD, State.STOPPED)  # states in which nobody has to do anything
 # Sentences that the overview leaves out, because live nodes and data have columns of their own.
 _CODES_WITH_COLUMNS = ("live", "data_whole", "all_whole", "one_whole")
 # Conditions that are normal for the pod of the current step.
@@ -47,10 +47,10 @@ def find_unexpected_concerns(cluster: ClusterData) -> list[Concern]:
     concerns: list[Concern] = []
     if cluster["trouble"]:
         code = "unreachable_since" if cluster["seen"] else "unreachable"
-        concerns.append(build_concern(BAD, code, "status", since=cluster["seen"], why=cluster["trouble"]))
+        concerns.append(build_concern(State.BAD, code, "status", since=cluster["seen"], why=cluster["trouble"]))
     if work and work["stopped"]:
         remedy = next((item["remedy"] for item in report.get("operations", ()) if not item["until"]), "")
-        concerns.append(build_concern(WARNING, "interrupted", remedy, work=work["name"], change=work["change"]))
+        concerns.append(build_concern(State.WARNING, "interrupted", remedy, work=work["name"], change=work["change"]))
     return concerns + [
         item
         for item in report.get("attention", ())
@@ -63,7 +63,7 @@ def _translate_problems(cluster: ClusterData, translator: Translator) -> list[st
     return [
         f"{item['about']} {translator.translate_sentence(item)}".strip()
         for item in find_unexpected_concerns(cluster)
-        if item["state"] != HINT
+        if item["state"] != State.HINT
     ]
 
 
@@ -74,7 +74,7 @@ def describe_cluster_problems(cluster_info: ClusterInfo) -> list[str]:
     work = build_current_operation(cluster_info["journal"], cluster_info["nodes"], now=time.time())
     cluster: ClusterData = {"host": "", "seen": "", "trouble": "", "report": report_data, "work": work, "insight": None}
     translator, problems = Translator("en", now), []
-    if judge_displayed_state(cluster) not in CALM_STATES and report_data["state"] != GOOD:
+    if judge_displayed_state(cluster) not in CALM_STATES and report_data["state"] != State.GOOD:
         problems.append(translator.translate_and_join(report_data["verdict"]))
     return problems + _translate_problems(cluster, translator)
 
@@ -108,7 +108,7 @@ def format_state_line(cluster: ClusterData, translator: Translator) -> str:
         return sentence
     return (
         translator("sign_good")
-        if judge_displayed_state(cluster) == GOOD
+        if judge_displayed_state(cluster) == State.GOOD
         else translator.translate_and_join(report["verdict"])
     )
 
@@ -144,7 +144,7 @@ def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
     if report is None:
         return None
     nodes = [
-        {**node, "state": WORK}
+        {**node, "state": State.WORK}
         if node["pod"] and _is_caused_by_current_step(node["condition"], node["pod"], step_targets)
         else node
         for node in report["nodes"]
@@ -154,18 +154,18 @@ def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
     return {**report, "nodes": nodes}
 
 
-def judge_displayed_state(cluster: ClusterData) -> str:
+def judge_displayed_state(cluster: ClusterData) -> State:
     """Return a cluster's state, such as C(good) or C(bad), from its health, its concerns and the operation on it."""
     if cluster["trouble"] or cluster["report"] is None:
-        return UNKNOWN
-    state, step_targets = str(cluster["report"]["state"]), _format_current_step_and_pods(cluster)
-    if state in (UNKNOWN, STOPPED):
+        return State.UNKNOWN
+    state, step_targets = State(cluster["report"]["state"]), _format_current_step_and_pods(cluster)
+    if state in (State.UNKNOWN, State.STOPPED):
         return state
     if step_targets.startswith(_ALL_PODS_STEPS):
-        return WORK
-    problem_states = {concern["state"] for concern in find_unexpected_concerns(cluster)} - {HINT}
-    if BAD in (state, *problem_states):
-        return BAD
+        return State.WORK
+    problem_states = {concern["state"] for concern in find_unexpected_concerns(cluster)} - {State.HINT}
+    if State.BAD in (state, *problem_states):
+        return State.BAD
     if problem_states:
-        return WARNING
-    return WORK if step_targets else state
+        return State.WARNING
+    return State.WORK if step_targets else state

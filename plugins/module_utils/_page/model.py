@@ -9,6 +9,8 @@ from __future__ import annotations
 
 import typing as t
 
+from .._cluster.run.condition import State
+
 Report = t.Mapping[str, t.Any]  # result of C(report.build_report)
 
 
@@ -22,7 +24,7 @@ class Sentence(t.TypedDict):
 class Concern(Sentence):
     """Something that needs attention."""
 
-    state: t.Literal["bad", "warning", "hint"]  # hint: good to know, but not a problem
+    state: State
     about: str  # the pod or node; empty for the whole cluster
     remedy: str  # playbook that solves it, with its options: "replace_node -e kaiwudb_node=orders-2"; may be empty
 

@@ -7,9 +7,9 @@ from __future__ import annotations
 import typing as t
 from collections import defaultdict
 
-from .._cluster.run.condition import judge_cluster_health
+from .._cluster.run.condition import State, judge_cluster_health
 from .._cluster.run.status_lines import format_operation_change
-from .._cluster.state.journal import Operation
+from .._cluster.state.journal import Operation, Outcome
 from .._cluster.state.kube_nodes import zones_by_kube_node
 from .._cluster.state.pods import find_condition, restart_count_of
 from .._cluster.state.scheduling import is_kube_node_ready
@@ -18,7 +18,7 @@ from .._common.times import to_unix_time
 from .._common.types import Object
 from .._kube.answers import get_last_event_time
 from . import attention
-from .attention import BAD, GOOD, STOPPED, UNKNOWN, WARNING, build_sentence
+from .attention import build_sentence
 from .language import Translator
 
 if t.TYPE_CHECKING:
@@ -83,7 +83,7 @@ def build_report(
 
 def build_verdict(cluster_info: ClusterInfo | None) -> dict[str, t.Any]:
     """Return the report's fields C(state), C(verdict) and C(headline), which say how healthy the cluster is."""
-    state, verdict = UNKNOWN, [build_sentence("unread")]
+    state, verdict = State.UNKNOWN, [build_sentence("unread")]
     if cluster_info is not None:
         condition = judge_cluster_health(cluster_info)
         state, verdict = condition.state, _build_condition_sentences(condition, cluster_info)
@@ -141,19 +141,19 @@ def _build_node_entry(node: Data, cluster_info: ClusterInfo, objects: ObjectsByK
 def _judge_node_state(node: Data, *, is_stopped: bool) -> tuple[str, Sentence | None]:
     """Return the node's state, and a sentence that says what is wrong with it; the sentence is None if nothing is."""
     if is_stopped:
-        return STOPPED, None
+        return State.STOPPED, None
     if node.get("decommissioning"):
-        return WARNING, build_sentence("leaving")
+        return State.WARNING, build_sentence("leaving")
     if node.get("waits_for"):
-        return BAD, build_sentence("waits", why=node["waits_for"])
+        return State.BAD, build_sentence("waits", why=node["waits_for"])
     if not node["pod"]:
-        return WARNING, build_sentence("podless")
+        return State.WARNING, build_sentence("podless")
     if not node["ready"]:
         trouble = node.get("trouble")
-        return BAD, build_sentence("not_ready_why", why=trouble) if trouble else build_sentence("not_ready")
+        return State.BAD, build_sentence("not_ready_why", why=trouble) if trouble else build_sentence("not_ready")
     if node.get("live") is False:
-        return BAD, build_sentence("not_live")
-    return (WARNING, build_sentence("draining")) if node.get("draining") else (GOOD, None)
+        return State.BAD, build_sentence("not_live")
+    return (State.WARNING, build_sentence("draining")) if node.get("draining") else (State.GOOD, None)
 
 
 def _build_zones(nodes: t.Sequence[Data], cluster_info: ClusterInfo, objects: ObjectsByKind) -> list[dict[str, t.Any]]:
@@ -196,7 +196,7 @@ def _summarize_warning_events(events: t.Sequence[Object], history: t.Iterable[Da
     Warnings during an operation that succeeded are left out, because restarts of pods cause them.
     """
     newest: dict[tuple[str, str], dict[str, t.Any]] = {}
-    succeeded = [item for item in history if item.get("outcome") == "done"]
+    succeeded = [item for item in history if item.get("outcome") == Outcome.DONE]
     spans = [(to_unix_time(item["since"]), to_unix_time(item["until"])) for item in succeeded]
     for event in sorted(events, key=get_last_event_time):
         at = to_unix_time(get_last_event_time(event))

@@ -13,7 +13,7 @@ from .._cluster.spec.options import BY_NAME, Options
 from .._cluster.state.journal import Journal
 from .._cluster.state.observed import Observed
 from .._cluster.state.pods import is_pod_ready
-from .._common.errors import Refusal
+from .._common.errors import Reason, Refusal
 from .._kube.client import Client
 from .._kube.errors import fallback_if_forbidden
 
@@ -28,10 +28,10 @@ def refuse_existing_cluster(observed: Observed) -> None:
     remove = "run playbook remove with kaiwudb_volumes=archive, and then rebuild"
     if not observed.has_no_cluster:
         remedy = f"Playbook restore adds data to it. If it is beyond repair, {remove}."
-        raise Refusal(f"cluster {where} still exists", "exists", remedy, resumable=False)
+        raise Refusal(f"cluster {where} still exists", Reason.EXISTS, remedy, resumable=False)
     if observed.cluster_id:
         remedy = f"Playbook deploy starts it with their data, which is newer than any backup. If that fails, {remove}."
-        raise Refusal(f"the volumes of {where} still exist", "exists", remedy, resumable=False)
+        raise Refusal(f"the volumes of {where} still exist", Reason.EXISTS, remedy, resumable=False)
 
 
 def refuse_answering_old_cluster(client: Client, backup: Backup, requested: Options) -> None:
@@ -39,11 +39,11 @@ def refuse_answering_old_cluster(client: Client, backup: Backup, requested: Opti
     old = Names(backup.cluster["name"], backup.cluster["namespace"])
     if fallback_if_forbidden(lambda: _is_running(client, old, backup.cluster["id"]), False):
         problem = f"the backup's cluster {old.name} still runs in namespace {old.namespace}"
-        raise Refusal(problem, "exists", _STOP_IT, resumable=False)
+        raise Refusal(problem, Reason.EXISTS, _STOP_IT, resumable=False)
     port = requested.get("outside_port") or requested.get("sql_port") or BY_NAME["sql_port"].default
     for host in requested.get("outside_hosts") or ():
         if _does_database_answer(host, port):
-            raise Refusal(f"a database still answers at {host}, port {port}", "exists", _STOP_IT, resumable=False)
+            raise Refusal(f"a database still answers at {host}, port {port}", Reason.EXISTS, _STOP_IT, resumable=False)
 
 
 def _is_running(client: Client, names: Names, cluster_id: str) -> bool:

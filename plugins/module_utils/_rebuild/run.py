@@ -28,7 +28,7 @@ from .._cluster.spec.names import Names
 from .._cluster.state.journal import Journal
 from .._cluster.state.rebuild import Phase, Rebuild
 from .._common.call import ModuleCall
-from .._common.errors import Refusal, TaskError
+from .._common.errors import Reason, Refusal, TaskError
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
 from .._kube.client import Client
@@ -87,7 +87,7 @@ class RebuildRun:
         try:
             current = read_rebuild(self.client, self.names) or self.state
             if (current.backup, current.phase) != (self.state.backup, self.state.phase):
-                raise Refusal("another run has continued this rebuild meanwhile", "locked")
+                raise Refusal("another run has continued this rebuild meanwhile", Reason.LOCKED)
             yield wrap_show_with_lock_check(lock, self.names.name, self.call.show)
         finally:
             lock.release()
@@ -159,5 +159,5 @@ class RebuildRun:
                 "All other rows are back, and streams and backups wait. Run again to retry, or accept the gaps with "
                 f"{user_option_name('accept_differences')}=true."
             )
-            raise TaskError(f"{gaps} did not come back whole: {causes}", "differs", remedy)
+            raise TaskError(f"{gaps} did not come back whole: {causes}", Reason.DIFFERS, remedy)
         self.left_out[gaps] = causes

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from .._common.errors import Reason
 from .._common.wording import user_option_name
 from .._engine import parse
 from .._engine.engine import Engine
@@ -55,7 +56,7 @@ class CommandLineSession:
             )
             return _parse_outcome(statement, output)
         except parse.OutputError as error:
-            raise SqlError("output", str(error), statement=statement.number, line=statement.line) from error
+            raise SqlError(Reason.OUTPUT, str(error), statement=statement.number, line=statement.line) from error
         except EngineError as error:
             reason = classify_sql_error(error.sqlstate, error.text)
             raise SqlError(
@@ -73,7 +74,7 @@ class CommandLineSession:
 
 def _build_unsupported_error(action: str, statement: int | None = None) -> SqlError:
     return SqlError(
-        "unsupported", f"{user_option_name('transport')}: exec cannot {action}; use wire", statement=statement
+        Reason.UNSUPPORTED, f"{user_option_name('transport')}: exec cannot {action}; use wire", statement=statement
     )
 
 

@@ -14,6 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
+from .._common.errors import Reason
 from .._engine.errors import EngineError, NoSession
 from .._engine.parse import Row
 from .._engine.timeouts import AdaptiveTimeout
@@ -60,9 +61,9 @@ class QueryRunner:
             outcome = session.run_internal_sql(statement, arguments)
         except SqlError as error:
             reason = _RETRIED_REASONS.get(error.reason, "sql")
-            if reason == "timeout":
+            if reason == Reason.TIMEOUT:
                 self._timeout.double_after_timeout()
-            if reason != "sql":
+            if reason != Reason.SQL:
                 self.close()
                 if may_retry:
                     return self(statement, arguments, may_retry=False)

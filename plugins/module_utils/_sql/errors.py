@@ -6,38 +6,38 @@ from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 
 # Reason codes by SQLSTATE or by its first two characters, the class. A whole SQLSTATE wins over its class.
 _REASONS = {
-    "25006": "read_only",
-    "25001": "not_in_transaction",
-    "25P02": "transaction_aborted",
-    "40001": "serialization",
-    "40003": "outcome_unknown",  # the node was lost, maybe after the commit
-    "42501": "forbidden",
-    "42601": "syntax",
-    "42P01": "not_found",
-    "42P07": "exists",
-    "42710": "exists",
-    "42P04": "exists",
-    "42704": "not_found",
-    "42703": "not_found",
-    "42883": "not_found",
-    "3D000": "not_found",
-    "3F000": "not_found",
-    "57014": "statement_timeout",
-    "57P01": "draining",
-    "57P02": "draining",
-    "57P03": "draining",
-    "08": "connection",
-    "22": "value",
-    "23": "constraint",
-    "28": "login",
-    "53": "resources",
-    "0A": "unsupported",
+    "25006": Reason.READ_ONLY,
+    "25001": Reason.NOT_IN_TRANSACTION,
+    "25P02": Reason.TRANSACTION_ABORTED,
+    "40001": Reason.SERIALIZATION,
+    "40003": Reason.OUTCOME_UNKNOWN,  # the node was lost, maybe after the commit
+    "42501": Reason.FORBIDDEN,
+    "42601": Reason.SYNTAX,
+    "42P01": Reason.NOT_FOUND,
+    "42P07": Reason.EXISTS,
+    "42710": Reason.EXISTS,
+    "42P04": Reason.EXISTS,
+    "42704": Reason.NOT_FOUND,
+    "42703": Reason.NOT_FOUND,
+    "42883": Reason.NOT_FOUND,
+    "3D000": Reason.NOT_FOUND,
+    "3F000": Reason.NOT_FOUND,
+    "57014": Reason.STATEMENT_TIMEOUT,
+    "57P01": Reason.DRAINING,
+    "57P02": Reason.DRAINING,
+    "57P03": Reason.DRAINING,
+    "08": Reason.CONNECTION,
+    "22": Reason.VALUE,
+    "23": Reason.CONSTRAINT,
+    "28": Reason.LOGIN,
+    "53": Reason.RESOURCES,
+    "0A": Reason.UNSUPPORTED,
 }
-POD_UNAVAILABLE = ("connection", "draining")  # reasons with which another pod may succeed
+POD_UNAVAILABLE = (Reason.CONNECTION, Reason.DRAINING)  # reasons with which another pod may succeed
 
 
 def classify_sql_error(sqlstate: str | None, message: str = "") -> str:
@@ -46,10 +46,10 @@ def classify_sql_error(sqlstate: str | None, message: str = "") -> str:
     if reason := _REASONS.get(state) or _REASONS.get(state[:2]):
         return reason
     if "cannot be used inside a transaction" in message:  # the engine sends no SQLSTATE with it
-        return "not_in_transaction"
+        return Reason.NOT_IN_TRANSACTION
     if "server is shutting down" in message or "server is not accepting clients" in message:
-        return "draining"
-    return "sql"
+        return Reason.DRAINING
+    return Reason.SQL
 
 
 @dataclass(eq=False)
@@ -68,7 +68,7 @@ class SqlError(Exception):
     may_have_run: bool = False  # the answer was lost, so the statement may have taken effect
 
     def __post_init__(self) -> None:
-        self.may_have_run = self.may_have_run or self.reason == "outcome_unknown"
+        self.may_have_run = self.may_have_run or self.reason == Reason.OUTCOME_UNKNOWN
 
     def __str__(self) -> str:
         line = f" (line {self.line})" if self.line and self.line > 1 else ""

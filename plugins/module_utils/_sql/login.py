@@ -11,6 +11,7 @@ from dataclasses import replace
 from tempfile import TemporaryDirectory
 from typing import Any, Protocol
 
+from .._common.errors import Reason
 from .._kube.client import Client
 from .._kube.secrets import decode_secret
 from .errors import POD_UNAVAILABLE, SqlError
@@ -78,7 +79,7 @@ def _add_cluster_certificates(
     files = decode_secret(client.get("Secret", names.certificates, names.namespace))
     if not files and login.user == "root" and not login.password:
         why = f"root of a secure cluster logs in with a certificate, but Secret {names.certificates} does not exist"
-        raise SqlError("login", f"{why}; set the option tls, or user and password")
+        raise SqlError(Reason.LOGIN, f"{why}; set the option tls, or user and password")
     return add_certificate_files_to_login(login, files)
 
 
@@ -90,7 +91,7 @@ def open_admin_session(
 
     The default login is root's. Raise SqlError or KubeError if no session is possible.
     """
-    last_error = SqlError("no_pod", "no database pod is running")
+    last_error = SqlError(Reason.NO_POD, "no database pod is running")
     login = login or Login(database="system")
     for target in pods[:PODS_TO_TRY]:
         opening = open_logged_in_session(client, names, target, login, statement_timeout=_ADMIN_TIMEOUT)

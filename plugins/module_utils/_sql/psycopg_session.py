@@ -14,6 +14,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from typing import Any
 
+from .._common.errors import Reason
 from .._common.wording import user_option_name
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
@@ -42,7 +43,7 @@ def import_psycopg() -> Any:
         # psycopg without its C library raises ImportError too, with a long explanation.
         cause = str(error).strip().splitlines()[0]
         problem = f"{user_option_name('transport')}: wire needs psycopg 3 in {sys.executable} ({cause})"
-        raise SqlError("library_missing", f"{problem}; {INSTALL_HINT}") from error
+        raise SqlError(Reason.LIBRARY_MISSING, f"{problem}; {INSTALL_HINT}") from error
     return psycopg
 
 
@@ -176,7 +177,7 @@ class WireSession:
             files = {"sslrootcert": login.tls_ca, "sslcert": login.tls_cert, "sslkey": login.tls_key}
             options |= {key: value for key, value in files.items() if value}
         if any("\0" in str(value) for value in options.values()):  # libpq would cut the options off there
-            raise SqlError("login", "user, database or password contains a NUL character; remove it", pod=self.pod)
+            raise SqlError(Reason.LOGIN, "user, database or password contains a NUL character; remove it", pod=self.pod)
         _unset_libpq_environment_variables()
         try:
             return _build_connection_class_without_cancel(self._psycopg).connect(**options)
@@ -188,8 +189,8 @@ class WireSession:
         if match := re.search(r"(?:FATAL|ERROR): +(.*)", text):
             message = match[1]
             reason = classify_sql_error(None, message)
-            if reason == "sql":
-                reason = "not_found" if "does not exist" in message and "role" not in message else "login"
+            if reason == Reason.SQL:
+                reason = Reason.NOT_FOUND if "does not exist" in message and "role" not in message else Reason.LOGIN
             return SqlError(reason, f"{self.pod} refuses the login: {message}", pod=self.pod)
         relay_error = self._relay.error.message if self._relay.error else ""
         if "connection refused" in relay_error:
@@ -197,7 +198,7 @@ class WireSession:
         else:
             cause = relay_error or re.sub(r"^.*? failed: (?=\S)", "", re.sub(r"^connection failed: ", "", text))
             message = f"no SQL connection to {self.pod}: {cause}"
-        return SqlError("connection", message, pod=self.pod)
+        return SqlError(Reason.CONNECTION, message, pod=self.pod)
 
     def _read_current_result(self, statement: Statement, cursor: Any) -> Outcome:
         tag = cursor.statusmessage
@@ -217,11 +218,11 @@ class WireSession:
         facts: dict[str, Any] = {"statement": statement.number or None, "line": statement.line, "pod": self.pod}
         if self._timed_out:
             message = "no answer in time, so the connection was closed"
-            return SqlError("timeout", message, may_have_run=not statement.is_read_only, **facts)
+            return SqlError(Reason.TIMEOUT, message, may_have_run=not statement.is_read_only, **facts)
         if sqlstate is None and self._connection.broken:
             cause = f" ({self._relay.error.message})" if self._relay.error else ""
             message = mask_text(f"the connection to {self.pod} was lost{cause}")
-            return SqlError("connection", message, may_have_run=not statement.is_read_only, **facts)
+            return SqlError(Reason.CONNECTION, message, may_have_run=not statement.is_read_only, **facts)
         return SqlError(
             classify_sql_error(sqlstate, text),
             mask_sql_error_message((diag and diag.message_primary) or text, statement.text),

@@ -9,6 +9,7 @@ from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
 from functools import partial
 
+from .._common.errors import Reason
 from .._common.wording import user_option_name
 from .._kube.errors import KubeError
 from .errors import POD_UNAVAILABLE, SqlError
@@ -56,7 +57,7 @@ def run_statements(
 
     Another pod is tried only as long as no statement can have run. Raise SqlError, or KubeError if the API server refuses access or cannot be reached.
     """
-    last_error: Exception = SqlError("no_pod", "no database pod is running")
+    last_error: Exception = SqlError(Reason.NO_POD, "no database pod is running")
     for target in targets[:PODS_TO_TRY]:
         report = StatementReport(pod=target.pod)
         try:
@@ -96,8 +97,10 @@ def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:
     try:
         return bool(session.run_read_only(unless, None).rows)
     except SqlError as error:
-        if error.reason == "read_only":
-            raise SqlError("unless", f"unless must only read data: {error.message}", sqlstate=error.sqlstate) from error
+        if error.reason == Reason.READ_ONLY:
+            raise SqlError(
+                Reason.UNLESS, f"unless must only read data: {error.message}", sqlstate=error.sqlstate
+            ) from error
         error.message = f"{user_option_name('unless')}: {error.message}"
         error.statement = None
         raise
@@ -137,7 +140,7 @@ def _retry_after_serialization_failures(action: Callable[[], None]) -> None:
         try:
             return action()
         except SqlError as error:
-            if error.reason != "serialization":
+            if error.reason != Reason.SERIALIZATION:
                 raise
     return action()
 
@@ -158,9 +161,9 @@ def _try_statement_for_check_mode(
     try:
         outcome = session.run_read_only(statement, arguments)
     except SqlError as error:
-        if error.reason == "read_only":
+        if error.reason == Reason.READ_ONLY:
             report.changed = True
-        elif error.reason == "not_in_transaction" or (report.changed and error.reason == "not_found"):
+        elif error.reason == Reason.NOT_IN_TRANSACTION or (report.changed and error.reason == Reason.NOT_FOUND):
             # An earlier statement may create the missing object: CREATE TABLE t, then INSERT INTO t.
             report.changed = True
             report.unjudged.append(statement.number)

@@ -7,6 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._common import text_files
+from .._common.errors import Reason
 from .._common.wording import user_option_name
 from .errors import SqlError
 from .statements import SplitError, Statement, refuse_client_commands_and_lookalikes, split_statements
@@ -25,16 +26,16 @@ def read_statements(query: Any, src: str | None) -> list[Statement]:
     all_statements: list[Statement] = []
     for text in texts:
         if not isinstance(text, str):
-            raise SqlError("input", f"{source}: must be a text or a list of texts, not {type(text).__name__}")
+            raise SqlError(Reason.INPUT, f"{source}: must be a text or a list of texts, not {type(text).__name__}")
         try:
             statements = split_statements(text, len(all_statements) + 1)
             for statement in statements:
                 refuse_client_commands_and_lookalikes(statement)
         except SplitError as error:
-            raise SqlError("input", f"{source}: {error}") from error
+            raise SqlError(Reason.INPUT, f"{source}: {error}") from error
         all_statements += statements
     if not all_statements:
-        raise SqlError("input", f"{source}: has no statement")
+        raise SqlError(Reason.INPUT, f"{source}: has no statement")
     return all_statements
 
 
@@ -43,4 +44,4 @@ def _read_sql_file(path: str) -> str:
         return text_files.read_text_file(path, MAX_FILE_BYTES)
     except (OSError, ValueError) as error:
         problem = f"cannot be read: {error.strerror or error}" if isinstance(error, OSError) else error
-        raise SqlError("input", f"{user_option_name('src')}: {path} {problem}") from error
+        raise SqlError(Reason.INPUT, f"{user_option_name('src')}: {path} {problem}") from error

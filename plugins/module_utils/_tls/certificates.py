@@ -17,7 +17,7 @@ from hashlib import sha256
 from ipaddress import ip_address
 from typing import TYPE_CHECKING, TypeVar
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.times import UTC_FORMAT
 
 _IMPORT_ERROR: BaseException | None = None
@@ -117,7 +117,7 @@ def require_cryptography() -> None:
     else:
         return
     cause = f"A secure cluster needs the library cryptography, but {sys.executable} {problem}"
-    raise TaskError(f"{cause}; run {INSTALL_HINT}", "library_missing")
+    raise TaskError(f"{cause}; run {INSTALL_HINT}", Reason.LIBRARY_MISSING)
 
 
 # ---- creating

@@ -10,6 +10,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..._common.errors import Reason
 from ..._kube.errors import fallback_if_forbidden
 from .stuck_pods import read_events
 
@@ -25,7 +26,7 @@ _MAX_PODS_ASKED = 10
 
 def judge_unschedulable_pod(ctx: Context, verdict: Verdict) -> Verdict:
     """Return the verdict as a mere delay if a machine is on its way; else with enough patience for an autoscaler."""
-    if verdict.never != "unschedulable" or ctx.spec.storage != "dynamic":
+    if verdict.never != Reason.UNSCHEDULABLE or ctx.spec.storage != "dynamic":
         return verdict
     if "PersistentVolumeClaim" in verdict.why:  # no machine helps a claim without a volume
         return verdict

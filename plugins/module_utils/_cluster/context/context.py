@@ -8,7 +8,7 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
 from ..._engine import start_command
 from ..._engine.engine import Engine, build_pod_command_runner
@@ -179,7 +179,7 @@ class Context:
     def raise_if_lock_lost(self) -> None:
         if other_user := self.find_lock_taker():
             cause = f"{other_user} has taken over the lock of {self.spec.name}, so this run stops."
-            raise TaskError(cause, "lock_lost", resumable=True)
+            raise TaskError(cause, Reason.LOCK_LOST, resumable=True)
 
     def wait_for_pod_change(self, seconds: float = POLL_SECONDS) -> None:
         """Wait until one of the cluster's pods changes, but no longer than C(seconds).

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..state.revisions import is_processed_by_controller
 from ..state.verdict import DONE, Verdict
@@ -55,7 +55,7 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
     try:
         wait_until_done(ctx, refresh_state_and_judge_gates, step.id, poll_seconds=3.0)
     except TaskError as error:
-        if error.reason != "timeout" or _is_statefulset_controller_behind(ctx):
+        if error.reason != Reason.TIMEOUT or _is_statefulset_controller_behind(ctx):
             raise
         ctx.refresh_observed_state()  # also reads the Kubernetes nodes, which may be the cause
         refuse_failed_gates(ctx, evaluate_gates(), step)

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.errors import Reason
 from ..._common.times import format_utc
 from ..._kube.errors import KubeError
 from ..spec.names import REMINDER
@@ -25,7 +26,10 @@ def recreate_pod_that_failed_before_run(ctx: Context, verdict: Verdict) -> bool:
     This happens once for each pod, and only if the pod is older than the run: the user has probably corrected the cause
     since, but the kubelet retries only after up to five minutes.
     """
-    if verdict.never not in ("container_crash", "image_pull") or verdict.pod not in ctx.observed.expected_pods():
+    if (
+        verdict.never not in (Reason.CONTAINER_CRASH, Reason.IMAGE_PULL)
+        or verdict.pod not in ctx.observed.expected_pods()
+    ):
         return False
     pod = ctx.client.get("Pod", verdict.pod, ctx.spec.namespace)
     if pod is None or pod["metadata"].get("creationTimestamp", "later") >= format_utc(ctx.handover.began):
@@ -45,7 +49,7 @@ def recreate_pod_overlooked_by_scheduler(ctx: Context, verdict: Verdict) -> bool
     The scheduler may miss that a claim was bound, and then retries only after five minutes (seen on Kubernetes 1.34).
     The pod has never run on a Kubernetes node, so nothing is lost.
     """
-    if verdict.never != "unschedulable" or "PersistentVolumeClaim" not in verdict.why:
+    if verdict.never != Reason.UNSCHEDULABLE or "PersistentVolumeClaim" not in verdict.why:
         return False
     pod = ctx.client.get("Pod", verdict.pod, ctx.spec.namespace)
     if pod is None or pod["spec"].get("nodeName"):

@@ -9,7 +9,7 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._common.times import format_rounded_duration
 from ..._common.wording import user_option_name
 from ..._engine.errors import NO_SPACE, STORE_IN_USE, UNREACHABLE, find_crash_cause
@@ -120,7 +120,7 @@ def _build_timeout_error(ctx: Context, verdict: Verdict, step_id: str, seconds: 
     hints = _explain_why_no_pod_serves(ctx) + _explain_unreachable_peers(ctx, verdict.pod)
     return TaskError(
         f"{cause}, unchanged for {format_rounded_duration(seconds)}{kube_node_problem}",
-        "timeout",
+        Reason.TIMEOUT,
         f"The run has stopped. Run it again to continue.{hints}",
         step=step_id,
         node=verdict.pod,
@@ -175,7 +175,7 @@ def _add_mount_error_to_verdict(ctx: Context, verdict: Verdict) -> Verdict:
     if not missing:
         return verdict
     cause = f"pod {verdict.pod} cannot mount its volume: {missing[-1]}"
-    return replace(verdict, why=cause, never="volume_mount", patience=2.0)
+    return replace(verdict, why=cause, never=Reason.VOLUME_MOUNT, patience=2.0)
 
 
 def _raise_if_failure_is_permanent(ctx: Context, verdict: Verdict, step_id: str) -> None:
@@ -187,14 +187,14 @@ def _raise_if_failure_is_permanent(ctx: Context, verdict: Verdict, step_id: str)
         ctx.handover.timers.hopeless.clear()
         return
     lasted = ctx.handover.timers.hopeless.count_seconds_true(f"{step_id}/{verdict.never}/{verdict.pod}")
-    may_bind_late = verdict.never == "unschedulable" and ctx.spec.storage == "local" and "unbound" in verdict.why
+    may_bind_late = verdict.never == Reason.UNSCHEDULABLE and ctx.spec.storage == "local" and "unbound" in verdict.why
     if lasted < max(verdict.patience, BINDING_PATIENCE if may_bind_late else 0.0):
         return
     if stuck_pods.recreate_pod_that_failed_before_run(ctx, verdict):
         ctx.handover.timers.hopeless.clear()
         return
     evidence = _read_events_and_log(ctx, verdict)
-    if verdict.never == "container_crash" and any(STORE_IN_USE in line for line in evidence["log"]):
+    if verdict.never == Reason.CONTAINER_CRASH and any(STORE_IN_USE in line for line in evidence["log"]):
         return
     raise _build_permanent_failure_error(ctx, verdict, step_id, lasted, evidence)
 
@@ -203,7 +203,7 @@ def _build_permanent_failure_error(
     ctx: Context, verdict: Verdict, step_id: str, lasted: float, evidence: dict[str, list[str]]
 ) -> TaskError:
     """Return the error for a permanent failure of a pod, with a remedy. C(lasted) is its duration in seconds."""
-    is_unschedulable = verdict.never == "unschedulable"
+    is_unschedulable = verdict.never == Reason.UNSCHEDULABLE
     node_problem = describe_kube_node_problem(ctx.refresh_objects(), verdict.pod) if is_unschedulable else ""
     crash_cause = find_crash_cause("\n".join(evidence["log"]))[0]
     if NO_SPACE in crash_cause and verdict.pod in ctx.observed.expected_pods():
@@ -213,9 +213,9 @@ def _build_permanent_failure_error(
             f"With this storage class only root can write into the volumes: set {user_option_name('run_as')} to "
             "image and run again."
         )
-    elif verdict.never == "container_crash" and is_upgrade_stuck(ctx.refresh_database_nodes()):
+    elif verdict.never == Reason.CONTAINER_CRASH and is_upgrade_stuck(ctx.refresh_database_nodes()):
         remedy = f"{explain_stuck_upgrade(ctx.observed)}."
-    elif verdict.never == "volume_mount":
+    elif verdict.never == Reason.VOLUME_MOUNT:
         remedy = missing_directories.describe_missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
     elif is_unschedulable and "Insufficient" in verdict.why:
         remedy = _advise_less_cpu_or_memory(ctx) or _describe_remedy_for_reason(verdict.never)
@@ -227,7 +227,7 @@ def _build_permanent_failure_error(
     remedy += f" Last log: {crash_cause}" if evidence["log"] else ""
     what_is_stuck = "; its Kubernetes node ".join(filter(None, (verdict.why, node_problem)))
     facts: dict[str, t.Any] = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
-    if verdict.never == "store_retired":  # as where the plan refuses such a store
+    if verdict.never == Reason.STORE_RETIRED:  # as where the plan refuses such a store
         facts["resumable"] = False
     return TaskError(f"{what_is_stuck} (for {lasted:.0f} s)", verdict.never, remedy, **facts)
 
@@ -275,7 +275,7 @@ def _read_events_and_log(ctx: Context, verdict: Verdict) -> dict[str, list[str]]
     # The reason why a pod cannot be created is in the events of its StatefulSet.
     is_missing = stuck_pods.is_pod_missing(ctx, verdict.pod)
     try:
-        if verdict.never != "volume_not_empty":
+        if verdict.never != Reason.VOLUME_NOT_EMPTY:
             pod_events = ctx.client.events(ctx.spec.namespace, ctx.names.name if is_missing else verdict.pod)
             events = [f"{event.get('reason')}: {event.get('message')}" for event in pod_events]
         if not is_missing:

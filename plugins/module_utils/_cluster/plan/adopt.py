@@ -12,7 +12,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..._engine import start_command
 from ..._engine.errors import EngineError
@@ -176,7 +176,7 @@ def refuse_unadoptable_cluster(found_cluster: ForeignCluster, adoption: Adoption
         raise Refusal(
             f"{names.name} is secure, but no Secret that its pods mount "
             f"({', '.join(found_cluster.secrets) or 'none'}) has all of {', '.join(certificates.FILES)}",
-            "certificates_missing",
+            Reason.CERTIFICATES_MISSING,
             f"Create a Secret with the present certificates in namespace {names.namespace}, and set "
             f"{user_option_name('certificates_secret')} to its name.",
             resumable=False,
@@ -199,7 +199,7 @@ def _refuse_adoption_obstacles(cluster_name: str, obstacles: list[str]) -> None:
     if obstacles:
         numbered_obstacles = " ".join(f"({number}) {text.rstrip('.')}." for number, text in enumerate(obstacles, 1))
         explanation = f"{cluster_name} cannot be taken over in its present state: {numbered_obstacles}"
-        raise Refusal(explanation, "not_adoptable", obstacles=obstacles, resumable=False)
+        raise Refusal(explanation, Reason.NOT_ADOPTABLE, obstacles=obstacles, resumable=False)
 
 
 def _describe_pods_that_prevent_adoption(observed: Observed) -> t.Iterator[str]:

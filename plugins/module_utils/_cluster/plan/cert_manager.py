@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._tls import checks
 from ..spec import cert_manager, diff
@@ -33,7 +33,7 @@ def refuse_missing_cert_manager(spec: Spec, observed: Observed) -> None:
         raise Refusal(
             f"{user_option_name('security')}=cert_manager needs cert-manager, which this Kubernetes cluster does "
             "not have (the kinds Issuer and Certificate are missing)",
-            "cert_manager_missing",
+            Reason.CERT_MANAGER_MISSING,
             f"Install cert-manager, or set {user_option_name('security')} to generated, so that the collection "
             "issues the certificates itself.",
             resumable=False,

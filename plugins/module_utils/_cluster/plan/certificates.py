@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import InputError, Refusal
+from ..._common.errors import InputError, Reason, Refusal
 from ..._common.times import UTC_FORMAT, parse_time
 from ..._common.wording import user_option_name
 from ..._sql.objects import password_hashes
@@ -128,21 +128,23 @@ def _refuse_missing_or_damaged_secret(spec: Spec, observed: Observed) -> None:
             f"{user_option_name('certificates_secret')}: must be given with {user_option_name('security')}=provided"
         )
         remedy = f"Set it to the name of a Secret in namespace {spec.namespace} that has {file_names}."
-        raise Refusal(explanation, "invalid_option", remedy, option="certificates_secret", resumable=False)
+        raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="certificates_secret", resumable=False)
     if not (observed.provided or observed.unreadable):
         explanation = f"Secret {secret} does not exist in namespace {spec.namespace}, or is empty"
-        raise Refusal(explanation, "certificates_missing", f"Create it with {file_names}.")
+        raise Refusal(explanation, Reason.CERTIFICATES_MISSING, f"Create it with {file_names}.")
     if damaged := certificates.extract_certificate_files(observed.unreadable):
         faults = "; ".join(f"{key} {explanation}" for key, explanation in damaged.items())
         explanation = f"{spec.name} cannot use the certificates in Secret {secret}: {faults}"
-        raise Refusal(explanation, "certificates_invalid", resumable=False)
+        raise Refusal(explanation, Reason.CERTIFICATES_INVALID, resumable=False)
 
 
 def _refuse_faulty_certificates(files: Files, spec: Spec, observed: Observed, source: str) -> None:
     faults = checks.find_certificate_faults(files, certificates.list_required_host_names(spec), observed.at)
     if faults:
         explanation = f"{spec.name} cannot use the certificates in {source}: {' '.join(fault.text for fault in faults)}"
-        raise Refusal(explanation, "certificates_invalid", faults=[vars(fault) for fault in faults], resumable=False)
+        raise Refusal(
+            explanation, Reason.CERTIFICATES_INVALID, faults=[vars(fault) for fault in faults], resumable=False
+        )
 
 
 def _plan_change_to_external_files(current_files: Files, desired_files: Files, now: datetime) -> list[Phase]:
@@ -189,7 +191,7 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
     if urgent_cause:
         raise Refusal(
             f"the certificates of {spec.name} must be replaced ({urgent_cause}), but the key of their CA is missing",
-            "ca_key_missing",
+            Reason.CA_KEY_MISSING,
             f"Give {user_option_name('ca_certificate')} and {user_option_name('ca_key')}. Or replace the CA: delete "
             f"its Secret, if there is one, and set {user_option_name('ca_since')} to today.",
         )
@@ -240,7 +242,7 @@ def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> l
     if parse_password_from_uri(texts.get("uri", "")) not in ("", password):
         if len(password.encode()) > (max_bytes := password_hashes.MAX_PASSWORD_BYTES):
             explanation = f"the password in Secret {name} is longer than the database's limit of {max_bytes} bytes"
-            raise Refusal(explanation, "invalid_option", "Write a shorter password.", resumable=False)
+            raise Refusal(explanation, Reason.INVALID_OPTION, "Write a shorter password.", resumable=False)
         changes[f"user/{APP_USER} password"] = ("(set)", "(another one)")
         title = f"user {APP_USER} gets the new password in Secret {name}, and the old one stops working"
         return [Step(f"account/{name}", title, "reconfigure")]

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import InputError, Refusal
+from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..._sql.objects.change import refuse_unconfirmed_deletion
 from ..state import volumes
@@ -312,7 +312,7 @@ def _postpone_steps_if_paused(
         if any(step.requested for step in steps):
             first_step, more = steps[0].id, f" and {len(steps) - 1} more steps" if steps[1:] else ""
             explanation = f"{spec.name} is paused ({observed.paused_by}), but this run would do {first_step}{more}"
-            raise Refusal(explanation, "paused", END_PAUSE_REMEDY, step=first_step, resumable=False)
+            raise Refusal(explanation, Reason.PAUSED, END_PAUSE_REMEDY, step=first_step, resumable=False)
         changes.clear()
         return [], steps
     if observed.paused_by and desired is False:
@@ -329,12 +329,12 @@ def _refuse_during_replacement_or_maintenance(observed: Observed) -> None:
         user, since = map(observed.journal.replacing[pod].get, ("who", "since"))
         explanation = f"{user} began to replace {pod} at {since}. This is incomplete, and not every pod serves"
         remedy = f"Complete it first (playbook replace_node, kaiwudb_node={pod})."
-        raise Refusal(explanation, "replace_interrupted", remedy, node=pod)
+        raise Refusal(explanation, Reason.REPLACE_INTERRUPTED, remedy, node=pod)
     if observed.journal.window:
         node, user, since = map(observed.journal.window.get, ("node", "who", "since"))
         raise Refusal(
             f"Kubernetes node {node} is in maintenance since {since} ({user}), and not every pod serves",
-            "maintenance",
+            Reason.MAINTENANCE,
             f"End the maintenance (playbook maintain_node, kaiwudb_kubernetes_node={node}, "
             "kaiwudb_maintenance_state=ready).",
         )

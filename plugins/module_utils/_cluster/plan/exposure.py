@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from ipaddress import ip_network
 
-from ..._common.errors import InputError, Refusal
+from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import user_option_name
 from .step import ObjectStep
 
@@ -46,7 +46,7 @@ def refuse_unconfirmed_opening(spec: Spec, observed: Observed, steps: t.Sequence
                 f"Set {user_option_name('security')} to generated first. To open it as it is, confirm with "
                 f"{user_option_name('confirm')}={spec.name}."
             )
-            raise Refusal(cause, "invalid_option", remedy, option="confirm", resumable=False)
+            raise Refusal(cause, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
 
 
 def _admits_more_addresses(before: t.Sequence[str] | None, after: t.Sequence[str] | None) -> bool:

@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import user_option_name
 from ..._kube import masking
 from ..spec.options import FORGETTABLE, default_options
@@ -80,11 +80,11 @@ def refuse_options_kept_from_earlier_runs(options: _KeptOptions) -> None:
     if options:
         explanation = _explain_kept_options(options)
         remedy = f"{user_option_name('strict')}=true only allows values of the inventory."
-        raise Refusal(explanation, "not_in_inventory", remedy, kept=[*options], resumable=False)
+        raise Refusal(explanation, Reason.NOT_IN_INVENTORY, remedy, kept=[*options], resumable=False)
 
 
 def add_kept_options_to_crash_error(error: TaskError, options: _KeptOptions) -> None:
     """If the error is about a crashing pod, add the options kept from earlier runs to it, as a possible cause."""
-    if options and error.reason == "container_crash":
+    if options and error.reason == Reason.CONTAINER_CRASH:
         error.add_remedy(_explain_kept_options(options))
         error.facts["kept"] = [*options]

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..spec import diff, manifests
 from ..spec.names import ordinal_in_name
@@ -95,7 +95,7 @@ def _plan_places_of_running_pods(
     """Return the step that records the zones of the ready pods. The others learn theirs while a run waits for them."""
     if kube_nodes is None and (observed.options_in_force or {}).get("locality") not in ("zone", "node"):
         cause = f"{user_option_name('locality')}={spec.locality} needs the right to list Kubernetes nodes"
-        raise Refusal(cause, "api_forbidden", "Grant it (examples/rbac/clusterrole.yml), or use none.", status=403)
+        raise Refusal(cause, Reason.API_FORBIDDEN, "Grant it (examples/rbac/clusterrole.yml), or use none.", status=403)
     name = observed.names.topology
     localities = localities_by_kube_node(kube_nodes)
     moved = {}

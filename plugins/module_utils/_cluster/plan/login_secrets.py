@@ -11,7 +11,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import InputError, Refusal
+from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._sql.objects.users import User
 from ..spec import cert_manager, diff, manifests
@@ -88,7 +88,7 @@ def _refuse_unusable_secret(spec: Spec, observed: Observed, found: LoginSecrets,
         raise InputError("users", f"{user.name}: the cluster needs Secret {name} itself. Choose another name")
     if address in found.foreign:
         cause = f"Secret {address} for user {user.name} exists, but does not belong to {spec.name}"
-        raise Refusal(cause, "foreign_object", "Choose another name, or delete that Secret.", resumable=False)
+        raise Refusal(cause, Reason.FOREIGN_OBJECT, "Choose another name, or delete that Secret.", resumable=False)
     if spec.is_secure and not user.password and not observed.is_silent:
         cause = f"user {user.name} exists, and its login Secret needs its password; give password or password_secret"
         raise InputError("users", cause)
@@ -101,10 +101,10 @@ def refuse_ca_switch_with_outdated_logins(observed: Observed, found: LoginSecret
         return
     if found.denied:
         cause = f"this account lacks rights for Secret {', '.join(found.denied)}, which must have the new CA by now"
-        raise Refusal(cause, "forbidden", GRANT_RIGHTS, resumable=False)
+        raise Refusal(cause, Reason.FORBIDDEN, GRANT_RIGHTS, resumable=False)
     if outdated := found.list_with_other_ca(observed.decoded_secret_data(observed.names.certificates)[CA]):
         remedy = "Run playbook deploy, give the new ca.crt to the programs, and then run this again."
-        raise Refusal(f"Secret {', '.join(outdated)} lacks the new CA", "ca_not_spread", remedy, resumable=False)
+        raise Refusal(f"Secret {', '.join(outdated)} lacks the new CA", Reason.CA_NOT_SPREAD, remedy, resumable=False)
 
 
 def warn_of_denied_login_secrets(found: LoginSecrets) -> list[str]:

@@ -11,7 +11,7 @@ from __future__ import annotations
 import typing as t
 from functools import partial
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.times import parse_duration
 from ..._common.wording import user_option_name
 from ..spec.names import CORDONED, annotations_of
@@ -81,7 +81,7 @@ def plan_kube_node_drain(
     """
     if kube_node is None:
         remedy = "Check its name (kubectl get nodes)."
-        raise Refusal(f"there is no Kubernetes node {node_name}", "unknown_node", remedy, resumable=False)
+        raise Refusal(f"there is no Kubernetes node {node_name}", Reason.UNKNOWN_NODE, remedy, resumable=False)
     pods, window = _pods_on_kube_node(observed, node_name), observed.journal.window
     _refuse_pods_that_cannot_be_evicted(spec, observed, node_name, pods)
     build_step, steps = partial(_build_maintenance_step, node_name), []
@@ -123,12 +123,12 @@ def _refuse_pods_that_cannot_be_evicted(spec: Spec, observed: Observed, node_nam
             "at the same time"
         )
         remedy = "Move one of them first (playbook decommission, then replace_node)."
-        raise Refusal(explanation, "several_pods", remedy, node=pods[0], resumable=False)
+        raise Refusal(explanation, Reason.SEVERAL_PODS, remedy, node=pods[0], resumable=False)
     for pod in pods:
         if tolerates_cordon(observed.pods[pod]):
             explanation = f"{pod} tolerates {CORDON_TAINT}, so it would return to {node_name} at once"
             remedy = f"Remove this toleration first (tolerations, or {user_option_name('pod_overrides')})."
-            raise Refusal(explanation, "tolerates_cordon", remedy, node=pod, resumable=False)
+            raise Refusal(explanation, Reason.TOLERATES_CORDON, remedy, node=pod, resumable=False)
 
 
 def plan_end_of_maintenance(spec: Spec, observed: Observed, node_name: str, kube_node: Object | None) -> Plan:
@@ -149,7 +149,7 @@ def plan_end_of_maintenance(spec: Spec, observed: Observed, node_name: str, kube
             if not observed.is_serving(pod):
                 explanation = f"somebody else cordoned {node_name}, and {pod} can only run there"
                 remedy = f"Uncordon it (kubectl uncordon {node_name}), then run again."
-                raise Refusal(explanation, "cordoned_by_others", remedy, node=pod)
+                raise Refusal(explanation, Reason.CORDONED_BY_OTHERS, remedy, node=pod)
     if not window or window.get("node") == node_name:  # pods on another node in maintenance do not come back now
         if not are_all_pods_serving(observed):
             steps.append(build_step("return", "until every pod is ready and live"))

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..spec.monitoring import MONITORS
 from .step import plan_deletions
@@ -23,7 +23,7 @@ def refuse_missing_prometheus_operator(spec: Spec, observed: Observed) -> None:
         raise Refusal(
             f"{user_option_name('monitoring')}=pod_monitor needs the Prometheus Operator, which this Kubernetes "
             "cluster does not have (the kinds PodMonitor and PrometheusRule are missing)",
-            "monitoring_missing",
+            Reason.MONITORING_MISSING,
             f"Install the operator (it is part of kube-prometheus-stack), or set {user_option_name('monitoring')} "
             "to annotations or none.",
             resumable=False,

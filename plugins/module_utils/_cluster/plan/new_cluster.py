@@ -12,7 +12,7 @@ import difflib
 import typing as t
 from decimal import Decimal
 
-from ..._common.errors import InputError, Refusal
+from ..._common.errors import InputError, Reason, Refusal
 from ..._common.quantities import parse_quantity
 from ..._common.wording import pluralize, user_option_name
 from ..._engine import start_command
@@ -340,7 +340,7 @@ def refuse_too_few_kube_nodes(spec: Spec, kube_nodes: _ListedObjects) -> None:
         )
     elif usable_nodes:
         remedy = f"Add {more_nodes}, or set {user_option_name('anti_affinity')} to preferred."
-    raise Refusal(explanation, "no_node", remedy)
+    raise Refusal(explanation, Reason.NO_NODE, remedy)
 
 
 def list_automatically_chosen_options(spec: Spec) -> tuple[dict[str, t.Any], ...]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.stored_format import parse_json_dict
 from ..._common.wording import user_option_name
 from ..spec import diff, manifests
@@ -131,7 +131,7 @@ def _plan_namespace_creation(spec: Spec, observed: Observed, changes: Changes) -
         return []
     if not spec.create_namespace:
         remedy = f"Create it, or set {user_option_name('create_namespace')} to true."
-        raise Refusal(f"namespace {spec.namespace} does not exist", "namespace_missing", remedy, resumable=False)
+        raise Refusal(f"namespace {spec.namespace} does not exist", Reason.NAMESPACE_MISSING, remedy, resumable=False)
     changes[f"Namespace/{spec.namespace}"] = (None, "created")
     return [Step(f"create/Namespace/{spec.namespace}", "it does not exist", "create", requested=True)]
 
@@ -277,7 +277,7 @@ def _plan_pod_relabeling(observed: Observed, pod_name: str, pod: Object, operati
             f"{observed.names.name}, according to its labels and volumes"
         )
         remedy = "Delete it, because the database needs this name for its own pod."
-        raise Refusal(explanation, "foreign_object", remedy, resumable=False)
+        raise Refusal(explanation, Reason.FOREIGN_OBJECT, remedy, resumable=False)
     desired = {**observed.names.labels, **observed.names.pod_selector}
     title, patch = "the labels of a pod that uses a volume of this cluster", {"metadata": {"labels": desired}}
     return ObjectStep(f"repair/Pod/{pod_name}", title, operation, pod=pod_name, patch=patch)

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
 from . import kept_options
@@ -160,7 +160,7 @@ def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
         f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "
         f"play, use the role cluster, with {step.operation} in {user_option_name('operations')}."
     )
-    return Refusal(explanation, "operation_not_allowed", remedy, step=step_id, resumable=False)
+    return Refusal(explanation, Reason.OPERATION_NOT_ALLOWED, remedy, step=step_id, resumable=False)
 
 
 def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, **facts: t.Any) -> Refusal:
@@ -171,4 +171,4 @@ def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, **fa
         condition, playbook = "the cluster must be initialised first", "deploy"
     explanation = f"{step_id} is needed, but {condition}, and this run is limited to the operations {operations}"
     remedy = f"Run playbook {playbook}, or add {prerequisite.operation} to {user_option_name('operations')}."
-    return Refusal(explanation, "operation_not_allowed", remedy, step=step_id, resumable=False, **facts)
+    return Refusal(explanation, Reason.OPERATION_NOT_ALLOWED, remedy, step=step_id, resumable=False, **facts)

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..state.volumes import is_being_wiped
 from . import backup_schedule, cert_manager, monitoring
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
@@ -49,7 +49,7 @@ def plan_removal(
     if volumes_only:
         observed = _reduce_to_unused_volumes(spec, observed)
     if observed.paused_by:
-        raise Refusal(f"{spec.name} is paused ({observed.paused_by})", "paused", END_PAUSE_REMEDY, resumable=False)
+        raise Refusal(f"{spec.name} is paused ({observed.paused_by})", Reason.PAUSED, END_PAUSE_REMEDY, resumable=False)
     are_claims_kept = bool(observed.claims) and removal_keeps_claims(spec)
     kept_passwords = {f"Secret/{observed.names.users}"} if removal_keeps_passwords(spec, observed) else set()
     is_kind_kept = {"PersistentVolume": spec.volumes == "retain", "PersistentVolumeClaim": are_claims_kept}
@@ -99,7 +99,7 @@ def _reduce_to_unused_volumes(spec: Spec, observed: Observed) -> Observed:
     used_claims = sorted(name for name, claim in observed.claims.items() if not is_being_wiped(claim))
     if used_claims or observed.statefulset is not None:
         explanation = f"the volumes of {spec.name} are in use: {', '.join(used_claims) or 'its StatefulSet exists'}"
-        raise Refusal(explanation, "volumes_in_use", "Remove the cluster first.", resumable=False)
+        raise Refusal(explanation, Reason.VOLUMES_IN_USE, "Remove the cluster first.", resumable=False)
     objects = {kind: items if kind == "PersistentVolume" else {} for kind, items in observed.objects.items()}
     return replace(observed, objects=objects, namespace={})
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import user_option_name
 from ..spec import volume_manifests
 from ..spec.names import ordinal_in_name
@@ -73,7 +73,7 @@ def plan_replacement(
             "Playbook deploy creates the volume again and keeps the data. If the disk is lost, too, confirm "
             f"this with {user_option_name('lost')}=true."
         )
-        raise Refusal(explanation, "volume_lost", remedy, node=pod, resumable=False)
+        raise Refusal(explanation, Reason.VOLUME_LOST, remedy, node=pod, resumable=False)
     lost_node = continued or _merge_earlier_replacement(
         build_replacement(observed, health, ordinal, loss), find_replacement_in_journal(observed, pod)
     )
@@ -215,7 +215,7 @@ def _choose_node_for_volume(
                 f"and {user_option_name('local_nodes')} names none except the lost ones"
             )
             remedy = f"Name a node in {user_option_name('kubernetes_node')}."
-            raise Refusal(explanation, "no_node", remedy, node=pod)
+            raise Refusal(explanation, Reason.NO_NODE, remedy, node=pod)
         if spec.local_nodes and not allowed_nodes:  # an empty list would mean all of them
             nodes = []
         elif kube_nodes is not None:

@@ -13,7 +13,7 @@ from ..._kube import masking
 from ..spec.names import ordinal_in_name
 from ..spec.options import OPTIONS
 from ..state import releases, revisions
-from ..state.journal import Operation
+from ..state.journal import Operation, Outcome
 from ..state.pods import is_being_deleted, is_pod_ready
 from . import restart_batches, single_replica
 from .step import PullImageStep, ReleaseVersionStep, RestartStep, SettingStep, Step
@@ -72,7 +72,7 @@ def _is_options_only_rollout_unfinished(spec: Spec, observed: Observed) -> bool:
     """
     journal = observed.journal
     last_operation = journal.operation or [Operation(), *journal.history][-1]
-    is_unfinished = last_operation.step.startswith("reconfigure/") or last_operation.outcome == "held"
+    is_unfinished = last_operation.step.startswith("reconfigure/") or last_operation.outcome == Outcome.HELD
     return last_operation.name == "reconfigure" and is_unfinished and last_operation.origin.get("image") == spec.image
 
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..spec.names import CLUSTER_ID, annotations_of, ordinal_in_name
 from ..state import volumes
@@ -38,7 +38,7 @@ def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -
         raise Refusal(
             f"StatefulSet {spec.name} does not exist, but pods up to {last_pod} run. With {spec.replicas} replicas, "
             "Kubernetes would delete the surplus pods before their data has moved",
-            "orphaned_pods",
+            Reason.ORPHANED_PODS,
             f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in.",
             resumable=False,
         )
@@ -52,7 +52,7 @@ def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -
         raise Refusal(
             f"{volume} still has the data of a node that was never decommissioned. With {spec.replicas} replicas this "
             "data would be missing",
-            "orphaned_volumes",
+            Reason.ORPHANED_VOLUMES,
             f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in. Or delete the volume, if nobody "
             "needs its data.",
             resumable=False,
@@ -75,7 +75,7 @@ def refuse_too_few_nodes_for_anti_affinity(
         option, details = user_option_name("anti_affinity"), f" ({'; '.join(reasons)})" if reasons else ""
         need = f"{spec.replicas} replicas need as many Kubernetes nodes with {option}=required"
         remedy = f"Add nodes, or set {option} to preferred."
-        raise Refusal(f"{need}, but only {usable} can be used{details}", "no_node", remedy)
+        raise Refusal(f"{need}, but only {usable} can be used{details}", Reason.NO_NODE, remedy)
 
 
 def plan_recommissioning(spec: Spec, observed: Observed) -> list[Step]:
@@ -149,7 +149,7 @@ def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps
         f"({', '.join(pods)}), after their data has moved to the others"
     )
     remedy = f"To confirm this, give {count}, the number of nodes that leave, or {spec.name!r}"
-    raise Refusal(explanation, "invalid_option", remedy, option="confirm", resumable=False)
+    raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
 
 
 def plan_scale_out(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:

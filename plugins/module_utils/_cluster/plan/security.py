@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from . import rollout, single_replica
 from .step import RestartStep, Step
@@ -78,7 +78,7 @@ def refuse_unsafe_security_switch(
         raise Refusal(
             f"the change to {user_option_name('security')}={spec.security} stops the whole cluster, so no other "
             f"change of pods is allowed in the same run, such as {', '.join(other_changes)}",
-            "security_alone",
+            Reason.SECURITY_ALONE,
             "Make one change after the other.",
             resumable=False,
         )
@@ -86,4 +86,4 @@ def refuse_unsafe_security_switch(
         summary = f"would stop all {observed.replicas} nodes of {spec.name} together, for about half a minute"
         explanation = f"{user_option_name('confirm')}: the change to {spec.security} {summary}"
         remedy = f"Applications then need other connection settings. To confirm this, give {spec.name!r}"
-        raise Refusal(explanation, "invalid_option", remedy, option="confirm", resumable=False)
+        raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..state.releases import is_upgrade_stuck
 from .step import RestartStep
@@ -42,7 +42,7 @@ def plan_restart_of_all_pods_at_once(
     if spec.pause_after and not is_upgrade_stuck(observed):
         problem = f"all nodes of {spec.name} restart together, so the run cannot pause after some of them"
         explanation = f"{user_option_name('pause_after')}: {problem}"
-        raise Refusal(explanation, "invalid_option", "Leave it out.", option="pause_after", resumable=False)
+        raise Refusal(explanation, Reason.INVALID_OPTION, "Leave it out.", option="pause_after", resumable=False)
     options, nodes_to_pull = (steps[0].options, steps[0].pre_pull) if steps else ((), ())
     summary = f"{observed.image} → {spec.image}" if operation == "upgrade" else ", ".join(options) or "new template"
     # After the template is written, only the journal knows that this is an upgrade.
@@ -79,7 +79,7 @@ def refuse_node_removal_or_unconfirmed_outage(spec: Spec, observed: Observed, st
         "Inserts fail during that time, and may be stored in part: let applications repeat them. To confirm this, "
         f"give {spec.name!r}"
     )
-    raise Refusal(explanation, "invalid_option", remedy, option="confirm", resumable=False)
+    raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
 
 
 def build_node_removal_refusal(observed: Observed, requested_change: str) -> Refusal:
@@ -87,7 +87,7 @@ def build_node_removal_refusal(observed: Observed, requested_change: str) -> Ref
     return Refusal(
         f"{requested_change} would take a node away, but {observed.names.name} keeps one copy of everything, so the "
         "data of that node would be lost",
-        "single_replica",
+        Reason.SINGLE_REPLICA,
         "To have fewer nodes, create another cluster with fewer nodes and restore a backup there (playbooks backup, "
         "deploy and restore).",
         resumable=False,
@@ -98,7 +98,7 @@ def build_replacement_refusal(observed: Observed, pod: str) -> Refusal:
     """Return the refusal to replace a lost node, because no other node has its data."""
     return Refusal(
         f"{observed.names.name} keeps one copy of everything, so no other node has the data of {pod}",
-        "single_replica",
+        Reason.SINGLE_REPLICA,
         "Bring its disk back. If that is impossible, restore a backup: run playbook remove, then deploy, then restore.",
         resumable=False,
     )

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize
 from ..._engine.release_pairs import parse_release_in_tag
 from ..._kube.masking import mask_diff
@@ -112,6 +112,6 @@ def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:
         operation = observed.journal.switching.get("operation") or observed.journal.operation.name
         raise Refusal(
             f"{operation} of {observed.names.name} was interrupted while it restarted all nodes",
-            "interrupted",
+            Reason.INTERRUPTED,
             f"Complete it first: run playbook {'upgrade' if operation == 'upgrade' else 'deploy'} again.",
         )

@@ -14,7 +14,7 @@ from __future__ import annotations
 import base64
 import time
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._common.times import to_unix_time
 from ..._common.types import Object
 from ..._kube.client import Client
@@ -57,7 +57,7 @@ def wait_for_token(client: Client, secret: Object) -> str:
             raise TaskError(
                 f"Kubernetes has written no token into Secret {meta['name']} of namespace {meta['namespace']}. "
                 "Check that its account exists, then run again.",
-                "timeout",
+                Reason.TIMEOUT,
             )
         time.sleep(_POLL_INTERVAL)  # the account may read a Secret by its name, but not watch it
         current = client.get("Secret", meta["name"], meta["namespace"])

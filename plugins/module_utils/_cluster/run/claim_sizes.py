@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._kube.errors import KubeError
 from ..plan.step_kinds import Trait
@@ -55,7 +55,7 @@ def refuse_claims_that_cannot_grow(ctx: Context, plan: Plan) -> None:
         is_automatic = spec.storage_limit and "storage_size" not in spec.requested
         option = user_option_name("storage_limit" if is_automatic else "storage_size")
         remedy = f"Remove this obstacle, or set {option} to {resize.find_smallest_claim_size(ctx.observed)}."
-        raise Refusal(f"the volumes cannot grow to {spec.storage_size}: {cause}", "api_refused", remedy)
+        raise Refusal(f"the volumes cannot grow to {spec.storage_size}: {cause}", Reason.API_REFUSED, remedy)
 
 
 def _find_expansion_error(ctx: Context) -> str:

@@ -7,20 +7,35 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
+from ..._common.types import StrEnum
+
 ClusterInfo = t.Mapping[str, t.Any]  # the result of C(kaiwudb_cluster_info)
 
+
+class State(StrEnum):
+    """How serious the condition of a cluster or a node is."""
+
+    GOOD = "good"
+    HINT = "hint"  # good to know, but not a problem
+    WARNING = "warning"
+    BAD = "bad"
+    UNKNOWN = "unknown"
+    WORK = "work"  # an operation is under way, and there is no other problem
+    STOPPED = "stopped"  # playbook stop has stopped the cluster, so nothing is wrong
+
+
 _STATES = {
-    "absent": "unknown",
-    "uninitialised": "warning",
-    "stopped": "stopped",
-    "silent": "bad",
-    "data_unknown": "warning",
-    "no_majority": "bad",
-    "stuck": "warning",
-    "few_replicas": "warning",
-    "nodes_down": "warning",
-    "spreading": "good",
-    "whole": "good",
+    "absent": State.UNKNOWN,
+    "uninitialised": State.WARNING,
+    "stopped": State.STOPPED,
+    "silent": State.BAD,
+    "data_unknown": State.WARNING,
+    "no_majority": State.BAD,
+    "stuck": State.WARNING,
+    "few_replicas": State.WARNING,
+    "nodes_down": State.WARNING,
+    "spreading": State.GOOD,
+    "whole": State.GOOD,
 }
 
 
@@ -35,14 +50,13 @@ class Condition:
     down: tuple[str, ...] = ()  # pods that do not serve
 
     @property
-    def state(self) -> str:
-        """How serious the condition is: C(good), C(warning), C(bad), C(stopped) or C(unknown)."""
+    def state(self) -> State:
         return _STATES[self.code]
 
     @property
     def explanation(self) -> str:
         """What is wrong with the cluster, as a clause for a message; "" if nothing is."""
-        if self.state in ("good", "stopped"):
+        if self.state in (State.GOOD, State.STOPPED):
             return ""
         # These pods are the reason why replicas are missing.
         if self.down and self.code in ("few_replicas", "nodes_down"):

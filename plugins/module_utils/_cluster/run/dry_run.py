@@ -12,7 +12,7 @@ import typing as t
 from dataclasses import replace
 from functools import partial
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
 from ..._kube.errors import KubeError
@@ -90,7 +90,7 @@ def refuse_full_quota(ctx: Context, plan: Plan) -> None:
         remedy = "Raise the quota (kubectl describe quota), or request less for the cluster."
         if ctx.observed.stopped_since:
             remedy += " Playbook deploy gives a stopped cluster the requests of the inventory."
-        raise Refusal(f"{', '.join(pods)} could not be created: {quota_error}", "api_refused", remedy)
+        raise Refusal(f"{', '.join(pods)} could not be created: {quota_error}", Reason.API_REFUSED, remedy)
 
 
 def _refuse_pull_without_quota(ctx: Context, plan: Plan) -> None:
@@ -129,7 +129,7 @@ def _refuse_helper_pod_without_quota(
         if lacks_requests or not quota.has_quota_for_pods(error.message, 1, ended):
             cause = f"no pod could {purpose}: {_extract_error_cause(error)}"
             remedy = f"Change the quota (kubectl describe quota), or {way_around}."
-            raise Refusal(cause, "api_refused", remedy) from error
+            raise Refusal(cause, Reason.API_REFUSED, remedy) from error
 
 
 def _is_left_by_a_run(pod: Object) -> bool:
@@ -238,7 +238,7 @@ def _refuse_ipv6_service(ctx: Context, created: Object) -> None:
     if ctx.observed.statefulset is None and families and families[0] == "IPv6":
         message = "this Kubernetes cluster uses IPv6 between its pods, but the database only listens on IPv4"
         remedy = "Choose a Kubernetes cluster with IPv4, or a dual-stack cluster whose first address family is IPv4."
-        raise Refusal(message, "address_family", remedy, resumable=False)
+        raise Refusal(message, Reason.ADDRESS_FAMILY, remedy, resumable=False)
 
 
 def _send_dry_run(ctx: Context, desired: Object, patch: Object | None = None) -> Object:
@@ -283,12 +283,12 @@ def _raise_unless_error_is_harmless(ctx: Context, object_name: str, build: Objec
     refused = f"the API server refuses {object_name}: {explanation}"
     if option := _find_option_causing_error(ctx, build, error):
         message = f"{user_option_name(option)}: {refused}"
-        raise Refusal(message, "invalid_option", option=option, resumable=False) from error
+        raise Refusal(message, Reason.INVALID_OPTION, option=option, resumable=False) from error
     options = ("backup_resources",) if object_name == f"Pod {ctx.names.scheduled_backups}" else ("memory", "cpu")
     resource_options = " and ".join(map(user_option_name, options))
     remedy = f"Set {resource_options} to what the namespace allows (kubectl describe limits,quota)."
     is_about_resources = any(text in explanation for text in _ERRORS_ABOUT_RESOURCES)
-    raise Refusal(refused, "api_refused", remedy if is_about_resources else "", status=error.status) from error
+    raise Refusal(refused, Reason.API_REFUSED, remedy if is_about_resources else "", status=error.status) from error
 
 
 def _extract_error_cause(error: KubeError) -> str:

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ..._common.times import format_utc
 from ..plan.step_kinds import Trait
-from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Operation
+from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Operation, Outcome
 from ..steps.close import build_journal_without_stale_pods
 from ..steps.rollout import release_gates, rollback
 
@@ -40,7 +40,7 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
         # Repairs of a node, and operations with more steps in this plan, continue later. Any other operation has ended.
         later_steps = plan.steps[plan.steps.index(step) :]
         resumes = current.name in INTERRUPTING_OPERATIONS or any(item.operation == current.name for item in later_steps)
-        journal = journal.end_operation(format_utc(), "interrupted" if resumes else "done")
+        journal = journal.end_operation(format_utc(), Outcome.INTERRUPTED if resumes else Outcome.DONE)
     begins = journal.operation.name != name
     ctx.handover.notes.setdefault("begins", begins)  # whether this run began the operation, or an earlier one did
     if not begins and journal.operation.undoing:
@@ -77,14 +77,20 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
     """
     recommissions = any(step.has(Trait.KEEPS_NODE) for step in plan.steps)
     is_undone = recommissions and operation != "recommission"  # otherwise the user has asked for it
-    outcome = "rolled back" if rollback_cause else "held" if plan.held else "undone" if is_undone else "done"
+    outcome = Outcome.DONE
+    if rollback_cause:
+        outcome = Outcome.ROLLED_BACK
+    elif plan.held:
+        outcome = Outcome.HELD
+    elif is_undone:
+        outcome = Outcome.UNDONE
     journal = ctx.observed.journal if operation in NODE_OPERATIONS else build_journal_without_stale_pods(ctx)
     journal = _move_completed_steps_into_journal(ctx, journal)
     if operation == "replace_node":
         journal = journal.end_pod_replacement(journal.operation.pod)
     journal = journal.end_operation(format_utc(), outcome)
     if recommissions and journal.operation.name == "scale_in" and not journal.leaving_pods:
-        journal = journal.end_operation(format_utc(), "undone")  # no other pod was leaving
+        journal = journal.end_operation(format_utc(), Outcome.UNDONE)  # no other pod was leaving
     ctx.write_journal(journal)
 
 

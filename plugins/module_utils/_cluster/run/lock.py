@@ -10,7 +10,7 @@ import threading
 import time
 import typing as t
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_lease_time, to_unix_time
 from ..._kube.errors import KubeError
 from ..spec import manifests
@@ -200,7 +200,7 @@ class Lock:
             f"another run is working on this cluster: {holder}, since {acquired}"
             f"{f' ({operation})' if operation else ''}. It last renewed its lock at {renewed}"
         )
-        return Refusal(message, "locked", "Wait until that run ends, or cancel it.", holder=holder, resumable=True)
+        return Refusal(message, Reason.LOCKED, "Wait until that run ends, or cancel it.", holder=holder, resumable=True)
 
     def _wait_for_lease_change(self) -> None:
         """Wait until the Lease changes, for two seconds at most."""
@@ -263,7 +263,9 @@ def wrap_show_with_lock_check(lock: Lock, cluster_name: str, show: t.Callable[[s
     def show_or_raise_if_lock_is_lost(line: str) -> None:
         if taker := lock.read_who_took_lock_away():
             explanation = f"{taker} has taken over the lock of {cluster_name}, so this run stops"
-            raise TaskError(explanation, "lock_lost", "Run again when the other run has ended: the restore continues.")
+            raise TaskError(
+                explanation, Reason.LOCK_LOST, "Run again when the other run has ended: the restore continues."
+            )
         show(line)
 
     return show_or_raise_if_lock_is_lost

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._kube.errors import KubeError
 from ..plan.login_secrets import GRANT_RIGHTS
@@ -31,7 +31,7 @@ def refuse_unwritable_login_secrets(ctx: Context, plan: Plan, found: LoginSecret
     patched = {*(found.own if changes_ca else ()), *(step.subject for step in steps if step.live and step.desired)}
     if denied := _list_without_right(ctx, "patch", sorted(patched)):
         cause = f"this right is missing: patch Secret {', '.join(denied)}"
-        raise Refusal(cause, "forbidden", GRANT_RIGHTS, missing=["patch secrets"], resumable=False)
+        raise Refusal(cause, Reason.FORBIDDEN, GRANT_RIGHTS, missing=["patch secrets"], resumable=False)
     for step in steps:
         if step.desired and not step.live:
             _refuse_if_creation_fails(ctx, step.subject, step.desired)
@@ -59,9 +59,9 @@ def _refuse_if_creation_fails(ctx: Context, address: str, secret: Object) -> Non
         if error.status == 404:
             cause = f"{option}: namespace {namespace} of Secret {address} does not exist"
             remedy = f"Create it (kubectl create namespace {namespace}), or correct the name."
-            raise Refusal(cause, "namespace_missing", remedy, option="users", resumable=False) from error
+            raise Refusal(cause, Reason.NAMESPACE_MISSING, remedy, option="users", resumable=False) from error
         if error.status in (403, 422):
             cause = f"{option}: the API server refuses Secret {address}: {error.message}"
             remedy = "Remove this obstacle, or choose another Secret."
-            raise Refusal(cause, "api_refused", remedy, option="users", status=error.status) from error
+            raise Refusal(cause, Reason.API_REFUSED, remedy, option="users", status=error.status) from error
         raise

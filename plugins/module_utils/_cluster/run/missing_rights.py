@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._kube.answers import list_rbac_verbs_for_exec
 from ..._kube.resources import KINDS
 from ..plan.step import VolumeStep
@@ -87,4 +87,6 @@ def refuse_missing_rights(
     if missing:
         rights = "; ".join(f"{right} {where}" for right, where in missing.items())
         remedy = "An administrator can grant them with playbook kaiwudb.kubernetes.account, or with examples/rbac."
-        raise Refusal(f"these rights are missing: {rights}", "forbidden", remedy, missing=[*missing], resumable=False)
+        raise Refusal(
+            f"these rights are missing: {rights}", Reason.FORBIDDEN, remedy, missing=[*missing], resumable=False
+        )

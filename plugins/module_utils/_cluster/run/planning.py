@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import partial
 
 from ..._backup import packing
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.errors import EngineError
 from ..._kube.errors import fallback_if_forbidden
@@ -76,7 +76,7 @@ def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *,
     if spec.storage == "local" and observed.volumes_denied:
         raise Refusal(
             f"{observed.volumes_denied}. Local volumes need this right",
-            "api_forbidden",
+            Reason.API_FORBIDDEN,
             f"Grant it (examples/rbac/clusterrole.yml), or set {user_option_name('storage')} to dynamic to use a "
             "storage class.",
             status=403,
@@ -135,7 +135,9 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     make.refuse_switch_to_local_storage(spec, observed)
     _refuse_unassigned_user(ctx)
     if observed.namespace is not None and not is_namespace_usable(observed.namespace):
-        raise Refusal(f"namespace {spec.namespace} is being deleted", "namespace_missing", "Run again when it is gone.")
+        raise Refusal(
+            f"namespace {spec.namespace} is being deleted", Reason.NAMESPACE_MISSING, "Run again when it is gone."
+        )
     nodes = _list_kube_nodes_if_needed(client, spec, observed)
     if creates_cluster and not observed.volumes:
         new_cluster.refuse_too_few_kube_nodes(spec, nodes)
@@ -264,7 +266,7 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
         raise Refusal(
             f"namespace {spec.namespace} does not exist or is being deleted, but the pods that {archive_or_wipe} the "
             "volumes must run in it",
-            "namespace_missing",
+            Reason.NAMESPACE_MISSING,
             f"Create it, or set {user_option_name('volumes')} to delete, which only deletes the API objects.",
         )
     # Pods that have lost their StatefulSet may still serve. But after an interrupted removal, the gates were checked
@@ -324,7 +326,7 @@ def refuse_paused_cluster(ctx: Context, plan: Plan) -> None:
     if plan.steps and ctx.observed.paused_by:
         step = plan.steps[0].id
         message = f"{ctx.spec.name} is paused ({ctx.observed.paused_by}), but needs {step}"
-        raise Refusal(message, "paused", END_PAUSE_REMEDY, step=step, resumable=False)
+        raise Refusal(message, Reason.PAUSED, END_PAUSE_REMEDY, step=step, resumable=False)
 
 
 def validate_plan_and_add_gates(ctx: Context, plan: Plan, *, is_first: bool) -> Plan:

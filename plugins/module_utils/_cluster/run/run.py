@@ -18,7 +18,7 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
@@ -78,7 +78,7 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
             result = task.add_own_return_values(ctx, outcome)
             return result
     except TaskError as error:
-        if call.check and error.reason == "no_cluster" and task.requested.get("defer"):
+        if call.check and error.reason == Reason.NO_CLUSTER and task.requested.get("defer"):
             return build_result_without_cluster(task.names.name, task.names.namespace)
         if handover.changed:
             error.facts["changed"] = True

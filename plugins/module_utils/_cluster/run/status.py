@@ -10,7 +10,7 @@ from copy import copy
 from dataclasses import asdict, replace
 from types import MappingProxyType
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._engine.errors import NO_SPACE, find_crash_cause
 from ..._kube.errors import KubeError
 from ..context import stuck_pods
@@ -116,7 +116,7 @@ def _read_pod_start_problem(ctx: Context, pod_name: str, pod: Object | None) -> 
     if pod is None:
         return stuck_pods.read_pod_creation_error(ctx, pod_name)
     failure = pods.find_start_failure(pod)
-    if pods.is_pod_ready(pod) or (failure and failure.never != "container_crash"):
+    if pods.is_pod_ready(pod) or (failure and failure.never != Reason.CONTAINER_CRASH):
         return ""
     if failure or pods.restart_count_of(pod):
         return _read_crash_reason(ctx, pod_name)

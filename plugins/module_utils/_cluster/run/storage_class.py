@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._kube.errors import fallback_if_forbidden
 from ..plan.new_cluster import is_requested_storage_class
@@ -56,7 +56,7 @@ def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
     remedy = "Create it again, and run again."
     if statefulset is None:
         remedy = f"Create it, or choose another one ({user_option_name('storage_class')}), and run again."
-    raise Refusal(f"{problem}, but {ctx.spec.name} needs new volumes. {hint}", "storage_class_missing", remedy)
+    raise Refusal(f"{problem}, but {ctx.spec.name} needs new volumes. {hint}", Reason.STORAGE_CLASS_MISSING, remedy)
 
 
 def _needs_new_volume(ctx: Context, plan: Plan, step: Step) -> bool:

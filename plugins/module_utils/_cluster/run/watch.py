@@ -7,7 +7,7 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._common.times import format_rounded_duration, to_unix_time
 from .condition import judge_cluster_health
 
@@ -37,7 +37,9 @@ def ensure_stays_healthy(
             problem = _describe_health_problem(cluster, first)
         if problem:
             name = cluster["cluster"]["name"]
-            raise TaskError(f"{name} does not stay healthy: {problem}.", "unhealthy", "Playbook status shows details.")
+            raise TaskError(
+                f"{name} does not stay healthy: {problem}.", Reason.UNHEALTHY, "Playbook status shows details."
+            )
         seconds_left = _find_end_of_last_operation(cluster) + seconds - time.time()
         if seconds_left <= 0:
             return cluster

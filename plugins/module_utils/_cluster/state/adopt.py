@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._engine import start_command
 from ..._engine.profiles import PROFILES
 from ..._kube.errors import fallback_if_forbidden
@@ -80,7 +80,7 @@ def read_name_of_only_cluster(client: Client, namespace: str) -> str:
         raise _build_missing_cluster_error(client, Names("", namespace), statefulsets)
     if (count := len(names)) > 1:
         why = f"namespace {namespace} has {count} KaiwuDB clusters: {', '.join(names)}"
-        raise Refusal(why, "several_clusters", "Give the name of one of them.", clusters=names, resumable=False)
+        raise Refusal(why, Reason.SEVERAL_CLUSTERS, "Give the name of one of them.", clusters=names, resumable=False)
     return str(names[0])
 
 
@@ -91,7 +91,7 @@ def _build_missing_cluster_error(client: Client, names: Names, statefulsets: t.S
     wanted = f"StatefulSet {names.name}" if names.name else "KaiwuDB cluster"
     hint = f"{', '.join(databases) or 'none'}{'; other StatefulSets: ' + ', '.join(others) if others else ''}"
     why = f"there is no {wanted} in namespace {names.namespace} of {client.server}. KaiwuDB clusters there: {hint}"
-    return Refusal(why, "no_cluster", "Correct the name, the namespace or the context.", resumable=False)
+    return Refusal(why, Reason.NO_CLUSTER, "Correct the name, the namespace or the context.", resumable=False)
 
 
 def read_foreign_cluster(client: Client, names: Names, certificates_secret: str = "") -> ForeignCluster:
@@ -109,7 +109,7 @@ def read_foreign_cluster(client: Client, names: Names, certificates_secret: str 
             "command with --join, --insecure or --certs-dir"
         )
         remedy = "If a script starts the database, write its command into the StatefulSet first."
-        raise Refusal(why, "not_kaiwudb", remedy, resumable=False)
+        raise Refusal(why, Reason.NOT_KAIWUDB, remedy, resumable=False)
     ordinals = range(int(statefulset["spec"].get("replicas") or 0))
     pods = _index_by_name(client.get("Pod", names.pod_name(each), namespace) for each in ordinals)
     claims = _index_by_name(client.get("PersistentVolumeClaim", names.claim_name(each), namespace) for each in ordinals)

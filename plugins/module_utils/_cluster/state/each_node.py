@@ -8,6 +8,7 @@ import time
 import typing as t
 from functools import partial
 
+from ..._common.errors import Reason
 from ..._engine.errors import EngineError, NoSession
 from ..._kube.errors import KubeError
 from ..._sql.engine_queries import QueryRunner
@@ -60,7 +61,7 @@ class NodeSessions:
             except (EngineError, NoSession, KubeError) as error:
                 self.last_error = str(error)
                 # A node that rejects one query may still answer others.
-                if not isinstance(error, EngineError) or error.reason != "sql":
+                if not isinstance(error, EngineError) or error.reason != Reason.SQL:
                     self._silent_pods[name] = time.monotonic() + _RETRY_AFTER, str(error)
         return answers
 

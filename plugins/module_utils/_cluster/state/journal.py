@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 
 from ..._common import stored_format
 from ..._common.times import to_unix_time
+from ..._common.types import StrEnum
 from ..._kube.masking import mask_env_secrets
 from ..spec.names import ordinal_in_name
 
@@ -20,7 +21,19 @@ from ..spec.names import ordinal_in_name
 FORMAT = 2
 MAX_HISTORY = 20  # number of finished operations in the history
 MAX_STEPS = 60  # number of completed steps that each operation keeps
-UNFINISHED_OUTCOMES = ("held", "interrupted")  # outcomes of operations that a later run continues
+
+
+class Outcome(StrEnum):
+    """How an operation has ended."""
+
+    DONE = "done"
+    UNDONE = "undone"
+    HELD = "held"
+    INTERRUPTED = "interrupted"
+    ROLLED_BACK = "rolled back"
+
+
+UNFINISHED_OUTCOMES = (Outcome.HELD, Outcome.INTERRUPTED)  # outcomes of operations that a later run continues
 
 
 def convert_earlier_journal(stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
@@ -109,7 +122,7 @@ class Operation:
         return replace(
             self,
             until=now,
-            outcome="undone" if is_undone and outcome == "done" else outcome,
+            outcome=Outcome.UNDONE if is_undone and outcome == Outcome.DONE else outcome,
             # The times may come from the clocks of two machines.
             took=None if began is None or ends is None else max(0.0, ends - began),
             step="",
@@ -277,5 +290,5 @@ class Journal:
             self,
             operation=self.operation.within or Operation(),
             history=history[-MAX_HISTORY:],
-            pulled={} if self.operation.name == "upgrade" and outcome != "interrupted" else self.pulled,
+            pulled={} if self.operation.name == "upgrade" and outcome != Outcome.INTERRUPTED else self.pulled,
         )

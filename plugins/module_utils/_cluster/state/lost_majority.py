@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.errors import Reason
 from ..._common.wording import user_option_name
 from ..spec.names import ordinal_in_name
 from . import pods, store_identity
@@ -43,7 +44,12 @@ def check_majority(observed: Observed, *, causes_known: bool = False) -> Verdict
         causes = ", ".join(down)
     why = f"{len(down)} of {len(expected)} database nodes are down ({causes})"
     if len(expected) - len(lost) < needed:
-        return Verdict(False, f"{why}, so the majority of the data is missing", "majority_lost", MISSING_NODE_PATIENCE)
+        return Verdict(
+            False,
+            f"{why}, so the majority of the data is missing",
+            never=Reason.MAJORITY_LOST,
+            patience=MISSING_NODE_PATIENCE,
+        )
     why += f". The database answers again when {missing} of them {'is' if missing == 1 else 'are'} back."
     if any(find_kube_node_and_problem(observed, pod) or _is_probably_waiting_for_volume(observed, pod) for pod in down):
         why += f" {describe_majority_loss_remedy()}"

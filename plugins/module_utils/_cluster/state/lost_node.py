@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import asdict, dataclass
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..spec.names import annotations_of, ordinal_in_name
 from . import pods, store_identity, volumes
 from .engine_health import may_hold_replicas
@@ -137,7 +137,10 @@ def diagnose_pod(observed: Observed, ordinal: int, kube_nodes: t.Sequence[Object
     if pod is not None and differs_from_statefulset_image(observed, pod):  # it may crash, or fail to be pulled
         why = f"somebody edited the image of {name}, which playbook deploy corrects"
         return build_diagnosis("unstarted", f"{why}; {data_hint}")
-    if start_failure and start_failure.never in ("image_pull", "container_config"):  # another node would not help
+    if start_failure and start_failure.never in (
+        Reason.IMAGE_PULL,
+        Reason.CONTAINER_CONFIG,
+    ):  # another node would not help
         return build_diagnosis("unstarted", f"{start_failure.why}; {data_hint}")
     why = f"{where} answers, but the database does not run there"
     return build_diagnosis("store", f"{why}: {start_failure.why}" if start_failure else why)
@@ -225,7 +228,7 @@ def find_replacement_to_continue(
         is_other = pod != name and pod in observed.expected_pods() and not _serves_and_accepts_replicas(observed, pod)
         if is_other and find_replacement_in_journal(observed, pod):
             why = f"the replacement of {pod} is incomplete"
-            raise Refusal(why, "replace_interrupted", f"Run playbook replace_node for {pod} first.", node=pod)
+            raise Refusal(why, Reason.REPLACE_INTERRUPTED, f"Run playbook replace_node for {pod} first.", node=pod)
     lost = find_replacement_in_journal(observed, name)
     if lost is None or diagnosis.kind == "none" or not is_old_storage_deleted(observed, lost):
         return lost

@@ -10,7 +10,7 @@ from __future__ import annotations
 import typing as t
 from collections import defaultdict
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._kube.errors import KubeError, fallback_if_forbidden
 from ..spec.names import INSTANCE
 from . import sleep
@@ -26,7 +26,7 @@ _MAX_NAMES = 10  # maximum number of names in a list
 
 
 def build_missing_cluster_error(client: Client, names: Names) -> TaskError:
-    return Refusal(explain_missing_cluster(client, names), "no_cluster", resumable=False)
+    return Refusal(explain_missing_cluster(client, names), Reason.NO_CLUSTER, resumable=False)
 
 
 def refuse_missing_or_stopped_cluster(client: Client, names: Names) -> None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.errors import Reason
 from ..._common.wording import pluralize
 from ..spec.names import ordinal_in_name
 from . import pods
@@ -74,7 +75,7 @@ def describe_start_failure_and_restarts(observed: Observed, pod: str, other_find
     if observed.stopped_since and not claim:
         return ""
     start_failure = pods.find_start_failure(live_pod) if live_pod else None
-    has_own_cause = start_failure is not None and start_failure.never != "unschedulable"
+    has_own_cause = start_failure is not None and start_failure.never != Reason.UNSCHEDULABLE
     cause = "" if live_pod else "does not exist"
     if start_failure:
         cause = start_failure.why.removeprefix(f"pod {pod} ")

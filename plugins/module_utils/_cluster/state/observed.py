@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
 
 from ..._common import stored_format
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._common.identity_secrets import ENDINGS, fingerprint
 from ..._engine.profiles import START_SINGLE_REPLICA
 from ..._kube.masking import restore_env_secrets
@@ -80,7 +80,7 @@ class Observed:
         """The StatefulSet. Raises TaskError if somebody has deleted it since the plan was made."""
         if self.statefulset is None:
             cause = f"StatefulSet {self.names.name} was deleted during this run"
-            raise TaskError(cause, "statefulset_missing", "To recreate it, run the playbook again.")
+            raise TaskError(cause, Reason.STATEFULSET_MISSING, "To recreate it, run the playbook again.")
         return self.statefulset
 
     def decoded_secret_data(self, name: str) -> dict[str, str]:

@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 import typing as t
 
+from ..._common.errors import Reason
 from ..._common.times import to_unix_time
 from ..._engine.start_command import (  # pylint: disable=useless-import-alias
     find_database_container as find_database_container,  # other modules import it from here
@@ -55,14 +56,14 @@ def may_database_be_running(pod: Object) -> bool:
 # pull is repeated after 10 s and then ever later. A single failure may be a short one of the registry, but the second
 # one counts.
 _HOPELESS = {
-    "ErrImagePull": ("image_pull", 8.0),
-    "ImagePullBackOff": ("image_pull", 3.0),
-    "InvalidImageName": ("image_pull", 0.0),
-    "ErrImageNeverPull": ("image_pull", 0.0),
-    "CreateContainerConfigError": ("container_config", 8.0),
-    "CreateContainerError": ("container_config", 8.0),
-    "RunContainerError": ("container_crash", 8.0),
-    "CrashLoopBackOff": ("container_crash", 0.0),
+    "ErrImagePull": (Reason.IMAGE_PULL, 8.0),
+    "ImagePullBackOff": (Reason.IMAGE_PULL, 3.0),
+    "InvalidImageName": (Reason.IMAGE_PULL, 0.0),
+    "ErrImageNeverPull": (Reason.IMAGE_PULL, 0.0),
+    "CreateContainerConfigError": (Reason.CONTAINER_CONFIG, 8.0),
+    "CreateContainerError": (Reason.CONTAINER_CONFIG, 8.0),
+    "RunContainerError": (Reason.CONTAINER_CRASH, 8.0),
+    "CrashLoopBackOff": (Reason.CONTAINER_CRASH, 0.0),
 }
 _SHORT_LIFE_SECONDS = 120  # KWDB 3.2.1 beside 3.2.2 crashes about 20 s after each start
 
@@ -157,7 +158,9 @@ def find_start_failure(pod: Object, container_name: str = "") -> Verdict | None:
         text = scheduled.get("message", "")
         # The scheduler may need up to ten seconds to retry a pod whose claim was bound.
         patience = 14.0 if "PersistentVolumeClaim" in text else 8.0
-        return Verdict(False, f"pod {name} cannot be scheduled: {text}", "unschedulable", patience, name)
+        return Verdict(
+            False, f"pod {name} cannot be scheduled: {text}", never=Reason.UNSCHEDULABLE, patience=patience, pod=name
+        )
     if _container_state(pod, "running", container_name):
         return None
     init_statuses = pod.get("status", {}).get("initContainerStatuses") or ()
@@ -194,10 +197,10 @@ def _find_container_that_cannot_start(pod: Object, statuses: t.Iterable[Object])
             why = f"pod {name} cannot start: {detail}{reason}: {extract_cause_from_kubelet_message(waiting.get('message', ''))}".rstrip(
                 ": "
             )
-            return Verdict(False, why, code, patience, name, status["name"])
+            return Verdict(False, why, never=code, patience=patience, pod=name, container=status["name"])
         if ended.get("exitCode") and status.get("restartCount"):
             why = f"pod {name} crashes: exit code {ended['exitCode']}"
-            return Verdict(False, why, "container_crash", 3.0, name, status["name"])
+            return Verdict(False, why, never=Reason.CONTAINER_CRASH, patience=3.0, pod=name, container=status["name"])
     return None
 
 
@@ -302,12 +305,14 @@ def _explain_why_container_never_ran(pod: Object) -> str:
 def check_volume_pod_succeeded(pod: Object | None, name: str) -> Verdict:
     """Check whether the helper pod that prepares a volume has succeeded. If it failed, the verdict has its message."""
     verdict, code, text = _check_helper_pod_result(pod, name, VOLUME_CONTAINER)
-    reason = "volume_not_empty" if code == 3 else "volume_prepare"
-    return verdict or Verdict(False, text, reason, 0.0, name, VOLUME_CONTAINER)
+    reason = Reason.VOLUME_NOT_EMPTY if code == 3 else Reason.VOLUME_PREPARE
+    return verdict or Verdict(False, text, never=reason, patience=0.0, pod=name, container=VOLUME_CONTAINER)
 
 
 def check_pre_pull_pod_succeeded(pod: Object | None, name: str) -> Verdict:
     """Check whether the helper pod that tries a new image with the command C(version) has succeeded."""
     verdict, code, text = _check_helper_pod_result(pod, name, PULL_CONTAINER)
     why = f"the image does not run: {text or f'exit code {code}'}"
-    return verdict or Verdict(False, why, "container_crash", 0.0, name, PULL_CONTAINER)
+    return verdict or Verdict(
+        False, why, never=Reason.CONTAINER_CRASH, patience=0.0, pod=name, container=PULL_CONTAINER
+    )

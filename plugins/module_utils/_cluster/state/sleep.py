@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.quantities import format_bytes, parse_quantity
 from ..._common.wording import pluralize
 from .volumes import actual_size, kube_node_of, requested_size
@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
 def build_stopped_refusal(observed: Observed) -> Refusal:
     """Return the error for a task that needs the database of a stopped cluster. It says how to start the cluster."""
     explanation = f"{observed.names.name} was stopped at {observed.stopped_since}"
-    return Refusal(explanation, "stopped", "To start it, run playbook start.", resumable=False)
+    return Refusal(explanation, Reason.STOPPED, "To start it, run playbook start.", resumable=False)
 
 
 def describe_costs_of_stopped_cluster(observed: Observed) -> str:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.errors import Reason
 from ..context.waiting import wait_until_done
 from ..plan import cert_manager
 from ..plan.step_kinds import Kind
@@ -32,7 +33,7 @@ def _check_certificates_issued(ctx: Context) -> verdict.Verdict:
         return verdict.DONE
     request_message, has_request_failed = _read_problem_of_newest_request(ctx)
     failed = any(map(cert_manager.has_issuance_failed, ctx.observed.objects["Certificate"].values()))
-    reason = "not_issued" if has_request_failed or failed else ""
+    reason = Reason.NOT_ISSUED if has_request_failed or failed else ""
     details = f" ({request_message})" if request_message else ""
     return verdict.Verdict(False, cause + details, reason, _FAILURE_GRACE_SECONDS)
 

@@ -9,7 +9,7 @@ import typing as t
 from dataclasses import replace
 from functools import partial
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize
 from ..._engine import start_command
@@ -46,7 +46,7 @@ def apply_certificate_phase(ctx: Context, step: CertificateStep) -> None:
     faults = checks.find_certificate_faults(files, host_names, ctx.observed.at)
     if faults:
         cause = f"{ctx.spec.name} could not use the certificates: {' '.join(fault.text for fault in faults)}"
-        raise TaskError(f"{cause} No pod has received them.", "certificates_invalid", resumable=False)
+        raise TaskError(f"{cause} No pod has received them.", Reason.CERTIFICATES_INVALID, resumable=False)
     login_secrets.give_ca_to_login_secrets(ctx, files[CA])
     if files != current_files:
         ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.certificates, files))
@@ -92,7 +92,9 @@ def _prepare_files_for_phase(ctx: Context, step: CertificateStep, current_files:
     if step.files:
         leaves = step.files
     elif ca is None:
-        raise TaskError(f"Secret {ctx.names.ca} with the CA's key was deleted meanwhile. Run again.", "ca_key_missing")
+        raise TaskError(
+            f"Secret {ctx.names.ca} with the CA's key was deleted meanwhile. Run again.", Reason.CA_KEY_MISSING
+        )
     else:
         leaves = certificates.issue_leaf_certificates(ctx.spec, ca, ctx.observed.at)
     return {**leaves, CA: join_certificates(desired_ca, current_files[CA]) if current_files else desired_ca}
@@ -140,7 +142,7 @@ def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerp
             "over, and the Secret has changed since. Restore that Secret, restart the pods (playbook "
             "restart), then change the certificates"
         )
-        return verdict.Verdict(False, cause, "certificates_mounted", 5.0, pod)
+        return verdict.Verdict(False, cause, Reason.CERTIFICATES_MOUNTED, 5.0, pod)
     return verdict.Verdict(False, f"{pod} still uses its old certificate", pod=pod)
 
 
@@ -160,7 +162,7 @@ def create_app_user(ctx: Context, step: Step) -> None:
             ctx.sql_session("SET CLUSTER SETTING server.host_based_authentication.configuration = %s", [_REQUIRE_TLS])
     except NoSession as error:
         cause = f"the password of user {APP_USER} can only be set over SQL, and there is no connection"
-        raise TaskError(f"{cause}: {error}", "no_session", "Correct this and run again.") from error
+        raise TaskError(f"{cause}: {error}", Reason.NO_SESSION, "Correct this and run again.") from error
     ctx.client.apply(manifests.build_connection_secret(ctx.spec, password, ctx.get_certificate_files()[CA]))
     ctx.refresh_objects()
     ctx.report_progress(f"applications connect with Secret {ctx.names.app}, as user {APP_USER}")

@@ -10,7 +10,7 @@ from dataclasses import replace
 from ..._common.times import format_utc
 from ..plan.step import CloseOperationStep
 from ..plan.step_kinds import Kind
-from ..state.journal import NODE_OPERATIONS
+from ..state.journal import NODE_OPERATIONS, Outcome
 from .part import Part
 
 if t.TYPE_CHECKING:
@@ -31,7 +31,9 @@ def close_operation_left_open_in_journal(ctx: Context, step: Step) -> None:
         journal = build_journal_without_stale_pods(ctx).add_completed_steps(step_times)
         # An upgrade with nothing left to do was given up if its image is not the one in use.
         given_up = journal.operation.name == "upgrade" and journal.operation.image not in (None, ctx.observed.image)
-        journal = journal.end_operation(format_utc(), "undone" if given_up else "done").end_pod_replacement(step.pod)
+        journal = journal.end_operation(format_utc(), Outcome.UNDONE if given_up else Outcome.DONE).end_pod_replacement(
+            step.pod
+        )
     ctx.write_journal(journal)
 
 
@@ -41,12 +43,12 @@ def _end_node_operation(journal: Journal, step: CloseOperationStep) -> Journal:
     If the pod stays, cancel its removal. If no other pod is leaving then, also end the scale in.
     """
     if journal.operation.name in NODE_OPERATIONS:
-        journal = journal.end_operation(format_utc(), "done")
+        journal = journal.end_operation(format_utc(), Outcome.DONE)
     if not step.pod_stays or step.pod not in journal.leaving_pods:
         return journal
     journal = journal.cancel_pod_removal(step.pod)
     is_scale_in_undone = journal.operation.name == "scale_in" and not journal.leaving_pods
-    return journal.end_operation(format_utc(), "undone") if is_scale_in_undone else journal
+    return journal.end_operation(format_utc(), Outcome.UNDONE) if is_scale_in_undone else journal
 
 
 def build_journal_without_stale_pods(ctx: Context) -> Journal:

@@ -8,7 +8,7 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
 from ..context.context import POLL_SECONDS
@@ -19,6 +19,7 @@ from ..plan.step import NodeStep
 from ..plan.step_kinds import Kind, Trait
 from ..spec.names import ordinal_in_name
 from ..state import store_identity
+from ..state.journal import Outcome
 from ..state.ranges import calculate_stall_timeout, format_ranges_by_table
 from ..state.stuck_ranges import find_stuck_ranges
 from .part import Part
@@ -94,7 +95,7 @@ def refuse_pod_with_data_but_no_node(ctx: Context, step: Step) -> None:
     if step.pod in ctx.observed.ready_pods or any(identity.node_id is not None for identity in identities):
         address = ctx.names.pod_address(step.ordinal, ctx.spec.sql_port)
         cause = f"no node has the address of {step.pod} ({address}), so the run cannot move the pod's data away"
-        raise Refusal(cause, "node_unknown", "Wait until the pod has joined the cluster.", node=step.pod)
+        raise Refusal(cause, Reason.NODE_UNKNOWN, "Wait until the pod has joined the cluster.", node=step.pod)
 
 
 def decommission_node_of_step(ctx: Context, step: NodeStep) -> None:
@@ -186,7 +187,7 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
     remedy = "The node is still leaving. Correct the cause and run again."
     if is_rollback:
         ctx.engine.recommission([node_id])
-        ctx.write_journal(ctx.observed.journal.cancel_pod_removal(step.pod).end_operation(format_utc(), "undone"))
+        ctx.write_journal(ctx.observed.journal.cancel_pod_removal(step.pod).end_operation(format_utc(), Outcome.UNDONE))
         ctx.report_progress(f"node {node_id} is active again, because its replicas did not move")
         remedy = "The node accepts replicas again. Correct the cause and run again."
     elif step.has(Trait.REMOVES_NODE):
@@ -197,7 +198,7 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
         f"{format_rounded_duration(limit)}. {details}"
     )
     facts = {"waited": round(limit), "ranges": [item.id for item in unmoved_ranges], "undone": is_rollback}
-    raise TaskError(cause, "stalled", remedy, node=step.pod, **facts)
+    raise TaskError(cause, Reason.STALLED, remedy, node=step.pod, **facts)
 
 
 PARTS = {

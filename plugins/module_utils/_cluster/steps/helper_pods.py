@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._kube.errors import KubeError
 from ..context.context import CallTimeOver
 from ..context.waiting import wait_until_done
@@ -99,7 +99,7 @@ def _create_pod_unless_running(ctx: Context, name: str, manifest: Manifest) -> N
             cluster, namespace = ctx.spec.name, ctx.names.namespace
             cause = f"Pod {name} exists in {namespace}, but does not belong to KaiwuDB cluster {cluster}"
             remedy = "It was not touched. Delete it, or give the cluster another name."
-            raise TaskError(cause, "foreign_object", remedy, node=name, resumable=False)
+            raise TaskError(cause, Reason.FOREIGN_OBJECT, remedy, node=name, resumable=False)
         delete_object_by_uid(ctx, live_pod, grace=0)
         ctx.report_progress(f"removed pod {name} of an interrupted run")
     send_pod_within_limit_range(ctx, ctx.client.create, manifest)

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import InputError, TaskError
+from ..._common.errors import InputError, Reason, TaskError
 from ..._common.parallel import run_parallel
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
@@ -59,7 +59,14 @@ def initialize_cluster(ctx: Context, step: Step) -> None:
         if outcome in ("initialized", "already"):
             return DONE
         if outcome == "refused":
-            return Verdict(False, f"{pod} refused the initialisation: {output}", "init_refused", 0.0, pod, "kaiwudb")
+            return Verdict(
+                False,
+                f"{pod} refused the initialisation: {output}",
+                never=Reason.INIT_REFUSED,
+                patience=0.0,
+                pod=pod,
+                container="kaiwudb",
+            )
         # The pod was running, but may have crashed since.
         running = pods.check_database_container_running(ctx.refresh_pods().get(pod), pod)
         not_yet = Verdict(False, f"{pod} cannot be initialised yet: {output}", pod=pod, kind="no init")
@@ -104,12 +111,12 @@ def verify_and_record_initialization(ctx: Context, step: Step) -> None:
         cluster_of_each_pod = ", ".join(f"{pod} to {value}" for pod, value in ids.items())
         cause = f"the pods belong to different clusters: {cluster_of_each_pod}"
         remedy = "Nothing more was changed. Save the data of the wrong pod, then empty its volume."
-        raise TaskError(cause, "two_clusters", remedy, resumable=False)
+        raise TaskError(cause, Reason.TWO_CLUSTERS, remedy, resumable=False)
     cluster_id, noted_id = ids[ctx.names.pod_name(0)], ctx.observed.cluster_id
     if noted_id and noted_id != cluster_id:
         cause = f"the pods belong to cluster {cluster_id}, but the volumes to {noted_id}"
         remedy = "Nothing more was changed. Check whether the right disks are mounted."
-        raise TaskError(cause, "cluster_id", remedy, resumable=False)
+        raise TaskError(cause, Reason.CLUSTER_ID, remedy, resumable=False)
     _raise_if_pod_has_decommissioned_store(ctx)
     # Mark claims and volumes before the journal says that the cluster is initialised. So none is forgotten if the run
     # is killed in between.
@@ -133,7 +140,7 @@ def _raise_if_pod_has_decommissioned_store(ctx: Context) -> None:
                 f"Nothing more was changed. Keep the node (playbook decommission, kaiwudb_node={pod}, "
                 "kaiwudb_node_state=active), or remove it (playbook scale), then run again."
             )
-            raise TaskError(cause, "store_retired", remedy, node=pod, resumable=False)
+            raise TaskError(cause, Reason.STORE_RETIRED, remedy, node=pod, resumable=False)
 
 
 PARTS = {

@@ -8,7 +8,7 @@ import contextlib
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.times import format_utc, parse_duration
 from ..._kube.errors import KubeError, suppress_http_status
 from ..context.waiting import wait_until_done
@@ -46,7 +46,7 @@ def extend_dead_node_timeout(ctx: Context, step: MaintenanceStep) -> None:
     earlier_seconds, current_seconds = parse_duration(earlier_value), parse_duration(current_value) or 0.0
     if earlier_seconds is None:  # a value that cannot be parsed could not be restored
         cause = f"{STORE_DEAD_SETTING} is {earlier_value!r}, which is not a duration"
-        raise Refusal(cause, "setting_unknown", "Set it to a duration first.")
+        raise Refusal(cause, Reason.SETTING_UNKNOWN, "Set it to a duration first.")
     # A longer time of an earlier run stays. It is recorded, so that it is not taken for somebody else's value later.
     own_seconds = current_seconds if _was_timeout_set_by_collection(window, current_seconds) else 0.0
     raised = max(earlier_seconds, float(step.seconds), own_seconds)
@@ -182,7 +182,7 @@ def wait_until_pods_return(ctx: Context, step: MaintenanceStep) -> None:
 
     def check_pods_serve_again() -> verdict.Verdict:
         serving = health.check_pods_serve(ctx, ignored=step.ignored_pods)
-        return replace(serving, patience=60.0) if serving.never == "unschedulable" else serving
+        return replace(serving, patience=60.0) if serving.never == Reason.UNSCHEDULABLE else serving
 
     wait_until_done(ctx, check_pods_serve_again, step.id)
     count = len(ctx.observed.expected_pods()) - len(step.ignored_pods)

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.times import format_utc
 from ..._common.wording import pluralize
 from ..._kube.answers import parse_server_version
@@ -40,7 +40,7 @@ def refuse_foreign_object(client: Client, names: Names, obj: Object) -> None:
         place = f"exists in {meta.get('namespace') or 'the Kubernetes cluster'}"
         cause = f"{kind} {meta['name']} {place}, but does not belong to KaiwuDB cluster {names.name}, according to its labels"
         remedy = "Choose another name for the cluster, or delete that object."
-        raise Refusal(cause, "foreign_object", remedy, resumable=False)
+        raise Refusal(cause, Reason.FOREIGN_OBJECT, remedy, resumable=False)
 
 
 def create_object(ctx: Context, step: Step) -> None:
@@ -110,7 +110,7 @@ def _delete_outdated_pods(ctx: Context, names: t.Sequence[str], step_id: str) ->
     wait_until_done(ctx, check_old_pods_gone, step_id, poll_seconds=0.5)
     for name, pod in ctx.observed.pods.items():
         # The scheduler refused this pod because an old one was still there, and would not try again for minutes.
-        if (cause := pods.find_start_failure(pod)) is not None and cause.never == "unschedulable":
+        if (cause := pods.find_start_failure(pod)) is not None and cause.never == Reason.UNSCHEDULABLE:
             ctx.client.delete("Pod", name, ctx.names.namespace, grace=1)
 
 

@@ -8,7 +8,7 @@ import typing as t
 from dataclasses import replace
 from functools import partial
 
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_utc
 from ..._common.wording import user_option_name
 from ..._kube.errors import fallback_if_forbidden, suppress_http_status
@@ -195,7 +195,7 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
         return Verdict(False, f"{claim_verdict.why}; pod {name} is stopping", pod=name)
     remedy = f"If {node_name} will never run it again, set {user_option_name('lost')}=true"
     why = f"pod {name} on {node_name} cannot be deleted: {cause}. {remedy}"
-    return Verdict(False, why, "pod_stays", patience, name)
+    return Verdict(False, why, never=Reason.POD_STAYS, patience=patience, pod=name)
 
 
 def _archive_or_erase_directory(ctx: Context, step: ReplaceStep, volume: Object) -> str:
@@ -246,18 +246,18 @@ def _has_old_store_or_refuse(ctx: Context, step: ReplaceStep, directory: DataDir
     if ctx.spec.volumes not in _DIRECTORY_ACTIONS:
         cause = f"{place} is not empty: it has {identity or 'old data'}"
         remedy = f"Mount the new disk, if there is one, or choose another {user_option_name('kubernetes_node')}."
-        raise Refusal(cause, "volume_not_empty", remedy, node=step.pod)
+        raise Refusal(cause, Reason.VOLUME_NOT_EMPTY, remedy, node=step.pod)
     if identity is not None and identity.cluster_id != ctx.observed.cluster_id:
         cause = f"{place} has data of another cluster: {identity}"
         remedy = f"Move the directory away, or choose another {user_option_name('kubernetes_node')}."
-        raise Refusal(cause, "store_foreign", remedy, untouched=UNTOUCHED, node=step.pod)
+        raise Refusal(cause, Reason.STORE_FOREIGN, remedy, untouched=UNTOUCHED, node=step.pod)
     if identity is None and ctx.spec.volumes == "wipe":
         cause = f"{place} is not empty, and it is not known whose data it has"
         remedy = (
             f"Set {user_option_name('volumes')} to archive, which keeps the data under another name. Or move the "
             f"directory away, or choose another {user_option_name('kubernetes_node')}."
         )
-        raise Refusal(cause, "store_foreign", remedy, untouched=UNTOUCHED, node=step.pod)
+        raise Refusal(cause, Reason.STORE_FOREIGN, remedy, untouched=UNTOUCHED, node=step.pod)
     return True
 
 
@@ -269,20 +269,20 @@ def wait_until_joined(ctx: Context, step: ReplaceStep) -> None:
     def check_joined() -> Verdict:
         serving = health.check_pods_serve(ctx, ignored=others)
         # The scheduler tries again within ten seconds after the volume was created.
-        if serving.never == "unschedulable":
+        if serving.never == Reason.UNSCHEDULABLE:
             return replace(serving, patience=30.0)
         node = ctx.observed.database_node_of(step.pod) if serving.done else None
         # C(lost.before) may lack some old ids, because the database can forget the address of a node that is down.
         if node is not None and (node.id in lost.before or node.is_decommissioning):
             left = "is leaving" if node.id in lost.before else "was decommissioned, so it never accepts replicas"
             cause = f"pod {step.pod} came back with the data of node {node.id}, which {left}"
-            return Verdict(False, cause, "store_returned", 20.0, step.pod)
+            return Verdict(False, cause, never=Reason.STORE_RETURNED, patience=20.0, pod=step.pod)
         return serving
 
     try:
         wait_until_done(ctx, check_joined, step.id)
     except TaskError as error:
-        if step.local and error.reason != "lock_lost":
+        if step.local and error.reason != Reason.LOCK_LOST:
             option = user_option_name("kubernetes_node")
             error.add_remedy(f"If the new Kubernetes node or disk is lost, too, choose another node ({option}).")
         raise

@@ -7,7 +7,7 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
 from ..plan.step import ScaleOutStep
@@ -41,7 +41,9 @@ def check_pod_joined(ctx: Context, pod: str) -> Verdict:
     serving = health.check_pods_serve(ctx)
     node = ctx.observed.database_node_of(pod)
     if serving.done and node is not None and node.is_decommissioning:
-        return Verdict(False, describe_decommissioned_store(pod, node.id), "store_retired", 10.0, pod)
+        return Verdict(
+            False, describe_decommissioned_store(pod, node.id), never=Reason.STORE_RETIRED, patience=10.0, pod=pod
+        )
     return serving
 
 
@@ -100,7 +102,7 @@ def _refuse_if_pods_were_added(ctx: Context, step: Step) -> None:
             f"Node {node.id} ({step.pod}) is still leaving. Keep it (playbook decommission, "
             f"kaiwudb_node=id={node.id}, kaiwudb_node_state=active), then run again."
         )
-    raise Refusal(cause, "scaled_meanwhile", remedy, node=step.pod)
+    raise Refusal(cause, Reason.SCALED_MEANWHILE, remedy, node=step.pod)
 
 
 def _check_pod_gone(ctx: Context, pod: str) -> Verdict:

@@ -22,6 +22,7 @@ from ..gates import disruption
 from ..plan.step_kinds import Kind
 from ..spec.names import OPTIONS, annotations_of
 from ..state import pods, releases, verdict
+from ..state.journal import Outcome
 from ..state.pods import find_database_container
 from . import durability, health, objects, sleep, streams
 from .part import Part
@@ -126,7 +127,7 @@ def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str,
     desired["metadata"]["annotations"][OPTIONS] = before["options"]
     _restart_all_pods(ctx, step, desired)
     security = ctx.observed.stored_options.get("security")
-    _clean_up_after_full_restart(ctx, is_secure=security != "insecure", outcome="rolled back")
+    _clean_up_after_full_restart(ctx, is_secure=security != "insecure", outcome=Outcome.ROLLED_BACK)
     streams.start_streams(ctx, step)
     is_switch = step.kind is Kind.SECURITY
     earlier_state = f"{user_option_name('security')}={security}" if is_switch else ctx.observed.image

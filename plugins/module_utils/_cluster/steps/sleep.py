@@ -17,7 +17,7 @@ import json
 import time
 import typing as t
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize
 from ..context.waiting import wait_until_done
@@ -96,7 +96,7 @@ def _check_all_pods_ended(ctx: Context) -> verdict.Verdict:
         if replicas := ctx.observed.statefulset_or_raise["spec"]["replicas"]:
             raise TaskError(
                 f"somebody scaled StatefulSet {ctx.names.name} to {replicas} meanwhile, so its pods start again",
-                "scaled_meanwhile",
+                Reason.SCALED_MEANWHILE,
                 "If Argo CD, Flux or another controller sets its replicas, suspend it first. Then run again.",
             )
     overdue = pods.describe_pod_stuck_terminating(left.values(), time.time())
@@ -141,7 +141,7 @@ def raise_if_pod_has_other_cluster_id(ctx: Context, ignored: t.Collection[str] =
     pods_to_check = [pod for pod in ctx.observed.expected_pods() if noted_id and pod not in ignored]
     if foreign_pods := [pod for pod in pods_to_check if ctx.engine.read_cluster_id(pod) != noted_id]:
         cause = f"{', '.join(foreign_pods)} came back with the data of another cluster than {noted_id}"
-        raise TaskError(cause, "cluster_id", "Check whether the right disks are mounted.")
+        raise TaskError(cause, Reason.CLUSTER_ID, "Check whether the right disks are mounted.")
 
 
 PARTS = {

@@ -13,7 +13,7 @@ import secrets
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import InputError, Refusal, TaskError
+from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..._sql.errors import SqlError
 from ..._sql.login import open_admin_session
@@ -207,7 +207,7 @@ def _read_password_from_secret(ctx: Context, user: users.User, stored_hash: str)
     if not password:
         cause = f"Secret {secret_name} in namespace {namespace} has no key {key} with the password of {user.name}"
         remedy = f"Create it: kubectl -n {namespace} create secret generic {secret_name} --from-literal={key}=…"
-        raise Refusal(cause, "secret_missing", remedy, resumable=False)
+        raise Refusal(cause, Reason.SECRET_MISSING, remedy, resumable=False)
     return password
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import time
 import typing as t
 
+from ..._common.errors import Reason
 from ..._common.wording import pluralize
 from ..context.countdown import Countdown
 from ..context.waiting import wait_until_done
@@ -31,7 +32,9 @@ def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: 
     """
     ranges = health.assess_replication(observed)
     if stuck_causes := find_stuck_ranges(health, observed, ranges.underreplicated):
-        return Verdict(False, " ".join(item.message for item in stuck_causes), "stalled", _CAUSE_PATIENCE)
+        return Verdict(
+            False, " ".join(item.message for item in stuck_causes), never=Reason.STALLED, patience=_CAUSE_PATIENCE
+        )
     countdown.record_count_and_format_progress(
         len({item.id for item in (*ranges.unavailable, *ranges.underreplicated)}), time.time()
     )

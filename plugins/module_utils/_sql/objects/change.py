@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 
 Row = Mapping[str, Any]  # each value is a text, or None for NULL
@@ -71,4 +71,4 @@ def refuse_unconfirmed_deletion(changes: Iterable[Change], confirm: str | None, 
             names = " or ".join(dict.fromkeys(repr(name) for name in (change.deletes_in, cluster)))
             remedy = f"{change.hint} To confirm this, set it to {names}.".lstrip()
             why = f"{user_option_name('confirm')}: this change deletes data: {change.title}"
-            raise Refusal(why, "invalid_option", remedy, option="confirm", resumable=False)
+            raise Refusal(why, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)

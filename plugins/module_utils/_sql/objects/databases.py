@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..._common import times
-from ..._common.errors import Refusal, TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._common.wording import pluralize
 from .change import Change, Row, RunQuery, quote_identifier, quote_literal
@@ -187,7 +187,7 @@ def _find_duration_in_create_statement(statement: str, keyword: str) -> int:
 
 def _build_unchangeable_refusal(database: Database, explanation: str) -> TaskError:
     advice = "Remove this option, or create a database with another name."
-    return Refusal(f"database {database.name} {explanation}", "database_fixed", advice, resumable=False)
+    return Refusal(f"database {database.name} {explanation}", Reason.DATABASE_FIXED, advice, resumable=False)
 
 
 def _plan_drop(database: Database, run_query: RunQuery) -> Change:
@@ -198,7 +198,7 @@ def _plan_drop(database: Database, run_query: RunQuery) -> Change:
     if tables and not database.drop_tables:
         why = f"database {database.name} has {counted_tables}, and state=absent would drop them with all their rows"
         advice = "To confirm this, set drop_tables to true."
-        raise Refusal(why, "database_not_empty", advice, resumable=False)
+        raise Refusal(why, Reason.DATABASE_NOT_EMPTY, advice, resumable=False)
     # Without RESTRICT, the engine would also drop tables that were created since the check above.
     statement = f"DROP DATABASE {name} {'CASCADE' if database.drop_tables else 'RESTRICT'}"
     title = f"drop database {database.name}" + (f" with {counted_tables}" if tables else "")

@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from difflib import get_close_matches
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 
 
 def refuse_unknown_name(kind: str, name: str, existing: Collection[object], location: str) -> None:
@@ -21,4 +21,4 @@ def refuse_unknown_name(kind: str, name: str, existing: Collection[object], loca
     candidates = get_close_matches(name, names, cutoff=0.7) or names
     more = f" and {len(candidates) - 10} more" if candidates[10:] else ""
     remedy = f"Correct the name. Existing names: {', '.join(candidates[:10]) or 'none'}{more}."
-    raise Refusal(f"{location}: {kind} {name} does not exist", "not_found", remedy, missing=kind, resumable=False)
+    raise Refusal(f"{location}: {kind} {name} does not exist", Reason.NOT_FOUND, remedy, missing=kind, resumable=False)

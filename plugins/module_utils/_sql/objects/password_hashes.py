@@ -11,7 +11,7 @@ import hashlib
 import hmac
 import sys
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 
 MAX_PASSWORD_BYTES = 72  # the engine ignores the rest, so a password with another end would also log in
 
@@ -61,4 +61,4 @@ def _hash_with_libcrypt(hashed_text: bytes, stored_hash: str) -> str:
         if hashed and hashed.startswith(b"$2"):
             return str(hashed.decode("ascii"))
     why = f"the library bcrypt is needed to compare passwords, and {sys.executable} does not have it"
-    raise Refusal(why, "library_missing", "Install it: pip install bcrypt", resumable=False)
+    raise Refusal(why, Reason.LIBRARY_MISSING, "Install it: pip install bcrypt", resumable=False)

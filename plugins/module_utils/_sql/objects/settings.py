@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import Any
 
 from ..._common import times
-from ..._common.errors import InputError, Refusal
+from ..._common.errors import InputError, Reason, Refusal
 from .change import Change, Row, RunQuery, quote_literal
 from .missing import refuse_unknown_name
 from .trial import refuse_if_trial_fails
@@ -92,7 +92,7 @@ def refuse_values_of_wrong_type(desired: Sequence[Setting], changes: Sequence[Ch
         subject = f"setting {setting.name}"
         if expected := _find_expected_form(setting.value, rows.get(setting.name, {})):
             cause = f"the database refuses {subject}: {setting.value[:60]!r} is not {expected}"
-            raise Refusal(cause, "invalid_option", "Correct its value.", resumable=False)
+            raise Refusal(cause, Reason.INVALID_OPTION, "Correct its value.", resumable=False)
         refuse_if_trial_fails(subject, f"EXPLAIN {statements[setting.name]}", "Correct its value.", run_query)
 
 

@@ -16,7 +16,7 @@ import typing as t
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from ..._common.errors import InputError, Refusal
+from ..._common.errors import InputError, Reason, Refusal
 from ..table_names import TableName, list_table_names
 from .change import Change, Diff, Row, RunQuery, quote_identifier, quote_literal
 from .entry import OptionReader, add_default_schema
@@ -104,7 +104,7 @@ def plan_stream_changes(desired: Sequence[Stream], run_query: RunQuery) -> list[
         return []
     for name, missing_tables in find_missing_tables_by_stream(desired, run_query).items():
         why = f"stream {name} needs tables that do not exist: {missing_tables}"
-        raise Refusal(why, "not_found", "Create them first.", resumable=False)
+        raise Refusal(why, Reason.NOT_FOUND, "Create them first.", resumable=False)
     existing = {row["name"]: row for row in run_query(_STREAMS_QUERY)}
     changes: list[Change] = []
     for stream in desired:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..._common.errors import Refusal
+from ..._common.errors import Reason, Refusal
 from ..._engine.errors import EngineError
 from ..errors import SqlError
 from .change import RunQuery
@@ -29,4 +29,4 @@ def refuse_if_trial_fails(subject: str, trial: str, remedy: str, run_query: RunQ
             raise
         message = error.text if isinstance(error, EngineError) else error.message
         cause = f"the database refuses {subject}: {message.strip()}"
-        raise Refusal(cause, "invalid_option", remedy, resumable=False) from error
+        raise Refusal(cause, Reason.INVALID_OPTION, remedy, resumable=False) from error

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...._common.errors import Refusal
+from ...._common.errors import Reason, Refusal
 from ...spec.names import ordinal_in_name
 from ...state.pods import is_being_deleted
 from ...state.volumes import is_retired, kube_node_of
@@ -65,7 +65,7 @@ def refuse_terminating_volume(volume: Object | None, pod: str, untouched: str = 
         f"{pod}. If too few nodes would remain, scale out first (playbook scale)."
     )
     explanation = _describe_terminating_volume(volume, pod)
-    raise Refusal(explanation, "volume_going", remedy, untouched=untouched, node=pod, resumable=False)
+    raise Refusal(explanation, Reason.VOLUME_GOING, remedy, untouched=untouched, node=pod, resumable=False)
 
 
 def _describe_terminating_volume(volume: Object, pod: str) -> str:

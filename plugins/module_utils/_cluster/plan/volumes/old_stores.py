@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...._common.errors import Refusal
+from ...._common.errors import Reason, Refusal
 from ...._common.wording import user_option_name
 from ...spec.names import RETIRED, annotations_of
 from ...state import store_identity
@@ -122,7 +122,7 @@ def ordinals_with_foreign_data(spec: Spec, observed: Observed, ordinals: t.Colle
         owners = "; ".join(f"{observed.names.pod_name(key)}: {value}" for key, value in sorted(identities.items()))
         explanation = f"the volumes that were kept for {observed.names.name} have data of different clusters: {owners}"
         remedy = "Keep the volumes of one cluster. Save the data of the others, then delete their volumes or claims."
-        raise Refusal(explanation, "store_foreign", remedy, resumable=False)
+        raise Refusal(explanation, Reason.STORE_FOREIGN, remedy, resumable=False)
     return {ordinal for ordinal, identity in identities.items() if own_cluster_id not in (None, identity.cluster_id)}
 
 
@@ -161,7 +161,7 @@ def refuse_pods_with_decommissioned_data(spec: Spec, observed: Observed, exempt_
     # A scale in removes the highest ordinals first and keeps at least three pods.
     if ordinal >= 3 and returned_nodes.keys() >= set(range(ordinal, observed.replicas)):
         remedy = f"Scale in again ({user_option_name('replicas')}={ordinal}), or keep the node ({how_to_keep})."
-    raise Refusal(explanation, "store_retired", remedy, node=pod, resumable=False)
+    raise Refusal(explanation, Reason.STORE_RETIRED, remedy, node=pod, resumable=False)
 
 
 def _format_kind_and_name(volume_or_claim: Object) -> str:
@@ -178,7 +178,7 @@ def _build_old_data_refusal(obj: Object, pod: str, is_foreign: bool, former_node
     remedy = f"Save what you need, then set {user_option_name('volumes')} to {choices} or wipe (erase it)."
     if is_foreign:
         explanation = f"{volume_or_claim} still has data of another cluster: {identity}"
-        return Refusal(explanation, "store_foreign", remedy, node=pod, resumable=False)
+        return Refusal(explanation, Reason.STORE_FOREIGN, remedy, node=pod, resumable=False)
     if is_retired(obj) or former_node is None:
         left_at = annotations_of(obj).get(RETIRED)
         data = f"{identity}, which left ({left_at})" if identity else f"the data of a node that left ({left_at})"
@@ -186,4 +186,4 @@ def _build_old_data_refusal(obj: Object, pod: str, is_foreign: bool, former_node
         owner = identity or f"the data of node {former_node.id}"
         data = f"{owner}, which was decommissioned"
     explanation = f"{volume_or_claim} still has {data}. With this data the node would never accept replicas"
-    return Refusal(explanation, "store_retired", remedy, node=pod, resumable=False)
+    return Refusal(explanation, Reason.STORE_RETIRED, remedy, node=pod, resumable=False)

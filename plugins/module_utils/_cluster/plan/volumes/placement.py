@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...._common.errors import Refusal
+from ...._common.errors import Reason, Refusal
 from ...._common.wording import user_option_name
 from ...spec.names import ordinal_in_name
 from ...state.kube_nodes import build_database_pod_template, obstacles_by_kube_node, zones_by_kube_node
@@ -50,7 +50,7 @@ def choose_kube_nodes(
                 f"Add a node, allow more of them with {user_option_name('local_nodes')} or tolerations, or set "
                 f"{user_option_name('anti_affinity')} to preferred."
             )
-            raise Refusal(explanation, "no_node", remedy, node=pod)
+            raise Refusal(explanation, Reason.NO_NODE, remedy, node=pod)
         used_zones = [zones.get(name or "") for name in used_nodes]
         node = min(usable_nodes, key=lambda name: (used_zones.count(zones[name]), used_nodes.count(name), name))
         zone = zones[node]

@@ -19,6 +19,7 @@ import json
 import typing as t
 
 from ...._common import quantities
+from ...._common.errors import Reason
 from ...spec.names import OPTIONS, annotations_of
 from ...state.pods import find_condition, is_being_deleted
 from ...state.verdict import DONE, Verdict
@@ -169,9 +170,14 @@ def check_claim_expanded(
     # The driver cannot expand the volume; the condition says why. The status of an earlier attempt disappears within seconds.
     if phase.endswith("Infeasible"):
         cause = errors[0] if errors else "the storage driver gives no reason"
-        return Verdict(False, f"claim {name} can never grow to {desired_size} ({phase}): {cause}", "resize_failed", 5.0)
+        return Verdict(
+            False,
+            f"claim {name} can never grow to {desired_size} ({phase}): {cause}",
+            never=Reason.RESIZE_FAILED,
+            patience=5.0,
+        )
     if errors:  # the driver keeps trying
-        return Verdict(False, f"claim {name} cannot be resized: {errors[0]}", "resize_failed", 30.0)
+        return Verdict(False, f"claim {name} cannot be resized: {errors[0]}", never=Reason.RESIZE_FAILED, patience=30.0)
     pending = "FileSystemResizePending" in conditions
     if file_system_pending_seconds(pending) >= 30.0:
         return DONE

@@ -15,7 +15,7 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ...._common.errors import TaskError
+from ...._common.errors import Reason, TaskError
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._kube.errors import suppress_http_status
@@ -227,7 +227,7 @@ def raise_if_pods_are_down(ctx: Context) -> None:
     if down := ctx.observed.unready_pods:
         why_pod_is_down = "; ".join(explain_pod_outage(ctx.observed, pod) for pod in down)
         cause = f"{why_pod_is_down}. It was down before the run and still is. Every other pod is as requested"
-        raise TaskError(cause, "pod_down", "Correct this and run again.", node=down[0])
+        raise TaskError(cause, Reason.POD_DOWN, "Correct this and run again.", node=down[0])
 
 
 def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict:
@@ -243,7 +243,7 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
         # If its replacement differs in the same way, something in this Kubernetes cluster changes every new pod, and
         # deleting it again is useless.
         is_second_time = is_edited and ctx.handover.replaced.setdefault(f"{pod}/{newest}", uid) != uid
-        if not is_second_time and (is_edited or readiness.never not in ("", "unschedulable")):
+        if not is_second_time and (is_edited or readiness.never not in ("", Reason.UNSCHEDULABLE)):
             # Delete the old pod here, whatever is wrong with it. The controller would wait for a broken pod for ever,
             # and does not notice that somebody edited a pod.
             statefulset.delete_pod(ctx, live_pod)
@@ -259,7 +259,7 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
     node_version = profiles.parse_version(node.build) if node else None
     if node and image_version and node_version and not profiles.is_same_release(image_version, node_version):
         cause = f"{pod} reports build {node.build}, but the image is {ctx.spec.image}"
-        return verdict.Verdict(False, cause, "build", ctx.profile.liveness_seconds, pod)
+        return verdict.Verdict(False, cause, Reason.BUILD, ctx.profile.liveness_seconds, pod)
     return verdict.DONE
 
 

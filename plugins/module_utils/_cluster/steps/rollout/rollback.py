@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ...._common.errors import Reason
 from ...._kube.masking import mask_env_secrets, restore_env_secrets
 from ...plan.step_kinds import Trait
 from ...spec.allowed_values import parse_option
@@ -25,7 +26,7 @@ if t.TYPE_CHECKING:
 # Reasons for which a rollback begins: the pod failed to start with its new image or options. A rollback does not help
 # against other failures.
 ROLLBACK_REASONS = (
-    "image_pull", "container_crash", "container_config", "build", "timeout", "unschedulable", "volume_mount",
+    Reason.IMAGE_PULL, Reason.CONTAINER_CRASH, Reason.CONTAINER_CONFIG, Reason.BUILD, Reason.TIMEOUT, Reason.UNSCHEDULABLE, Reason.VOLUME_MOUNT,
 )  # fmt: skip
 
 

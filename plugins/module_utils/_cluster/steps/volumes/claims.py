@@ -8,6 +8,7 @@ import math
 import typing as t
 from dataclasses import replace
 
+from ...._common.errors import Reason
 from ...._common.times import format_utc
 from ...context.waiting import wait_until_done
 from ...gates import disruption
@@ -106,7 +107,7 @@ def wait_until_claims_bind_and_pods_serve(ctx: Context, step_id: str) -> None:
 
     def check_pods_serve() -> Verdict:
         verdict = health.check_pods_serve(ctx)
-        is_unbound = verdict.never == "unschedulable" and "PersistentVolumeClaim" in verdict.why
+        is_unbound = verdict.never == Reason.UNSCHEDULABLE and "PersistentVolumeClaim" in verdict.why
         return replace(verdict, patience=math.inf) if is_unbound else verdict
 
     wait_until_done(ctx, check_pods_serve, step_id)

@@ -8,7 +8,7 @@ import re
 import typing as t
 from dataclasses import dataclass
 
-from ...._common.errors import InputError, Refusal, TaskError
+from ...._common.errors import InputError, Reason, Refusal, TaskError
 from ...._common.store_files import ARCHIVE_DIRECTORY, IDENTITY_FILE
 from ...._common.times import format_utc
 from ...._common.wording import user_option_name
@@ -57,7 +57,7 @@ def run_script_in_directories(
     try:
         messages = _run_directory_pods(ctx, pods, action, step_id)
     except TaskError as error:
-        if error.reason != "volume_not_empty":
+        if error.reason != Reason.VOLUME_NOT_EMPTY:
             raise
         directory, lines = pods[error.facts["node"]], error.facts["evidence"]["log"]
         file_names = ", ".join(lines[1:])  # empty if this account may not read logs
@@ -66,13 +66,13 @@ def run_script_in_directories(
         if identity or file_names:
             cause += f": it has {identity}" if identity else f": it has for example {file_names}"
         remedy = f"Move the data away, or choose another {user_option_name('local_path')}."
-        raise Refusal(cause, "volume_not_empty", remedy, untouched=UNTOUCHED, **error.facts) from error
+        raise Refusal(cause, Reason.VOLUME_NOT_EMPTY, remedy, untouched=UNTOUCHED, **error.facts) from error
     for directory, message in messages.items():
         if action == "look" and not message:
             place = f"directory {directory.path} on {directory.node}"
             cause = f"{place} could not be checked: the helper pod was deleted before its result was read"
             pod = ctx.names.pod_name(directory.ordinal)
-            raise Refusal(cause, "look_lost", "Run again.", untouched=UNTOUCHED, node=pod)
+            raise Refusal(cause, Reason.LOOK_LOST, "Run again.", untouched=UNTOUCHED, node=pod)
     return messages
 
 

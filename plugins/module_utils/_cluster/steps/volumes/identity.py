@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ...._common import store_files
-from ...._common.errors import TaskError
+from ...._common.errors import Reason, TaskError
 from ...._common.parallel import run_parallel
 from ...._common.times import format_utc
 from ...._engine.errors import EngineError, was_killed_by_timeout
@@ -125,7 +125,9 @@ def _write_identity_file(ctx: Context, pod: str, identity: StoreIdentity) -> Non
     if result.rc == _NO_START_MODE:
         missing_file = f"its file {store}/{START_MODE_FILE} is missing and could not be written ({cause})"
         explanation = f"pod {pod} serves now, but would not start again: {missing_file}"
-        raise TaskError(explanation, "start_mode", "Keep the pod running, repair its disk and run again.", node=pod)
+        raise TaskError(
+            explanation, Reason.START_MODE, "Keep the pod running, repair its disk and run again.", node=pod
+        )
     if result.rc:
         ctx.report_progress(f"{pod}: {path} could not be written ({cause}); its volume's annotations are used instead")
 

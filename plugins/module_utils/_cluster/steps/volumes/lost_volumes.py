@@ -8,7 +8,7 @@ import re
 import typing as t
 from collections import Counter
 
-from ...._common.errors import Refusal, TaskError
+from ...._common.errors import Reason, Refusal, TaskError
 from ...._common.wording import user_option_name
 from ...._kube.errors import fallback_if_forbidden
 from ...context.waiting import wait_until_done
@@ -151,7 +151,7 @@ def _build_missing_store_error(step: Step, path: str, cause: str) -> TaskError:
     explanation = f"somebody deleted the PersistentVolume of {step.pod}. Its data should be in {path}: {cause}"
     replacement = f"replace the node (playbook replace_node, kaiwudb_node={step.pod})"
     remedy = f"Bring back the Kubernetes node that has it. If it is lost, {replacement}."
-    return Refusal(explanation, "store_missing", remedy, node=step.pod)
+    return Refusal(explanation, Reason.STORE_MISSING, remedy, node=step.pod)
 
 
 PARTS = {

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...._common.errors import Refusal, TaskError
+from ...._common.errors import Reason, Refusal, TaskError
 from ...._common.wording import user_option_name
 from ...plan.step import ReuseVolumeStep, VolumeStep
 from ...plan.step_kinds import Kind
@@ -25,12 +25,12 @@ if t.TYPE_CHECKING:
 
 
 def _describe_remedy_for_unusable_store(reason: str) -> str:
-    if reason == "store_missing":
+    if reason == Reason.STORE_MISSING:
         return (
             "Bring the data back. If the other nodes have all of it, you can delete the PersistentVolume "
             "instead, and the node starts empty."
         )
-    if reason == "store_foreign":
+    if reason == Reason.STORE_FOREIGN:
         return f"Move the directory away, or give this cluster another {user_option_name('local_path')}."
     return f"Set {user_option_name('volumes')} to archive (keep it under another name) or wipe (erase it)."
 
@@ -61,7 +61,7 @@ def _create_directories(ctx: Context, steps: t.Sequence[VolumeStep]) -> None:
             run_script_in_directories(ctx, directories, "make", steps[0].id)
             return
         except TaskError as error:
-            if error.reason != "volume_not_empty":
+            if error.reason != Reason.VOLUME_NOT_EMPTY:
                 raise
             step = pending_steps.pop(error.facts["node"])
             if step.operation == "scale_out" or not _is_refused_store_of_this_pod(ctx, step.ordinal, error):

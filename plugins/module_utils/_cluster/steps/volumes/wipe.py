@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ...._common.errors import TaskError
+from ...._common.errors import Reason, TaskError
 from ...._common.times import format_utc
 from ...._common.wording import user_option_name
 from ...context.waiting import wait_until_done
@@ -41,7 +41,7 @@ def _refuse_claim_mismatch(ctx: Context, ordinal: int, claim: Object | None, loc
     if not is_claim_named or ((claim or {}).get("spec", {}).get("volumeName") or volume_name) != volume_name:
         cause = f"volume {volume_name} and claim {claim_name} do not refer to each other"
         remedy = "Nothing was erased. Look at both, and delete the wrong one."
-        raise TaskError(cause, "claim_mismatch", remedy, node=ctx.names.pod_name(ordinal), resumable=False)
+        raise TaskError(cause, Reason.CLAIM_MISMATCH, remedy, node=ctx.names.pod_name(ordinal), resumable=False)
 
 
 def erase_data_of_claims(ctx: Context, ordinals: t.Sequence[int], step_id: str) -> None:
@@ -55,7 +55,7 @@ def erase_data_of_claims(ctx: Context, ordinals: t.Sequence[int], step_id: str) 
     if pod:
         cause = f"pod {pod} uses the volume that would be erased, or waits for it"
         remedy = f"{UNTOUCHED} Set {user_option_name('volumes')} to archive, or scale in first."
-        raise TaskError(cause, "volume_in_use", remedy, node=pod)
+        raise TaskError(cause, Reason.VOLUME_IN_USE, remedy, node=pod)
     directories = _prepare_claims_for_wiping(ctx, ordinals, step_id)
     pending = {ctx.names.volume_preparer_pod_name(ordinal): ordinal for ordinal in directories}
     while pending:
@@ -64,7 +64,7 @@ def erase_data_of_claims(ctx: Context, ordinals: t.Sequence[int], step_id: str) 
             helper_pods.run_helper_pods(ctx, manifests, pods.check_volume_pod_succeeded, step_id, lambda _name: None)
             return
         except TaskError as error:
-            if error.reason != "volume_mount" or ctx.spec.local_pv_prepare != "pod":
+            if error.reason != Reason.VOLUME_MOUNT or ctx.spec.local_pv_prepare != "pod":
                 raise
             # The directory is gone, perhaps because a run was killed before it could delete the volume. Let a pod on
             # the node confirm this.
