@@ -1,7 +1,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Proposes the size of a cluster, for the playbook C(size)."""
+"""Proposes the size of a cluster, for the playbook `size`."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ from ..module_utils._common.errors import InputError
 def propose_cluster_size(
     devices: t.Any, every: t.Any = "1s", values: t.Any = 1, retention: t.Any = "365d"
 ) -> dict[str, t.Any]:
-    """Return inventory lines with a cluster size for this load (C(lines)), or an error message (C(failure))."""
+    """Return inventory lines with a cluster size for this load (`lines`), or an error message (`failure`)."""
     try:
         return {"lines": format_size_proposal(parse_load(devices, every, values, retention)), "failure": ""}
     except InputError as error:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Makes the output of the playbook C(status)."""
+"""Makes the output of the playbook `status`."""
 
 from __future__ import annotations
 

@@ -215,7 +215,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):  # type: i
             self._add_host_to_keyed_groups(self.get_option("keyed_groups"), variables, host, strict)
 
     def _list_group_names(self, variables: t.Mapping[str, t.Any]) -> list[str]:
-        """Return the groups of a host that the option C(group_by) asks for."""
+        """Return the groups of a host that the option `group_by` asks for."""
         live, group_by = variables["kaiwudb_live"], self.get_option("group_by")
         values = {
             "context": variables["kaiwudb_context"],

@@ -97,7 +97,7 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
         return hosts
 
     def _select_hosts_with_namespace(self, hosts: list[str], variables: t.Mapping[str, t.Any]) -> list[str]:
-        """Return the hosts that have a value for C(kaiwudb_namespace)."""
+        """Return the hosts that have a value for `kaiwudb_namespace`."""
         if not hosts:
             return []
         has_hostvars = "hostvars" in variables
@@ -110,7 +110,7 @@ def _refuse_unmatched_patterns(
 ) -> None:
     """Raise AnsibleError if a part of the pattern matches nothing, or no host is left.
 
-    Otherwise Ansible would do nothing and report success. With a typing mistake after C(!), it would even run on the
+    Otherwise Ansible would do nothing and report success. With a typing mistake after `!`, it would even run on the
     host that should be left out.
     """
     inventory = InventoryManager(loader, sources=[], parse=False)
@@ -130,7 +130,7 @@ def _refuse_unmatched_patterns(
 
 
 def _warn_of_hosts_outside_group(hosts: t.Sequence[str]) -> None:
-    """Warn of hosts that have a C(kaiwudb_namespace), but are left out because they are not in the group C(kaiwudb)."""
+    """Warn of hosts that have a `kaiwudb_namespace`, but are left out because they are not in the group `kaiwudb`."""
     if hosts:  # the first release treated them as clusters
         Display().warning(
             f"{', '.join(hosts[:5])}{' and others' if hosts[5:] else ''} {'have' if hosts[1:] else 'has'} a "

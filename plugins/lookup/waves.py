@@ -1,7 +1,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Returns the C(serial) of the playbook C(rollout).
+"""Returns the `serial` of the playbook `rollout`.
 
 Ansible needs it before the play begins, so the variables of the rollout are also checked here.
 """
@@ -73,7 +73,7 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
         return ["100%"] if context.CLIARGS.get("check") else sizes[0] if sizes else list(waves.WAVES)
 
     def _render_rollout_variables(self, variables: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-        """Return a host's rollout variables, such as C(kaiwudb_waves), with their templates rendered."""
+        """Return a host's rollout variables, such as `kaiwudb_waves`, with their templates rendered."""
         given = {name: variables[name] for name in waves.ROLLOUT_VARIABLES if name in variables}
         templar = Templar(self._loader, variables=dict(variables)) if "{{" in str(given) else None
         return {name: templar.template(value) if templar else value for name, value in given.items()}

@@ -20,7 +20,7 @@ HEAD = ("backup", "moment (UTC)", "age", "rows", "size", "verified", "")
 def format_backups_table(backups: t.Sequence[BackupFacts], now: datetime, has_namesakes: bool = False) -> list[str]:
     """Format the backups that the module returns as a table, and return its lines.
 
-    C(has_namesakes) says whether the location also has backups of another cluster with the same name.
+    `has_namesakes` says whether the location also has backups of another cluster with the same name.
     """
     names_by_id = {backup["cluster"]["id"]: backup["cluster"]["name"] for backup in backups}
     is_ambiguous = has_namesakes or len({*names_by_id.values()}) < len(names_by_id)

@@ -61,7 +61,7 @@ def select_contexts(kubeconfigs: t.Sequence[str], patterns: t.Sequence[str]) -> 
 def query_contexts_in_parallel(
     contexts: t.Sequence[KubeContext], query: t.Callable[[KubeContext], T], timeout_seconds: float
 ) -> dict[KubeContext, T | Exception]:
-    """Call C(query) for each context in its own thread. Return by context the answer, or the exception or timeout."""
+    """Call `query` for each context in its own thread. Return by context the answer, or the exception or timeout."""
     answers: dict[KubeContext, T | Exception] = {}
     starts: dict[KubeContext, float] = {}
 

@@ -45,7 +45,7 @@ _KINDS_BY_FIELD = {
     "storage_size": "volumes",
     "security": "security",
 }
-# Exceptions to C(KINDS_BY_OBJECT), for names with these endings.
+# Exceptions to `KINDS_BY_OBJECT`, for names with these endings.
 _KINDS_BY_ENDING = {
     ("ConfigMap", "-dashboard"): "monitoring",
     ("Secret", "-backups"): "backups",
@@ -56,9 +56,9 @@ _KINDS_BY_ENDING = {
 def build_drift_report(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
     """Return how the clusters differ from their inventory, as data and as a table.
 
-    Return C(clusters) with C(kinds), C(differences) and C(unknown) for each host, where C(unknown) is the reason why it
-    could not be compared. C(differ) and C(unknown) are lists of hosts. C(lines) is a table of all clusters, after all
-    differences in detail if C(--diff) is given.
+    Return `clusters` with `kinds`, `differences` and `unknown` for each host, where `unknown` is the reason why it
+    could not be compared. `differ` and `unknown` are lists of hosts. `lines` is a table of all clusters, after all
+    differences in detail if `--diff` is given.
 
     Args:
         results: by host, from check mode with all operations allowed. An empty result means that the host was not
@@ -90,7 +90,7 @@ def build_drift_report(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
 
 
 def _format_diff(host: str, result: Result) -> list[str]:
-    """Return the differences in the format of C(diff), if C(--diff) is given.
+    """Return the differences in the format of `diff`, if `--diff` is given.
 
     Ansible itself would show none, because the task changes nothing.
     """
@@ -104,7 +104,7 @@ def _format_diff(host: str, result: Result) -> list[str]:
 
 
 def _summarize_cluster_drift(result: Result) -> dict[str, t.Any]:
-    """Return a cluster's C(differences) and their C(kinds), or in C(unknown) why it could not be compared."""
+    """Return a cluster's `differences` and their `kinds`, or in `unknown` why it could not be compared."""
     rows: list[Difference] = []
     unknown = ""
     reason = result.get("reason")  # of a failure, even if the playbook ignores it

@@ -41,7 +41,7 @@ def find_freeze_end(value: t.Any, now: datetime) -> datetime | None:
 
 
 def parse_windows(value: t.Any) -> list[Window]:
-    """Parse a list of freeze windows. Strings are read as JSON, because C(-e) and surveys pass strings.
+    """Parse a list of freeze windows. Strings are read as JSON, because `-e` and surveys pass strings.
 
     Raise ValueError, with the allowed values in its message, if the windows are not valid.
     """
@@ -92,7 +92,7 @@ def _parse_days(days: t.Any) -> set[int]:
 
 
 def _parse_hours(hours: t.Any) -> tuple[timedelta, timedelta]:
-    """Parse hours such as C(08:00-18:00). Return begin and end as times since midnight, by default the whole day.
+    """Parse hours such as `08:00-18:00`. Return begin and end as times since midnight, by default the whole day.
 
     If the hours end on the next day, the end is later than 24:00.
     """
@@ -106,6 +106,6 @@ def _parse_hours(hours: t.Any) -> tuple[timedelta, timedelta]:
 
 
 def _parse_window_start_or_end(value: t.Any, *, is_end: bool = False) -> datetime:
-    """Parse a date or time. With C(is_end), a date without a time means the end of that day."""
+    """Parse a date or time. With `is_end`, a date without a time means the end of that day."""
     day_only = ":" not in str(value)
     return times.parse_time(value) + (_DAY if is_end and day_only else timedelta())

@@ -57,7 +57,7 @@ def run_in_process(module: Module, arguments: t.Mapping[str, t.Any], show: t.Cal
     """Run the module and return its result.
 
     Args:
-        arguments: the module's arguments, and those that Ansible adds, such as C(_ansible_check_mode).
+        arguments: the module's arguments, and those that Ansible adds, such as `_ansible_check_mode`.
         show: shows a line to the user while the module runs.
     """
     results: list[Result] = []

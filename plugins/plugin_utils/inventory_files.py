@@ -86,7 +86,7 @@ def _describe_ini_error(path: Path, text: str) -> str:
 
 
 def _select_path_sources(sources: t.Iterable[str]) -> list[Path]:
-    """Return the inventories that are files or directories, without lists of hosts such as C(-i orders,)."""
+    """Return the inventories that are files or directories, without lists of hosts such as `-i orders,`."""
     return [Path(source) for source in sources if "," not in source]
 
 
@@ -106,7 +106,7 @@ def _is_utf8_without_bom(data: bytes) -> bool:
 def explain_ignored_variable_files(
     sources: t.Iterable[str], playbook_directory: str, groups: t.Collection[str], hosts: t.Collection[str]
 ) -> list[str]:
-    """Return a message for each file in group_vars or host_vars that sets C(kaiwudb_*) variables, but is not used.
+    """Return a message for each file in group_vars or host_vars that sets `kaiwudb_*` variables, but is not used.
 
     Args:
         sources: the inventories.
@@ -143,7 +143,7 @@ def explain_ignored_variable_files(
 def _has_mistyped_file_name(path: Path, name: str) -> bool:
     """Return whether a file in group_vars or host_vars probably has a mistyped name.
 
-    That is so if the file sets variables of the collection, and no inventory beside group_vars mentions C(name). All
+    That is so if the file sets variables of the collection, and no inventory beside group_vars mentions `name`. All
     inventories there are searched, because they may share group_vars.
     """
     inventories = (each for each in path.parents[1].iterdir() if each.is_file())

@@ -20,7 +20,7 @@ _OTHER_PAUSE_VARIABLE = {"kaiwudb_pause": "kaiwudb_paused", "kaiwudb_paused": "k
 
 
 def explain_wrong_pause_variable(extra_vars: t.Mapping[str, t.Any], expected: str) -> list[str]:
-    """Return a message if C(-e) sets kaiwudb_paused although the playbook reads kaiwudb_pause, or the reverse."""
+    """Return a message if `-e` sets kaiwudb_paused although the playbook reads kaiwudb_pause, or the reverse."""
     other = _OTHER_PAUSE_VARIABLE.get(expected, "")
     if expected in extra_vars or extra_vars.get(other) in (None, ""):  # surveys send empty texts
         return []
@@ -28,7 +28,7 @@ def explain_wrong_pause_variable(extra_vars: t.Mapping[str, t.Any], expected: st
 
 
 def explain_values_cut_at_a_space(extra_var_arguments: t.Iterable[t.Any]) -> list[str]:
-    """Return a message for each C(-e name=value) of which Ansible drops a part, because it has an unquoted space."""
+    """Return a message for each `-e name=value` of which Ansible drops a part, because it has an unquoted space."""
     messages = []
     for text in extra_var_arguments:
         words = [] if not isinstance(text, str) or text[:1] in ("@", "{", "[") else split_args(text)

@@ -51,7 +51,7 @@ AWX = ("JOB_ID", "AWX_JOB_ID")  # environment variables of its jobs
 
 
 class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
-    """Runs the module C(MODULE), which subclasses set."""
+    """Runs the module `MODULE`, which subclasses set."""
 
     MODULE: Module
     _supports_check_mode = True
@@ -95,7 +95,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         return result
 
     def _collect_module_arguments(self) -> Result:
-        """Return the task's arguments plus the options that C(kaiwudb_*) variables set. Record the variables' names."""
+        """Return the task's arguments plus the options that `kaiwudb_*` variables set. Record the variables' names."""
         written = option_variables.find_written_arguments(self._task.get_ds(), self._task.action)
         reads = self._task.vars.get(option_variables.READS, ())
         read = option_variables.find_variables_to_read(self.MODULE.arguments, reads, written)
@@ -107,7 +107,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         return given | option_variables.read_options_from_variables(read, self._reader)
 
     def _find_extra_vars_to_save(self) -> Result:
-        """Return the variables given by C(-e) that have another value in the inventory; {} if it is not known."""
+        """Return the variables given by `-e` that have another value in the inventory; {} if it is not known."""
         given = load_extra_vars(self._loader) if self._variable_names else {}
         if given.keys().isdisjoint(map(self._variable_names.get, unsaved_extra_vars.OPTIONS)):
             return {}
@@ -120,7 +120,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         return {}
 
     def _build_inventory_arguments(self) -> Result:
-        """Return the arguments C(inventory) and C(inventory_host), if the module has them to suggest commands."""
+        """Return the arguments `inventory` and `inventory_host`, if the module has them to suggest commands."""
         inventory = format_inventory_arguments(context.CLIARGS.get("inventory") or ())
         play = {"inventory": inventory, "inventory_host": self._host}
         return {name: value for name, value in play.items() if value and name in self.MODULE.arguments}
@@ -248,7 +248,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
 
 
 def format_inventory_arguments(sources: t.Iterable[str]) -> str:
-    """Return the arguments of C(-i) as the user would type them here, not with Ansible's absolute paths.
+    """Return the arguments of `-i` as the user would type them here, not with Ansible's absolute paths.
 
     Return nothing in AWX, whose inventory files do not exist after the job.
     """

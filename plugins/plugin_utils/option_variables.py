@@ -1,10 +1,10 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Finds and reads the variables C(kaiwudb_…) that set the options of a task.
+"""Finds and reads the variables `kaiwudb_…` that set the options of a task.
 
-Tasks of the collection's roles and playbooks name in C(__kaiwudb_reads) the options that they take from
-C(kaiwudb_OPTION): names, patterns such as C(s3_*), and C(connection) for all options of the connection. A variable
+Tasks of the collection's roles and playbooks name in `__kaiwudb_reads` the options that they take from
+`kaiwudb_OPTION`: names, patterns such as `s3_*`, and `connection` for all options of the connection. A variable
 that is no option of the module is only checked. Other tasks, such as those of users, take no option from a variable
 unless their arguments use it.
 """
@@ -49,11 +49,11 @@ def find_written_arguments(task_yaml: t.Any, action: str) -> Values:
 def find_variables_to_read(
     arguments: t.Mapping[str, t.Mapping[str, t.Any]], reads: t.Collection[str], written: t.Container[str]
 ) -> dict[str, str]:
-    """Return, by option, the C(kaiwudb_*) variable from which the action plugin has to read it.
+    """Return, by option, the `kaiwudb_*` variable from which the action plugin has to read it.
 
     Args:
         arguments: the module's argument spec.
-        reads: the value of C(__kaiwudb_reads).
+        reads: the value of `__kaiwudb_reads`.
         written: options that are written in the task. They have precedence.
     """
     patterns = [*reads, *(AUTH_ARGS if "connection" in reads else ())]
@@ -65,11 +65,11 @@ def find_variables_to_read(
 
 
 def map_options_to_variables(written: Values, read: t.Mapping[str, str]) -> dict[str, str]:
-    """Return, by option, the C(kaiwudb_*) variable that messages name instead; {} if the task uses no such variable.
+    """Return, by option, the `kaiwudb_*` variable that messages name instead; {} if the task uses no such variable.
 
     Args:
         written: the arguments that are written in the task.
-        read: the result of C(find_variables_to_read).
+        read: the result of `find_variables_to_read`.
     """
     matches = {option: _VARIABLE.search(value) for option, value in written.items() if isinstance(value, str)}
     used = {**read, **{option: name[0] for option, name in matches.items() if name}}
@@ -84,13 +84,13 @@ def select_variables(patterns: t.Collection[str]) -> frozenset[str]:
 
 
 def list_used_variables(written: Values, reads: t.Collection[str]) -> frozenset[str]:
-    """Return the variables in the templates of a task's arguments, and those that C(__kaiwudb_reads) names."""
+    """Return the variables in the templates of a task's arguments, and those that `__kaiwudb_reads` names."""
     templates = " ".join(value for value in written.values() if isinstance(value, str))
     return KNOWN.intersection(_VARIABLE.findall(templates)) | select_variables(set(reads) - {"*"})
 
 
 class VariableReader:
-    """Renders each variable once, and records in C(undefined) why a variable's template has no value."""
+    """Renders each variable once, and records in `undefined` why a variable's template has no value."""
 
     def __init__(self, variables: Values, templar: t.Any) -> None:
         self._variables, self._templar = variables, templar
@@ -101,7 +101,7 @@ class VariableReader:
         return name in self._variables
 
     def read(self, name: str) -> Values:
-        """Return C({name: value}); {} if the variable is not set, is omitted, or has an undefined template."""
+        """Return `{name: value}`; {} if the variable is not set, is omitted, or has an undefined template."""
         if name not in self.rendered:
             self.rendered[name] = self._render(name) if name in self._variables else {}
         return self.rendered[name]
@@ -134,7 +134,7 @@ def _explain_undefined(message: str) -> str:
 
 
 def read_options_from_variables(read: t.Mapping[str, str], reader: VariableReader) -> dict[str, t.Any]:
-    """Return the values of the options whose variables are set. C(read) names the variable of each option."""
+    """Return the values of the options whose variables are set. `read` names the variable of each option."""
     values = reader.read_options({option: name for option, name in read.items() if option != "backup_options"})
     if "backup_options" in read and "backup_schedule" in values:
         values["backup_options"] = reader.read_options(BACKUP)

@@ -71,7 +71,7 @@ def _repeat_error_messages(results: t.Mapping[str, Result]) -> list[str]:
 
 
 def _explain_how_to_continue_rollout(results: t.Mapping[str, Result]) -> list[str]:
-    """Return how to continue or undo a change that waits after its first nodes (C(kaiwudb_pause_after))."""
+    """Return how to continue or undo a change that waits after its first nodes (`kaiwudb_pause_after`)."""
     if not any(result.get("held") for result in results.values()):
         return []
     return [
@@ -95,7 +95,7 @@ def _explain_how_to_connect(results: t.Mapping[str, Result]) -> list[str]:
 
 
 def format_inventory_advice(results: t.Mapping[str, Result]) -> list[str]:
-    """Return lines that ask the user to save values of C(-e) in the inventory. Equal advice is given once."""
+    """Return lines that ask the user to save values of `-e` in the inventory. Equal advice is given once."""
     hosts: dict[tuple[str, ...], list[str]] = {}
     for host, result in results.items():
         if result.get("inventory") and not result.get("held"):  # it may still be undone

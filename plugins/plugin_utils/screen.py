@@ -29,7 +29,7 @@ def print_immediately(text: str) -> None:
 
 
 def _is_output_closed() -> bool:
-    """Return whether standard output is a broken pipe, as after C(| head).
+    """Return whether standard output is a broken pipe, as after `| head`.
 
     If a worker printed a line then, Ansible would wait forever.
     """

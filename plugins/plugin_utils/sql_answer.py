@@ -39,14 +39,14 @@ def format_sql_result(result: Result) -> list[str]:
 
 
 def _format_statement_result(result: Result, entry: Result) -> list[str]:
-    """Return a statement's rows as a table, or else its tag. C(entry) is its item in C(result["results"])."""
+    """Return a statement's rows as a table, or else its tag. `entry` is its item in `result["results"]`."""
     # If only one statement returned rows, they are not in its entry, but in the result itself.
     rows = entry.get("rows", result["rows"] if entry["columns"] else None)
     return [str(entry["tag"] or "done")] if rows is None else _format_rows(entry["columns"], rows, entry["rowcount"])
 
 
 def _format_rows(columns: t.Sequence[t.Mapping[str, t.Any]], rows: Rows, count: int) -> list[str]:
-    """Return rows as a table, or vertically if they are too wide. C(count) includes rows that were not fetched."""
+    """Return rows as a table, or vertically if they are too wide. `count` includes rows that were not fetched."""
     names = [column["name"] for column in columns]
     cells = [[_format_cell(row.get(name)) for name in names] for row in rows[:MAX_ROWS]]
     numbers = [index for index, column in enumerate(columns) if _NUMERIC.match(str(column["type"]))]

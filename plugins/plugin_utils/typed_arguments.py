@@ -63,9 +63,9 @@ def _normalize_argument(name: str, kind: Kind, value: t.Any) -> t.Any:
 
 
 def _is_typed_as_list(value: t.Any) -> bool:
-    """Return whether the value of a dictionary option was typed as a list, such as C(shop.a=shop.b, shop.c).
+    """Return whether the value of a dictionary option was typed as a list, such as `shop.a=shop.b, shop.c`.
 
-    JSON and C(a=b c=d) do not count, because Ansible itself converts them to a dictionary.
+    JSON and `a=b c=d` do not count, because Ansible itself converts them to a dictionary.
     """
     if isinstance(value, str):
         if value.lstrip().startswith("["):
@@ -79,7 +79,7 @@ def explain_invalid_values(arguments: Spec, given: Values, names: t.Mapping[str,
     """Return a message for each value that its option does not allow.
 
     Args:
-        given: the values that C(normalize_arguments) returns.
+        given: the values that `normalize_arguments` returns.
         names: the variable behind each option.
     """
     messages = []

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Finds variables whose value in C(-e) differs from the inventory.
+"""Finds variables whose value in `-e` differs from the inventory.
 
-The next run without C(-e) would undo the change, or refuse to.
+The next run without `-e` would undo the change, or refuse to.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ OPTIONS = tuple(name for name in DESCRIBING if name not in ("name", "namespace",
 def diff_extra_vars_with_inventory(
     extra_vars: Variables, inventory: Variables, variable_by_option: t.Mapping[str, str]
 ) -> dict[str, dict[str, t.Any]]:
-    """Return the variables whose value in C(-e) differs from the inventory, with both values (C(wanted), C(inventory)).
+    """Return the variables whose value in `-e` differs from the inventory, with both values (`wanted`, `inventory`).
 
     Secrets in them are masked.
 
     Args:
-        extra_vars: variables given by C(-e).
+        extra_vars: variables given by `-e`.
         inventory: the inventory's values of the same variables.
         variable_by_option: for each option, the name of its variable.
     """
@@ -80,7 +80,7 @@ def _configures_plugin(loader: DataLoader, source: str) -> bool:
 
 
 def _parse_extra_var_value(value: t.Any) -> t.Any:
-    """Convert a text from C(-e) into an integer or boolean if it is one. Return any other value unchanged."""
+    """Convert a text from `-e` into an integer or boolean if it is one. Return any other value unchanged."""
     if not isinstance(value, str):
         return value
     try:

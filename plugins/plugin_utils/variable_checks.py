@@ -31,13 +31,13 @@ ESSENTIAL = _OF_PLAYS | select_variables((*_TARGET, *_SECURITY, *_BACKUPS, *_SQL
 def check_variables(
     variables: Values, used: t.Collection[str], reader: VariableReader, extra_vars: t.Container[str] = ()
 ) -> list[str]:
-    """Return a warning for each variable without effect. Raise Refusal for essential ones, or with C(kaiwudb_strict).
+    """Return a warning for each variable without effect. Raise Refusal for essential ones, or with `kaiwudb_strict`.
 
     Args:
         variables: all variables of the task.
         used: the names of those that the task uses, besides those that the reader has read already.
         reader: the reader of their values.
-        extra_vars: the names of the variables that were given by C(-e).
+        extra_vars: the names of the variables that were given by `-e`.
     """
     for name in (*used, *_OF_PLAYS):
         reader.read(name)
@@ -59,7 +59,7 @@ def check_variables(
 
 
 def _check_state(variables: Values, reader: VariableReader, *, must_stop: bool) -> list[str]:
-    """Warn of a C(kaiwudb_state) that a role or playbook with its own operations does not follow, or raise Refusal."""
+    """Warn of a `kaiwudb_state` that a role or playbook with its own operations does not follow, or raise Refusal."""
     state = reader.rendered.get(_STATE, {}).get(_STATE)
     if "__kaiwudb_operations" not in variables or state in (None, "", "present"):
         return []

@@ -16,7 +16,7 @@ from ..module_utils._common.tables import format_table
 from . import freeze
 from .run_table import Result, format_inventory_advice, format_result_cells
 
-Wave = int | str  # a number of clusters, or a percentage such as C(10%)
+Wave = int | str  # a number of clusters, or a percentage such as `10%`
 
 WAVES: tuple[Wave, ...] = (1, "10%", "50%", "100%")
 ROLLOUT_VARIABLES = (
@@ -32,7 +32,7 @@ _UNFINISHED = ("failed", "skipped", "in_progress")
 
 
 def parse_wave_sizes(value: t.Any) -> list[Wave]:
-    """Parse C(kaiwudb_waves); return the default if it is empty. Raise ValueError if it is not valid."""
+    """Parse `kaiwudb_waves`; return the default if it is empty. Raise ValueError if it is not valid."""
     if value in (None, "", []):
         return list(WAVES)
     typed = values.parse_list("waves", value) if isinstance(value, (str, list, tuple)) else [value]
@@ -50,7 +50,7 @@ def _parse_wave_size(item: t.Any) -> Wave:
 
 
 def refuse_invalid_variables(variables: t.Mapping[str, t.Any], directory: str) -> None:
-    """Raise ValueError for a host's first invalid rollout variable. Relative paths begin at C(directory)."""
+    """Raise ValueError for a host's first invalid rollout variable. Relative paths begin at `directory`."""
     for name, parse in (("kaiwudb_waves", parse_wave_sizes), ("kaiwudb_freeze", freeze.parse_windows)):
         try:
             parse(variables.get(name))
@@ -77,7 +77,7 @@ def _get_variable_as_text(variables: t.Mapping[str, t.Any], name: str) -> str:
 
 
 def assign_waves(hosts: t.Sequence[str], serial: t.Sequence[Wave]) -> dict[str, int]:
-    """Return the number of the wave for each host, counted from 1. As in Ansible's C(serial), the last size repeats."""
+    """Return the number of the wave for each host, counted from 1. As in Ansible's `serial`, the last size repeats."""
     wave_of: dict[str, int] = {}
     wave = 0
     while len(wave_of) < len(hosts):
@@ -91,7 +91,7 @@ def assign_waves(hosts: t.Sequence[str], serial: t.Sequence[Wave]) -> dict[str, 
 def explain_why_query_stops_rollout(answer: t.Mapping[str, t.Any]) -> str:
     """Return the problems in the answer to a Prometheus query, which stop the next wave; "" if there are none.
 
-    Each row of the answer is a problem, as in an alert. If the answer is one number, as for C(scalar(…) < bool 5), 0 is
+    Each row of the answer is a problem, as in an alert. If the answer is one number, as for `scalar(…) < bool 5`, 0 is
     a problem.
     """
     data = answer.get("data") or {}
@@ -106,7 +106,7 @@ def explain_why_query_stops_rollout(answer: t.Mapping[str, t.Any]) -> str:
 
 
 def build_rollout_summary(results: t.Mapping[str, Result], failures: t.Sequence[str], waves: t.Any) -> dict[str, t.Any]:
-    """Return a rollout's table (C(lines)), its incomplete hosts (C(stopped)), and whether it has ended (C(over)).
+    """Return a rollout's table (`lines`), its incomplete hosts (`stopped`), and whether it has ended (`over`).
 
     Args:
         results: by host, in the order of the rollout. Empty if the host's wave has not begun.
@@ -130,13 +130,13 @@ def build_rollout_summary(results: t.Mapping[str, Result], failures: t.Sequence[
 
 
 def find_clusters_to_leave_out(cluster_infos: t.Mapping[str, Result], limit: str = "") -> dict[str, t.Any]:
-    """Return in C(hosts) the clusters at which a rollout would fail, and the reasons in C(lines).
+    """Return in `hosts` the clusters at which a rollout would fail, and the reasons in `lines`.
 
-    C(stopped) has the clusters that playbook stop has stopped. They are left out, too, but that is no failure.
+    `stopped` has the clusters that playbook stop has stopped. They are left out, too, but that is no failure.
 
     Args:
         cluster_infos: results of M(kaiwudb.kubernetes.kaiwudb_cluster_info) by host.
-        limit: the run's C(--limit). The suggested command keeps it, so that it reaches no other clusters.
+        limit: the run's `--limit`. The suggested command keeps it, so that it reaches no other clusters.
     """
     reasons = {host: obstacle for host, info in cluster_infos.items() if (obstacle := _find_rollout_obstacle(info))}
     others = ("," if "," in limit else ":").join(filter(None, (limit, *(f"!{host}" for host in reasons))))

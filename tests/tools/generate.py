@@ -72,7 +72,7 @@ def read(path: Path | str) -> str:
 
 
 def import_file(name: str) -> ModuleType:
-    """Import a file of the collection, such as C(plugins.module_utils._cluster.run.account_roles), with the files that it imports.
+    """Import a file of the collection, such as `plugins.module_utils._cluster.run.account_roles`, with the files that it imports.
 
     None of them may import Ansible.
     """
@@ -339,7 +339,7 @@ def describe_default(option: Any) -> list[str]:
 
 
 def unlink_other_options(text: str, names: tuple[str, ...]) -> str:
-    """Replace O(x=y) by C(x=y) if the option is not among ``names``, because the documentation cannot link to it."""
+    """Replace O(x=y) by `x=y` if the option is not among ``names``, because the documentation cannot link to it."""
 
     def link(found: re.Match[str]) -> str:
         return found.group(0) if found.group(1) in names else "C" + found.group(0)[1:]
@@ -443,7 +443,7 @@ def build_option_types() -> str:
     return (
         "# Copyright (c) 2026, kaiwudb.kubernetes contributors\n# SPDX-License-Identifier: Apache-2.0\n"
         + BANNER
-        + '"""The type of each option in force, for type checkers. PRIVATE to the collection."""\n\n'
+        + '"""The type of each option in force, for type checkers."""\n\n'
         + "from __future__ import annotations\n\nimport typing as t\n\n"
         + "if t.TYPE_CHECKING:\n    from ..._common.types import Object\n\n\n"
         + f"class OptionTypes:\n    if t.TYPE_CHECKING:\n{types}"

@@ -62,7 +62,7 @@ VARIABLE_FACTS = ("kind", "default", "trial", "choices", "scope", "required", "f
 def read_interface(root: Path) -> Interface:
     """Return the facts of each entry.
 
-    An entry begins with its owner, such as C(module kaiwudb_sql), and ends with its name.
+    An entry begins with its owner, such as `module kaiwudb_sql`, and ends with its name.
     """
     found: Interface = {}
     fragments = dict(_read_doc_fragments(root))
@@ -264,7 +264,7 @@ def _is_granted(old: Interface, right: str) -> bool:
 def read_announced_changes(root: Path, since: str) -> set[tuple[str, str]]:
     """Return the changes that the changelog announces since a release, as (owner, name).
 
-    They are in breaking_changes, in lines of the form C(OWNER - … ``NAME`` …).
+    They are in breaking_changes, in lines of the form `OWNER - … ``NAME`` …`.
     """
     releases = _read_yaml(root / "changelogs/changelog.yaml")["releases"]
     already_released = {
@@ -338,7 +338,7 @@ def read_snapshot(path: Path) -> Facts:
 def _split_by_owner(entry: str) -> list[str]:
     """Split an entry with several owners:
 
-    C(module a,b option x) becomes C(module a option x) and C(module b option x).
+    `module a,b option x` becomes `module a option x` and `module b option x`.
     """
     kind, _space, rest = entry.partition(" ")
     owners, space, name = rest.partition(" ")

@@ -28,7 +28,7 @@ HEADINGS = {  # for reasons and options that only a run knows
 MOST = 12  # alternatives of one sentence that are shown
 PLACEHOLDER = re.compile(r"\{[^{}]*\}")
 GENERAL_ARGUMENTS = ("ctx", "observed", "spec", "self")  # they do not tell what a function returns
-# The expressions that a name can stand for. C(name()) has the texts that a function of this name returns.
+# The expressions that a name can stand for. `name()` has the texts that a function of this name returns.
 Scope = t.Mapping[str, t.Sequence[ast.expr]]
 
 
@@ -102,7 +102,7 @@ def _has_words(text: str) -> bool:
 
 
 def _returned_texts(trees: t.Iterable[ast.Module]) -> dict[str, list[ast.expr]]:
-    """Return the sentences that functions return, by C(name()). Functions that these call are not followed."""
+    """Return the sentences that functions return, by `name()`. Functions that these call are not followed."""
     found: dict[str, list[ast.expr]] = {}
     for tree in trees:
         constants = _assigned(tree.body)
@@ -149,7 +149,7 @@ def _assigned(nodes: t.Iterable[ast.AST]) -> dict[str, list[ast.expr]]:
 
 
 def _name(node: ast.expr) -> str:
-    """Return a short name for an expression: C(node) for C(window["node"]), C(pods) for C(", ".join(sorted(pods)))."""
+    """Return a short name for an expression: `node` for `window["node"]`, `pods` for C(", ".join(sorted(pods)))."""
     if isinstance(node, ast.Name):
         return node.id
     if isinstance(node, ast.Attribute):
@@ -174,7 +174,7 @@ def _name(node: ast.expr) -> str:
 
 
 def _alternatives(node: ast.expr, scope: Scope, depth: int = 0) -> list[str]:
-    """Return every text that an expression can have, with C({name}) for a value that only a run knows."""
+    """Return every text that an expression can have, with `{name}` for a value that only a run knows."""
     found: list[str] = []
     if isinstance(node, ast.Constant):
         found = [str(node.value)]

@@ -11,10 +11,10 @@ from pathlib import Path
 
 
 def run_playbook(folder: Path, *arguments: str, pipe: str = "", **environment: str) -> subprocess.CompletedProcess[str]:
-    """Run C(ansible-playbook) in a folder, and return its exit status and output.
+    """Run `ansible-playbook` in a folder, and return its exit status and output.
 
     Args:
-        pipe: What the shell does with the output, such as C(| head -1).
+        pipe: What the shell does with the output, such as `| head -1`.
     """
     command = [str(Path(sys.executable).with_name("ansible-playbook")), *arguments]
     defaults = {"ANSIBLE_NOCOLOR": "1", "COLUMNS": "1000", "ANSIBLE_HOST_PATTERN_MISMATCH": "warning"}

@@ -40,7 +40,7 @@ def code(text, *languages):
 
 
 def commands(text):
-    """Yield the words of each C(ansible-playbook) command in a text."""
+    """Yield the words of each `ansible-playbook` command in a text."""
     for block in code(text, "bash", "console"):
         for line in block.replace("\\\n", " ").splitlines():
             if line.startswith("ansible-playbook "):

@@ -12,7 +12,7 @@ PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
 
 
 def test_local_plays_ignore_ansible_become_of_the_inventory():
-    """Inventories often set C(ansible_become) for all hosts, but mean only remote machines."""
+    """Inventories often set `ansible_become` for all hosts, but mean only remote machines."""
     plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
     assert {play["vars_files"][0] for play in plays if play.get("connection") == "local"} == {"vars/controller.yml"}
     shared = yaml.safe_load((ROOT / "playbooks/vars/controller.yml").read_text(encoding="utf-8"))
@@ -20,7 +20,7 @@ def test_local_plays_ignore_ansible_become_of_the_inventory():
 
 
 def test_plays_keep_their_brakes_whatever_strategy_the_user_has_configured():
-    """The strategy C(free) ignores C(max_fail_percentage) and C(run_once)."""
+    """The strategy `free` ignores `max_fail_percentage` and `run_once`."""
     plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
     assert {play.get("strategy") for play in plays} == {"linear"}
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Past moments for AS OF SYSTEM TIME: parses what users type, and formats it for the database. Pure. PRIVATE to the collection."""
+"""Past moments for AS OF SYSTEM TIME: parses what users type, and formats it for the database. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def parse_past_moment(option: str, value: object, now: float) -> str | None:
     """Convert a time that the user typed to a value for AS OF SYSTEM TIME; None if it is empty.
 
     Raise InputError if it is invalid or in the future. The result is a time in UTC or a number of seconds before now,
-    because the database ignores time zones, and reads C(-2h30m) as 2 h less 30 min.
+    because the database ignores time zones, and reads `-2h30m` as 2 h less 30 min.
     """
     typed_time = str("" if value is None else value).strip()
     if not typed_time:
@@ -42,7 +42,7 @@ def parse_past_moment(option: str, value: object, now: float) -> str | None:
 
 
 def add_decimal_point(nanoseconds: str) -> str:
-    """Append C(.0) to a timestamp without a decimal point, so that the database does not read it as a date."""
+    """Append `.0` to a timestamp without a decimal point, so that the database does not read it as a date."""
     return nanoseconds if "." in nanoseconds else f"{nanoseconds}.0"
 
 
@@ -72,7 +72,7 @@ def explain_assumed_time_zone(typed_time: object, user_time_zone: tzinfo | None 
 def format_in_typed_time_zone(typed_time: object, timestamp: float) -> str:
     """Format a Unix time in the time zone of a time that the user typed.
 
-    Use UTC if C(typed_time) has no time zone, and that of this machine if it is relative, such as C(-2h).
+    Use UTC if `typed_time` has no time zone, and that of this machine if it is relative, such as `-2h`.
     """
     is_relative = _RELATIVE_TIME.fullmatch(str(typed_time).strip())
     zone = None if is_relative else find_time_zone(typed_time) or timezone.utc

@@ -1,16 +1,16 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The files of a backup. PRIVATE to the collection.
+"""The files of a backup.
 
-Every backup has a folder C(CLUSTER/BACKUP) with these files:
+Every backup has a folder `CLUSTER/BACKUP` with these files:
 
-- C(begun.json) is written first. It says what is backed up, and as of which moment.
-- C(data/ID/NUMBER.HASH.csv.gz) has rows of the table with that id. A small JSON file beside it has their number and
+- `begun.json` is written first. It says what is backed up, and as of which moment.
+- `data/ID/NUMBER.HASH.csv.gz` has rows of the table with that id. A small JSON file beside it has their number and
   checksums.
-- C(manifest.json) is written last and describes the whole backup. Without it the backup is unfinished. It also names
+- `manifest.json` is written last and describes the whole backup. Without it the backup is unfinished. It also names
   the files in folders of older backups that this backup reuses, because their rows have not changed.
-- C(summary.json) has what lists of backups show.
-- C(identity.vault) has the CA and the passwords, if the user has given a key.
+- `summary.json` has what lists of backups show.
+- `identity.vault` has the CA and the passwords, if the user has given a key.
 """
 
 from __future__ import annotations
@@ -118,7 +118,7 @@ class Backup(AnyBackup):
         return [part for by_table in (self.parts, self.before) for parts in by_table.values() for part in parts]
 
     def as_dict(self) -> dict[str, t.Any]:
-        """Return the content of C(begun.json) or C(manifest.json)."""
+        """Return the content of `begun.json` or `manifest.json`."""
         return _convert_to_json_dict(
             self, at=self.formatted_time, rows=self.row_count, size=self.size, added=self.size_of_new_files
         )
@@ -133,7 +133,7 @@ def _convert_to_json_dict(backup: Backup | Summary, **more_fields: t.Any) -> dic
 def choose_new_folder(
     destination: Destination, cluster: t.Mapping[str, str], timestamp: float, backup_options: t.Mapping[str, t.Any]
 ) -> str:
-    """Return an unused folder for a new backup, such as C(orders-1c2d3e4f/20261219T080000Z-5a2b).
+    """Return an unused folder for a new backup, such as `orders-1c2d3e4f/20261219T080000Z-5a2b`.
 
     Args:
         backup_options: The options of the backup, which tell apart two backups that begin in the same second.
@@ -146,7 +146,7 @@ def choose_new_folder(
 
 
 def format_backup_time(timestamp: float) -> str:
-    """Format a Unix time for the name of a backup, such as C(20261219T080000Z)."""
+    """Format a Unix time for the name of a backup, such as `20261219T080000Z`."""
     return time.strftime(_TIME_FORMAT, time.gmtime(timestamp))
 
 
@@ -160,7 +160,7 @@ def path_of_checksum_file(data_file: str) -> str:
 
 
 def mark_as_begun(destination: Destination, backup: Backup) -> None:
-    """Write C(begun.json), which describes a backup until it is finished."""
+    """Write `begun.json`, which describes a backup until it is finished."""
     _write_json(destination, f"{backup.folder}/begun.json", backup.as_dict())
 
 
@@ -199,13 +199,13 @@ def mark_as_abandoned(destination: Destination, backup: Backup, explanation: str
 
 
 def mark_as_removed(destination: Destination, backup: AnyBackup) -> None:
-    """Mark a backup as removed. C(retention.delete_unneeded_files) deletes its files later."""
+    """Mark a backup as removed. `retention.delete_unneeded_files` deletes its files later."""
     note = {"at": format_utc(), "why": "other backups may need files that lie here"}
     _write_json(destination, f"{backup.folder}/{REMOVAL_MARKER}", note)
 
 
 def read_backup(destination: Destination, folder: str) -> Backup | None:
-    """Read a backup from C(manifest.json), or from C(begun.json) if it is unfinished.
+    """Read a backup from `manifest.json`, or from `begun.json` if it is unfinished.
 
     Return None if there is neither file, or if another program wrote it. Raise TaskError if it cannot be read.
     """
@@ -291,9 +291,9 @@ def list_backups(destination: Destination, cluster: str = "") -> BackupList:
 
 
 def _read_valid_summary(destination: Destination, folder: str, file_sizes: t.Mapping[str, int]) -> Summary | None:
-    """Read C(summary.json) of a backup. Return None if it is missing, damaged or does not match the manifest.
+    """Read `summary.json` of a backup. Return None if it is missing, damaged or does not match the manifest.
 
-    C(file_sizes) has the sizes of the files in the folder, by name.
+    `file_sizes` has the sizes of the files in the folder, by name.
     """
     if "summary.json" not in file_sizes:
         return None
@@ -307,7 +307,7 @@ def _read_valid_summary(destination: Destination, folder: str, file_sizes: t.Map
 
 
 def find_newest_backup_of_whole_databases(backups: t.Iterable[SomeBackup]) -> SomeBackup | None:
-    """Return the first backup that is not limited to single tables. C(backups) must begin with the newest."""
+    """Return the first backup that is not limited to single tables. `backups` must begin with the newest."""
     return next((backup for backup in backups if not backup.asked.get("tables")), None)
 
 
@@ -340,7 +340,7 @@ class SavedFile(t.NamedTuple):
 
 
 def save_data_file(destination: Destination, backup: Backup, slice: Slice, content: t.BinaryIO) -> SavedFile:
-    """Write compressed rows to a data file. The file belongs to the backup only after C(write_part_metadata).
+    """Write compressed rows to a data file. The file belongs to the backup only after `write_part_metadata`.
 
     Its name contains a hash of the content. So two runs that make the same backup at the same time never overwrite each
     other's files.
@@ -355,7 +355,7 @@ def save_data_file(destination: Destination, backup: Backup, slice: Slice, conte
 def write_part_metadata(
     destination: Destination, backup: Backup, slice: Slice, part: Part, group_checksums: dict[int, int]
 ) -> Part:
-    """Write the JSON file and the checksum file that describe the data files of a slice. Return C(part).
+    """Write the JSON file and the checksum file that describe the data files of a slice. Return `part`.
 
     Args:
         group_checksums: The checksum of each row group, from which the next backup finds changed rows. For a part with
@@ -416,7 +416,7 @@ def _describe_file_damage(destination: Destination, backup: Backup, data_file: P
 
 
 def _path_prefix_of_slice(slice: Slice) -> str:
-    """Return the beginning of the paths of a slice's files, such as C(data/78/000001)."""
+    """Return the beginning of the paths of a slice's files, such as `data/78/000001`."""
     return f"data/{slice.table.id}/{slice.file_name_prefix}"
 
 

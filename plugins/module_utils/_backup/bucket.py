@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Backups in a bucket of any S3-compatible store: AWS, MinIO, Ceph, Aliyun OSS and others. PRIVATE to the collection."""
+"""Backups in a bucket of any S3-compatible store: AWS, MinIO, Ceph, Aliyun OSS and others."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ class ObjectStore(t.NamedTuple):
 
     endpoint: str | None  # None for AWS itself
     region: str | None  # None: boto3 takes it from the AWS configuration
-    style: str | None  # addressing style, C(path) or C(virtual); None: boto3 chooses
+    style: str | None  # addressing style, `path` or `virtual`; None: boto3 chooses
 
 
 def parse_endpoint_options(bucket: str, options: t.Mapping[str, t.Any]) -> ObjectStore:
@@ -88,7 +88,7 @@ class Bucket:
     """A destination for backups in an S3 bucket.
 
     Args:
-        options: The options in C(S3_ARGS). Without access keys, boto3 looks for them in the same places as the AWS
+        options: The options in `S3_ARGS`. Without access keys, boto3 looks for them in the same places as the AWS
             command line.
     """
 
@@ -165,7 +165,7 @@ class Bucket:
             return file
 
     def _download_with_retries(self, name: str, file: t.BinaryIO) -> None:
-        """Download a file, and resume after interruptions. Give up after C(_MAX_ATTEMPTS) attempts without progress."""
+        """Download a file, and resume after interruptions. Give up after `_MAX_ATTEMPTS` attempts without progress."""
         most_bytes = failed_attempts = 0
         while True:
             size = file.tell()
@@ -201,7 +201,7 @@ class Bucket:
 
     @contextmanager
     def _raise_failures_as_task_error(self, operation: str) -> t.Iterator[None]:
-        """Convert errors of boto3 in the block into a TaskError. C(operation) is reached, read or written."""
+        """Convert errors of boto3 in the block into a TaskError. `operation` is reached, read or written."""
         try:
             yield
         except self._errors as error:
@@ -311,7 +311,7 @@ def _add_md5_header(params: dict[str, t.Any], **_more: t.Any) -> None:
 
 
 def _remove_expect_header(request: t.Any, **_more: t.Any) -> None:
-    """Remove the header C(Expect: 100-continue) from an upload.
+    """Remove the header `Expect: 100-continue` from an upload.
 
     With it, botocore waits forever for the rest of the store's short answer if that is cut off (awsrequest.py,
     _consume_headers).

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The definitions of everything in a cluster as of one moment: databases, tables, users and privileges. PRIVATE to the collection."""
+"""The definitions of everything in a cluster as of one moment: databases, tables, users and privileges."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _DEFAULT = re.compile(
     r"^(\t.*? NULL DEFAULT )('.*')((?: ENCODE \w+)?(?: COMPRESS \w+(?: LEVEL \w+)?)?,?)$", re.MULTILINE
 )
 _MATERIALIZED = re.compile(rf"^(CREATE MATERIALIZED VIEW {_NAME} )\({_NAME}(?:, {_NAME})*\) AS ")
-# Increase this when the result of C(_read_tables_views_and_sequences) changes, so that no backup reuses older results.
+# Increase this when the result of `_read_tables_views_and_sequences` changes, so that no backup reuses older results.
 _DEFINITIONS_FORMAT = "1"
 # Settings that belong to a single cluster or release, and are not saved.
 _SETTINGS_OF_ONE_CLUSTER = (
@@ -44,7 +44,7 @@ class SavedDatabase:
 
     name: str
     comment: str = ""
-    series: str = ""  # options of a time series database, such as C(retentions 0s partition interval 10d)
+    series: str = ""  # options of a time series database, such as `retentions 0s partition interval 10d`
 
 
 @dataclass(frozen=True)
@@ -54,12 +54,12 @@ class Catalogue:
     databases: tuple[SavedDatabase, ...] = ()
     items: tuple[Item, ...] = ()
     left_out: dict[str, str] = field(default_factory=dict)  # what the backup does not contain, and why
-    users: Rows = field(default_factory=list)  # as C(_read_users) returns them
-    grants: Rows = field(default_factory=list)  # as C(_read_grants) returns them
-    zones: Rows = field(default_factory=list)  # as C(_read_zone_configurations) returns them
-    settings: Rows = field(default_factory=list)  # as C(read_cluster_settings) returns them
+    users: Rows = field(default_factory=list)  # as `_read_users` returns them
+    grants: Rows = field(default_factory=list)  # as `_read_grants` returns them
+    zones: Rows = field(default_factory=list)  # as `_read_zone_configurations` returns them
+    settings: Rows = field(default_factory=list)  # as `read_cluster_settings` returns them
     programs: tuple[StoredProgram, ...] = ()
-    mark: str = ""  # the result of C(_query_checksum_of_definitions); empty if an earlier release made the backup
+    mark: str = ""  # the result of `_query_checksum_of_definitions`; empty if an earlier release made the backup
 
     @property
     def tables(self) -> list[Item]:
@@ -73,7 +73,7 @@ class Catalogue:
 def parse_catalogue(data: dict[str, Any]) -> Catalogue:
     """Create a Catalogue from its JSON form in a backup, and ignore unknown fields.
 
-    Add to its field C(left_out) what the release that made the backup did not save.
+    Add to its field `left_out` what the release that made the backup did not save.
     """
     items = [
         _build_dataclass_from_dict(
@@ -120,9 +120,9 @@ def read_catalogue(
 
     Args:
         database_names: None for all databases.
-        tables: Read only these tables, written as C(DATABASE.TABLE), and no functions, triggers or other programs.
+        tables: Read only these tables, written as `DATABASE.TABLE`, and no functions, triggers or other programs.
         is_past_moment: Whether the user has chosen a past moment. Time series cannot be read as of the past. So they
-            are left out, or refused with an InputError if C(database_names) or C(tables) names them.
+            are left out, or refused with an InputError if `database_names` or `tables` names them.
         previous_catalogue: That of an earlier backup of the same release. It is reused if no definition has changed.
     """
     rows = run_query("SHOW DATABASES WITH COMMENT")
@@ -308,12 +308,12 @@ def _add_schemas_to_foreign_keys(run_query: RunQuery, database: str, items: list
 def correct_create_statement(definition: dict[str, Any], columns: Sequence[Column], defaults: Mapping[str, str]) -> str:
     """Return the statement that creates an item, with mistakes of the engine corrected.
 
-    The engine writes text defaults with escape sequences in lower case and without their prefix C(e)
+    The engine writes text defaults with escape sequences in lower case and without their prefix `e`
     (pkg/sql/sqlbase/structured.go, SQLString, of KWDB 3.2.1). For a materialized view it also lists a hidden column,
     and then refuses its own statement.
 
     Args:
-        definition: A row of C(kwdb_internal.create_statements).
+        definition: A row of `kwdb_internal.create_statements`.
         defaults: The correct text defaults with escape sequences, by column.
     """
     text = _correct_text_defaults(definition["create_nofks"], defaults)
@@ -322,9 +322,9 @@ def correct_create_statement(definition: dict[str, Any], columns: Sequence[Colum
 
 
 def _correct_text_defaults(create_statement: str, defaults: Mapping[str, str]) -> str:
-    """Correct the text defaults with escape sequences in a CREATE TABLE, see C(correct_create_statement).
+    """Correct the text defaults with escape sequences in a CREATE TABLE, see `correct_create_statement`.
 
-    Backups of earlier releases do not have the correct defaults. Then only add the missing prefix C(e).
+    Backups of earlier releases do not have the correct defaults. Then only add the missing prefix `e`.
     """
     defaults_by_line_start = {
         f"\t{spelling} ": default for name, default in defaults.items() for spelling in (name, quote_identifier(name))

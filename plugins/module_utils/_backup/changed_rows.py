@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the rows of a slice that have changed since an older backup, by comparing checksums. Pure. PRIVATE to the collection.
+"""Finds the rows of a slice that have changed since an older backup, by comparing checksums. Pure.
 
 The rows of a slice are divided into small groups, and the database computes a checksum of each group. If the
 primary key is one whole number, the rows of a group have neighbouring keys, which differ only in their last bits. With
@@ -64,8 +64,8 @@ def has_single_integer_key(table: Item) -> bool:
 def convert_keys_to_numbers(table: Item, values_by_column: t.Sequence[t.Sequence[str | None]]) -> t.Iterable[int]:
     """Convert each row's primary key to a number: the key itself or its CRC-32. Its high bits are the row's group.
 
-    The result is empty for a table without a usable primary key. C(values_by_column) is the result of
-    C(table_csv.convert_rows_to_text).
+    The result is empty for a table without a usable primary key. `values_by_column` is the result of
+    `table_csv.convert_rows_to_text`.
     """
     names = [column.name for column in table.columns]
     key_columns = [values_by_column[names.index(name)] for name in table.key]
@@ -75,7 +75,7 @@ def convert_keys_to_numbers(table: Item, values_by_column: t.Sequence[t.Sequence
 
 
 def choose_shift_for_row_groups(first_number: int, last_number: int, row_count: int) -> int:
-    """Return by how many bits to shift key numbers, so that about C(ROWS_PER_GROUP) rows fall into one group."""
+    """Return by how many bits to shift key numbers, so that about `ROWS_PER_GROUP` rows fall into one group."""
     numbers_per_group = (last_number - first_number + 1) * ROWS_PER_GROUP // row_count
     return min(max(0, numbers_per_group.bit_length() - 1), _MOST_BITS)
 
@@ -88,7 +88,7 @@ class ChecksumCollector:
         self._digests = bytearray()
 
     def add_rows(self, key_numbers: t.Iterable[int], row_checksums: t.Iterable[str]) -> None:
-        """Add the results of C(convert_keys_to_numbers) and C(table_csv.compute_row_checksums) for some rows."""
+        """Add the results of `convert_keys_to_numbers` and `table_csv.compute_row_checksums` for some rows."""
         self._numbers.extend(key_numbers)
         self._digests += "".join(checksum[:_DIGITS] for checksum in row_checksums).encode()
 
@@ -106,7 +106,7 @@ class ChecksumCollector:
 
 
 def parse_group_checksums(rows: t.Iterable[tuple[str | None, ...]]) -> SliceChecksums:
-    """Parse the result of the query C(table_csv.build_group_checksums_query)."""
+    """Parse the result of the query `table_csv.build_group_checksums_query`."""
     groups: dict[int, int] = {}
     row_count = 0
     for number, group_size, checksum in rows:
@@ -132,7 +132,7 @@ def encode_group_checksums(group_checksums: t.Mapping[int, int]) -> bytes:
 
 
 def decode_group_checksums(data: bytes) -> dict[int, int]:
-    """Decode the result of C(encode_group_checksums). Raise ValueError if the data is damaged."""
+    """Decode the result of `encode_group_checksums`. Raise ValueError if the data is damaged."""
     try:
         content = zlib.decompress(data)
     except zlib.error as error:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Restores rows that violate a CHECK constraint which was added as NOT VALID. PRIVATE to the collection.
+"""Restores rows that violate a CHECK constraint which was added as NOT VALID.
 
 Rows that are older than such a constraint need not satisfy it, so a restore could not insert them. The engine's CREATE
 TABLE does not show which constraints are NOT VALID. So when the database refuses a row, all CHECK constraints of the

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds differences between a table and its backup. Pure. PRIVATE to the collection.
+"""Finds differences between a table and its backup. Pure.
 
-Rows are compared by their values, not by their texts: release 3.1 writes a FLOAT4 as C(1.1), and release 3.2 writes the
-same value as C(1.100000023841858).
+Rows are compared by their values, not by their texts: release 3.1 writes a FLOAT4 as `1.1`, and release 3.2 writes the
+same value as `1.100000023841858`.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class Differences:
 
     @property
     def description(self) -> str:
-        """The differences as text, such as C(lacks 3 rows of the backup); empty if there are none."""
+        """The differences as text, such as `lacks 3 rows of the backup`; empty if there are none."""
         phrases = (
             (self.missing, f"lacks {pluralize(self.missing, 'row')} of the backup"),
             (self.changed, f"has {pluralize(self.changed, 'row')} with other values than in the backup"),

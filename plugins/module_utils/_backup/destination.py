@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The place where backups are stored: a local directory or an S3 bucket. PRIVATE to the collection."""
+"""The place where backups are stored: a local directory or an S3 bucket."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from .bucket import Bucket
 
 
 class Destination(t.Protocol):
-    """A store for files with names such as C(a/b/c). Every method raises TaskError (destination) if it fails."""
+    """A store for files with names such as `a/b/c`. Every method raises TaskError (destination) if it fails."""
 
     url: str
 
@@ -41,7 +41,7 @@ class Destination(t.Protocol):
 def open_destination(options: t.Mapping[str, t.Any], location_option: str = "location") -> Destination:
     """Return the bucket or directory for the location in a module's options. Raise InputError if it is invalid.
 
-    The location is a path or C(s3://BUCKET/PREFIX). The name of a single backup at its end is ignored.
+    The location is a path or `s3://BUCKET/PREFIX`. The name of a single backup at its end is ignored.
     """
     url, _backup = split_off_backup_folder(options[location_option])
     if match := re.fullmatch(r"s3://([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:/+(.+))?", url):
@@ -52,7 +52,7 @@ def open_destination(options: t.Mapping[str, t.Any], location_option: str = "loc
 def split_off_backup_folder(location: object) -> tuple[str, str | None]:
     """Split a location into the bucket or directory, and the backup's folder at its end; None if it has no folder.
 
-    Results show locations such as C(/backups/orders-1c2d3e4f/20261219T080000Z-5a2b), and users copy them.
+    Results show locations such as `/backups/orders-1c2d3e4f/20261219T080000Z-5a2b`, and users copy them.
     """
     text = re.sub(r"^s3://", "s3://", str(location or "").strip(), flags=re.IGNORECASE)
     text = text.rstrip("/") or text[:1]
@@ -129,7 +129,7 @@ class Directory:
 
     @contextmanager
     def _raise_failures_as_task_error(self, operation: str) -> t.Iterator[None]:
-        """Convert an OSError in the block into a TaskError. C(operation) is read or written."""
+        """Convert an OSError in the block into a TaskError. `operation` is read or written."""
         try:
             yield
         except OSError as error:

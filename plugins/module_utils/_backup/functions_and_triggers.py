@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Functions, procedures, triggers, audits, streams and schedules in a backup. The code calls all of them programs. PRIVATE to the collection.
+"""Functions, procedures, triggers, audits, streams and schedules in a backup. The code calls all of them programs.
 
 The engine stores the statements of procedures and triggers. For the others it stores only properties, from which this
 module creates the statements.
@@ -48,7 +48,7 @@ class StoredProgram:
 
     @property
     def display_name(self) -> str:
-        """The program's name in messages, such as C(procedure shop.pay)."""
+        """The program's name in messages, such as `procedure shop.pay`."""
         return f"{self.kind} {format_object_name(self.databases[0] if self.databases else '', self.schema, self.name)}"
 
     def is_trigger_of(self, table: Item) -> bool:
@@ -71,7 +71,7 @@ def read_stored_programs(
 ) -> tuple[StoredProgram, ...]:
     """Read the functions, procedures, triggers, audits, streams and schedules that belong in a backup.
 
-    C(databases) and C(items) are the content of the backup. Programs that cannot be read are added to C(left_out).
+    `databases` and `items` are the content of the backup. Programs that cannot be read are added to `left_out`.
     """
     rows = run_query("SELECT table_name FROM information_schema.tables WHERE table_schema = 'kwdb_internal'")
     views = {row["table_name"] for row in rows}
@@ -141,7 +141,7 @@ def _read_functions(run_query: RunQuery, left_out: dict[str, str]) -> t.Iterator
 
 
 def _read_procedures(run_query: RunQuery, database: str, comments: t.Mapping[int, str]) -> t.Iterator[StoredProgram]:
-    """Read the procedures of a database with their privileges. C(comments) are by procedure id."""
+    """Read the procedures of a database with their privileges. `comments` are by procedure id."""
     quoted_database = quote_identifier(database)
     rows = run_query(
         f"SELECT procedure_schema, procedure_name, grantee, privilege_type FROM {quoted_database}.information_schema.procedure_privileges"

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Tables, views and sequences, as a backup describes them. Pure. PRIVATE to the collection."""
+"""Tables, views and sequences, as a backup describes them. Pure."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ def group_rows_by_columns(rows: Rows, *columns: str) -> dict[Any, Rows]:
 
 
 def format_object_name(database: str, schema: str, name: str) -> str:
-    """Return an object's name for messages, such as C(shop.orders). The schema public is omitted."""
+    """Return an object's name for messages, such as `shop.orders`. The schema public is omitted."""
     return ".".join(filter(None, (database, "" if schema == "public" else schema, name)))
 
 
 def join_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:
-    """Join the first C(count) texts, and say how many were omitted: C(a, b and 3 more)."""
+    """Join the first `count` texts, and say how many were omitted: `a, b and 3 more`."""
     return separator.join(texts[:count]) + (f" and {len(texts) - count} more" if texts[count:] else "")
 
 
@@ -52,7 +52,7 @@ class Item:
     name: str
     kind: str
     id: int  # assigned by the engine in ascending order
-    create: str  # CREATE statement without foreign keys, which C(alter) adds and C(validate) checks
+    create: str  # CREATE statement without foreign keys, which `alter` adds and `validate` checks
     alter: tuple[str, ...] = ()
     validate: tuple[str, ...] = ()
     columns: tuple[Column, ...] = ()
@@ -71,6 +71,6 @@ class Item:
 
 
 def normalize_table_name(typed_name: str) -> str:
-    """Remove the schema public from a table name: C(shop.public.orders) becomes C(shop.orders)."""
+    """Remove the schema public from a table name: `shop.public.orders` becomes `shop.orders`."""
     database, _dot, name = typed_name.partition(".")
     return f"{database}.{name.removeprefix('public.')}"

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Inserts the rows of a backup into new tables, and compares them, part by part, so that no statement takes long. PRIVATE to the collection."""
+"""Inserts the rows of a backup into new tables, and compares them, part by part, so that no statement takes long."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class TableComparison:
     found: int  # number of rows in the cluster
     same: bool  # whether all values are equal, and the cluster has no additional rows
     whole: bool  # whether the cluster has every row of the backup with the same values
-    differences: str  # for messages: C(shop.items has 1 row that the backup does not have)
+    differences: str  # for messages: `shop.items has 1 row that the backup does not have`
 
 
 class TablePart(t.NamedTuple):
@@ -220,7 +220,7 @@ class TableLoader:
         last: tuple[str, ...] | None,
         read_saved_rows: t.Callable[[], t.Iterable[Row]],
     ) -> Differences:
-        """Compare the rows of the backup in a range of keys with those in the cluster, in the columns of C(item)."""
+        """Compare the rows of the backup in a range of keys with those in the cluster, in the columns of `item`."""
         item = replace(item, database=table.database, name=table.temporary_name)
         [now] = session.run_sql("SELECT cluster_logical_timestamp()::STRING AS moment")
         return session.stream_query_result(
@@ -247,7 +247,7 @@ def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, expla
 def _insert_or_return_error(session: RetryingSession, table: RestoredItem, statement: str) -> str:
     """Insert rows. Return the reason if the database refuses them, otherwise an empty text.
 
-    This may drop the table's CHECK constraints, which C(check_constraints.restore_check_constraints) adds again.
+    This may drop the table's CHECK constraints, which `check_constraints.restore_check_constraints` adds again.
     """
     # Some rows may exist already: an earlier run was interrupted here, a response was lost, or somebody inserted them.
     tolerant_insert = f"{statement} ON CONFLICT DO NOTHING"

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets a backup of time series wait while ranges move between nodes. PRIVATE to the collection.
+"""Lets a backup of time series wait while ranges move between nodes.
 
 The manuals of KWDB 3.0 and 3.1 say that queries may miss rows meanwhile.
 """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the node that stores certain rows. PRIVATE to the collection.
+"""Finds the node that stores certain rows.
 
 Reading rows at another node takes nearly half as much processor time again, and twice the network traffic.
 """

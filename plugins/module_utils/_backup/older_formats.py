@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Converts C(manifest.json) and C(begun.json) of earlier releases to the current format. Pure. PRIVATE to the collection."""
+"""Converts `manifest.json` and `begun.json` of earlier releases to the current format. Pure."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import typing as t
 from .._common.errors import Reason, TaskError
 
 FORMAT = 3
-SUMMARY_FORMATS = (2, 3)  # formats with the current form of C(summary.json)
+SUMMARY_FORMATS = (2, 3)  # formats with the current form of `summary.json`
 
 
 def convert_to_current_format(manifest: dict[str, t.Any]) -> dict[str, t.Any]:

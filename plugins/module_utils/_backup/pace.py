@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Progress messages of long operations, at most one every few seconds. PRIVATE to the collection."""
+"""Progress messages of long operations, at most one every few seconds."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ class ProgressReporter:
         self._began = self._last_report = time.monotonic()
 
     def report_if_due(self, text: str, done: float, total: float) -> None:
-        """Report C(text) with the estimated time left, at most once in C(MESSAGE_INTERVAL) seconds.
+        """Report `text` with the estimated time left, at most once in `MESSAGE_INTERVAL` seconds.
 
-        C(total) is 0 if the amount of work is not known.
+        `total` is 0 if the amount of work is not known.
         """
         now = time.monotonic()
         if now - self._last_report < MESSAGE_INTERVAL:
@@ -36,7 +36,7 @@ class ProgressReporter:
 
 
 class Progress(ProgressReporter):
-    """Progress on a known number of things, such as C(5 of 90 rows loaded)."""
+    """Progress on a known number of things, such as `5 of 90 rows loaded`."""
 
     def __init__(self, say: t.Callable[[str], None], total: int, noun: str, verb: str) -> None:
         super().__init__(say)
@@ -48,7 +48,7 @@ class Progress(ProgressReporter):
             self._done += number
 
     def report_progress(self) -> None:
-        """Report how many things are done, at most once in C(MESSAGE_INTERVAL) seconds."""
+        """Report how many things are done, at most once in `MESSAGE_INTERVAL` seconds."""
         self.report_if_due(
             f"{self._done} of {pluralize(self._total, self._noun)} {self._verb}", self._done, self._total
         )

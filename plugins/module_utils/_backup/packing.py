@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Creates archives with the program for scheduled backups and its Python libraries. PRIVATE to the collection.
+"""Creates archives with the program for scheduled backups and its Python libraries.
 
 The backup pods unpack them in any image that has Python. So nobody has to build an image, and pods download nothing
 when a backup is due. The archives contain only Python code from the machine that runs Ansible, so they work on every
@@ -55,7 +55,7 @@ def hash_collection_code() -> str:
 def build_archive(archive_name: str, max_pieces: int = 1) -> list[bytes]:
     """Return an archive as tar.xz files that each fit into a ConfigMap. Raise Refusal if a library is not installed.
 
-    The archive C(program) has the code and the libraries that every backup needs, C(s3) the libraries for buckets.
+    The archive `program` has the code and the libraries that every backup needs, `s3` the libraries for buckets.
     """
     contents = {
         target: path.read_bytes()
@@ -85,7 +85,7 @@ def _compress(files: list[tuple[str, bytes]]) -> bytes:
 
 
 def _read_variable_names_of_options() -> dict[str, str]:
-    """Return the name of the Ansible variable for each option, such as C(kaiwudb_backup_keep) for C(keep).
+    """Return the name of the Ansible variable for each option, such as `kaiwudb_backup_keep` for `keep`.
 
     Messages of the backup pods use these names. The result is empty if the task sets the options directly.
     """

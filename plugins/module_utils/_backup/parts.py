@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Descriptions of the files that a backup has for one slice of a table. Pure. PRIVATE to the collection."""
+"""Descriptions of the files that a backup has for one slice of a table. Pure."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class ChangedRows:
     file: str  # path in the folder of its backup
     size: int
     sha256: str
-    groups: str  # groups whose earlier rows it replaces, encoded by C(changed_rows.encode_group_numbers)
+    groups: str  # groups whose earlier rows it replaces, encoded by `changed_rows.encode_group_numbers`
     backup: str = ""  # name of the older backup whose folder has the file; empty: this backup
 
 
@@ -60,7 +60,7 @@ class Part:
     def copy_for_reuse(self, backup_name: str) -> Part:
         """Return a copy for a later backup, in which each file names the backup that stores it.
 
-        C(backup_name) is the backup that has the part now.
+        `backup_name` is the backup that has the part now.
         """
         changes = tuple(replace(change, backup=change.backup or backup_name) for change in self.changes)
         return replace(self, backup=self.backup or backup_name, changes=changes)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the period in which a table can be read as of the past. PRIVATE to the collection."""
+"""Finds the period in which a table can be read as of the past."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def _find_readable_and_later_unreadable_time(
 
 
 def _bisect_readable_boundary(is_readable: IsReadable, readable_time: float, unreadable_time: float) -> float:
-    """Return the time closest to C(unreadable_time) as of which the table can still be read, by binary search."""
+    """Return the time closest to `unreadable_time` as of which the table can still be read, by binary search."""
     while abs(readable_time - unreadable_time) > _PRECISION_SECONDS:
         middle = (readable_time + unreadable_time) / 2
         readable_time, unreadable_time = (middle, unreadable_time) if is_readable(middle) else (readable_time, middle)
@@ -77,11 +77,11 @@ def add_readable_period_to_error(
     now: float,
     kept_seconds: float,
 ) -> TaskError:
-    """Return an error that names the period in which a table can be read; C(error) itself if it has another cause.
+    """Return an error that names the period in which a table can be read; `error` itself if it has another cause.
 
     Args:
         tables: Empty for the whole cluster.
-        moment: The requested time in the database's format; C(typed_time) is the same as the user typed it.
+        moment: The requested time in the database's format; `typed_time` is the same as the user typed it.
         kept_seconds: For how many seconds the database keeps old rows.
     """
     if error.reason not in _UNREADABLE_REASONS:

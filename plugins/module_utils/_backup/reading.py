@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads one slice of a table for a backup. PRIVATE to the collection.
+"""Reads one slice of a table for a backup.
 
 Nothing is read if the slice has not changed since an older backup, and only the changed rows if they are few.
 """
@@ -43,9 +43,9 @@ class CompressedRows(t.NamedTuple):
 
     content: t.BinaryIO
     rows: int
-    sum: int  # see C(Part.sum)
+    sum: int  # see `Part.sum`
     checksums: SliceChecksums
-    bits: int | None  # see C(Part.bits)
+    bits: int | None  # see `Part.bits`
 
 
 @dataclass
@@ -196,7 +196,7 @@ class SliceReader:
             self.series_size += byte_count
 
     def estimate_series_size(self, row_count: int) -> int:
-        """Estimate the size in bytes of C(row_count) time series rows from those read so far; 0 if none were read."""
+        """Estimate the size in bytes of `row_count` time series rows from those read so far; 0 if none were read."""
         with self.lock:
             return row_count * self.series_size // self.series_rows if self.series_rows else 0
 
@@ -239,9 +239,9 @@ class SliceReader:
         return self._query_key_of_nth_row(session, slice)
 
     def _query_key_of_nth_row(self, session: RetryingSession, slice: Slice, row_count: int | None = None) -> Key | None:
-        """Return the key of the slice's row number C(row_count); None if it has fewer rows or no usable key.
+        """Return the key of the slice's row number `row_count`; None if it has fewer rows or no usable key.
 
-        The default of C(row_count) is C(table_csv.ROWS_PER_SLICE).
+        The default of `row_count` is `table_csv.ROWS_PER_SLICE`.
         """
         if not slice.table.key:
             return None
@@ -258,7 +258,7 @@ class SliceReader:
     def _read_rows(
         self, session: RetryingSession, slice: Slice, last: Key | None, condition: str = ""
     ) -> CompressedRows:
-        """Read the rows of a slice that come before or at the key C(last) and satisfy the SQL C(condition)."""
+        """Read the rows of a slice that come before or at the key `last` and satisfy the SQL `condition`."""
         query = table_csv.build_slice_query(slice.table, self.backup.moment, slice.after, last, condition)
         return session.stream_query_result(query, lambda rows: self._compress_rows_as_csv(slice.table, rows))
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""A database session that reconnects to another pod after a failure. PRIVATE to the collection."""
+"""A database session that reconnects to another pod after a failure."""
 
 from __future__ import annotations
 
@@ -62,9 +62,9 @@ class RetryingSession:
             self._address = node_address
 
     def run_with_retries(self, work: t.Callable[[WireSession], T]) -> T:
-        """Call C(work) with a session, and retry it after temporary failures.
+        """Call `work` with a session, and retry it after temporary failures.
 
-        Raise TaskError after a permanent failure, or after C(MOST_SECONDS_OF_RETRIES) seconds without success.
+        Raise TaskError after a permanent failure, or after `MOST_SECONDS_OF_RETRIES` seconds without success.
         """
         began = time.monotonic()
         while True:
@@ -85,7 +85,7 @@ class RetryingSession:
         return self.run_with_retries(lambda session: execute_sql(session, query)).text_rows
 
     def stream_query_result(self, query: str, process: t.Callable[[TextRows], T]) -> T:
-        """Run a query, and return what C(process) makes of its rows as they arrive. A retry calls C(process) again."""
+        """Run a query, and return what `process` makes of its rows as they arrive. A retry calls `process` again."""
         return self.run_with_retries(lambda session: process(session.stream_text_rows(Statement(0, query))))
 
     def run_in_database(self, database: str, schemas: t.Sequence[str], *statements: str) -> None:
@@ -121,7 +121,7 @@ def run_in_parallel_sessions(
     process: t.Callable[[RetryingSession, T], None],
     report_progress: t.Callable[[], None],
 ) -> None:
-    """Process a queue of tasks with parallel database sessions. Call C(report_progress) about once a second."""
+    """Process a queue of tasks with parallel database sessions. Call `report_progress` about once a second."""
 
     @contextmanager
     def open_worker_session(number: int) -> t.Iterator[t.Callable[[T], None]]:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Handles statements that the database refuses during a restore. PRIVATE to the collection."""
+"""Handles statements that the database refuses during a restore."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def ignore_failures(*reasons: str) -> t.Iterator[None]:
 def catch_and_record_refusal(
     left_out: dict[Refused, str], key: Refused, reasons: t.Container[str] = REFUSAL_REASONS
 ) -> t.Iterator[None]:
-    """Catch a TaskError in the block if it has one of these reasons, and store its message in C(left_out[key])."""
+    """Catch a TaskError in the block if it has one of these reasons, and store its message in `left_out[key]`."""
     try:
         yield
     except TaskError as error:

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Restores a backup: checks all its files, loads them into new tables, and compares the rows. PRIVATE to the collection.
+"""Restores a backup: checks all its files, loads them into new tables, and compares the rows.
 
 After an interrupted run, the next one continues the restore. A restore never drops an existing object and never
-replaces a row, see C(restore_obstacles).
+replaces a row, see `restore_obstacles`.
 """
 
 from __future__ import annotations
@@ -190,7 +190,7 @@ def _create_databases_and_tables(session: RetryingSession, plan: RestorePlan, le
 def _create_object_if_absent(session: RetryingSession, target: RestoredItem, create_statement: str) -> None:
     """Create a table, view or sequence, and ignore the error that it exists already.
 
-    Then the response to an earlier attempt was lost: C(restore_obstacles) has checked before that it did not exist.
+    Then the response to an earlier attempt was lost: `restore_obstacles` has checked before that it did not exist.
     """
     hashed = (_ENABLE_HASHED_INDEXES,) if "USING HASH" in create_statement else ()
     with ignore_failures(Reason.EXISTS):
@@ -301,7 +301,7 @@ def _restore_retention(session: RetryingSession, table: RestoredItem, retention:
 def _create_view(
     session: RetryingSession, plan: RestorePlan, view: RestoredItem, missing: set[SavedName]
 ) -> dict[str, str]:
-    """Create a view. If that is not possible, add the view to C(missing), and return its name with the reason."""
+    """Create a view. If that is not possible, add the view to `missing`, and return its name with the reason."""
     title, left_out = f"view {view.display_name}", dict[str, str]()
     if missing & {view.resolve_table_name(name)[0] for name in list_table_names(view.item.create)}:
         left_out[title] = "it uses a table that differs from the backup or was not restored"

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds existing objects that prevent a restore, and what an interrupted restore has left. Reads only. PRIVATE to the collection.
+"""Finds existing objects that prevent a restore, and what an interrupted restore has left. Reads only.
 
 Tables are loaded under temporary names, which no application uses. When all of them are complete, they get their final
 names. From then on they belong to the applications, and no restore changes them.

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The plan of a restore: which objects to restore, and their new names. Pure. PRIVATE to the collection."""
+"""The plan of a restore: which objects to restore, and their new names. Pure."""
 
 from __future__ import annotations
 
@@ -94,7 +94,7 @@ class RestorePlan:
     ) -> str:
         """Rewrite a statement of the backup with the new database names, and the tables' temporary or final names.
 
-        C(already_renamed) has the ids of the tables that have their final names already.
+        `already_renamed` has the ids of the tables that have their final names already.
         """
 
         def convert_to_current_name(name: TableName) -> TableName:
@@ -123,8 +123,8 @@ def plan_restore(
     Raise Refusal if the backup does not contain a database or table.
 
     Args:
-        databases: New names by the names in the backup; likewise C(tables).
-        include: What to restore beside tables, such as C(users).
+        databases: New names by the names in the backup; likewise `tables`.
+        include: What to restore beside tables, such as `users`.
     """
     left_out = dict(backup.catalogue.left_out)
     if tables:
@@ -179,7 +179,7 @@ def _build_not_found_error(backup: Backup, object_kind: str, name: str, existing
 
 
 def _remove_dangling_foreign_keys(plan: RestorePlan) -> RestorePlan:
-    """Remove foreign keys to tables that are not restored, and add them to C(left_out)."""
+    """Remove foreign keys to tables that are not restored, and add them to `left_out`."""
     left_out, targets = dict(plan.left_out), []
     restored = {target.name_in_backup for target in plan.targets}
     for target in plan.targets:

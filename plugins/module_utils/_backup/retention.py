@@ -1,14 +1,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Decides which backups of a cluster to keep, and removes the others. PRIVATE to the collection.
+"""Decides which backups of a cluster to keep, and removes the others.
 
 A backup may need files in the folder of an older one. So a backup is removed in two steps:
 
-1. The file C(removed.json) is written to its folder.
+1. The file `removed.json` is written to its folder.
 2. All files that no other backup needs are deleted.
 
-A new backup works in the opposite order: first its C(begun.json) names the older files that it may reuse, then it looks
-for C(removed.json). So one of the two always notices the other, even if both run at the same time or one is
+A new backup works in the opposite order: first its `begun.json` names the older files that it may reuse, then it looks
+for `removed.json`. So one of the two always notices the other, even if both run at the same time or one is
 interrupted.
 """
 
@@ -35,9 +35,9 @@ def remove_old_backups(
     keep_seconds: float | None,
     warn: t.Callable[[str], None] = lambda _line: None,
 ) -> list[str]:
-    """Remove a cluster's backups that exceed C(keep_count) or C(keep_seconds), and return their names.
+    """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`, and return their names.
 
-    Only backups of the same databases or tables as C(new_backup) are counted and removed; unfinished ones after a week.
+    Only backups of the same databases or tables as `new_backup` are counted and removed; unfinished ones after a week.
     Always keep the newest backup, the newest verified one, and those that are being restored.
     """
     backups, unreadable = backup_files.list_backups(destination, new_backup.cluster_folder)

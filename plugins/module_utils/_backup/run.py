@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Makes one backup, for an Ansible task or for a CronJob. PRIVATE to the collection."""
+"""Makes one backup, for an Ansible task or for a CronJob."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
 
 
 def parse_duration_option(option: str, value: t.Any) -> float | None:
-    """Convert a duration such as C(7d) to seconds; None if it is not set. Raise InputError if it is invalid."""
+    """Convert a duration such as `7d` to seconds; None if it is not set. Raise InputError if it is invalid."""
     if value in (None, ""):
         return None
     duration = parse_duration(value)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the rows of a backup from its files. PRIVATE to the collection."""
+"""Reads the rows of a backup from its files."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def read_rows_of_part(
 
 
 def read_device_tags(destination: Destination, backup: Backup, table: Item) -> t.Iterator[list[str | None]]:
-    """Yield the tags of each device of a time series, in the columns of C(tags.build_device_table)."""
+    """Yield the tags of each device of a time series, in the columns of `tags.build_device_table`."""
     parts, device_table = backup.parts[table.id], tags.build_device_table(table)
     if tag_part := next((part for part in parts if part.devices is not None), None):
         yield from _read_rows_of_file(destination, backup, device_table, tag_part)

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The program in the pods of scheduled backups, which works without Ansible and without the Kubernetes API. PRIVATE to the collection.
+"""The program in the pods of scheduled backups, which works without Ansible and without the Kubernetes API.
 
 It connects to the database through the cluster's Service, and to a single node by the name of its pod. It writes the
-result to the pod's termination message, where playbook C(status) and C(kubectl) show it.
+result to the pod's termination message, where playbook `status` and `kubectl` show it.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads time series for a backup, one window of time after another. Unchanged windows are reused from the previous backup. PRIVATE to the collection.
+"""Reads time series for a backup, one window of time after another. Unchanged windows are reused from the previous backup.
 
 Time series cannot be read as of one moment. A backup has all rows that existed when it began, and perhaps some that
 were inserted or changed meanwhile.
@@ -59,7 +59,7 @@ class WindowAggregates(t.NamedTuple):
     rows: int
     first: float  # its first and last timestamp, as Unix times
     last: float
-    values: tuple[AggregateValue, ...]  # in the order of C(table_csv.list_aggregates_to_compare)
+    values: tuple[AggregateValue, ...]  # in the order of `table_csv.list_aggregates_to_compare`
 
 
 def query_aggregates(session: RetryingSession, table: Item, after: Key | None, until: Key | None) -> WindowAggregates:
@@ -156,7 +156,7 @@ def choose_time_window_end(
     backup_start: float,
     remaining_rows: RowEstimate | None = None,
 ) -> WindowEnd:
-    """Choose where the time window that begins with C(after) ends, so that it has about as many rows as a slice.
+    """Choose where the time window that begins with `after` ends, so that it has about as many rows as a slice.
 
     Args:
         until: The end of the window in the previous backup.
@@ -200,7 +200,7 @@ def read_rows_of_time_window(
     last: Key | None,
     on_progress: t.Callable[[int, int], None] = lambda _rows, _size: None,
 ) -> SeriesRows:
-    """Read the rows of a time window as CSV. Call C(on_progress) with the rows and bytes of each batch."""
+    """Read the rows of a time window as CSV. Call `on_progress` with the rows and bytes of each batch."""
 
     def read_csv_lines(result_rows: TextRows) -> list[str]:
         lines: list[str] = []
@@ -232,7 +232,7 @@ def read_time_window_with_retries(
 ) -> WindowContent:
     """Read a time window, and retry a few times if it returns fewer rows than the database counts.
 
-    C(aggregates) are those of the window if they were just queried.
+    `aggregates` are those of the window if they were just queried.
     """
     before = aggregates or query_aggregates(session, table, after, last)
     for attempt in itertools.count(1):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Divides the rows of a table into slices. Pure. PRIVATE to the collection.
+"""Divides the rows of a table into slices. Pure.
 
 The slices keep the bounds that they had in the previous backup, so that a new row changes only one slice and not all
 that follow.

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The summary of a backup, which lists show and which has a small file of its own. Pure. PRIVATE to the collection.
+"""The summary of a backup, which lists show and which has a small file of its own. Pure.
 
 There may be hundreds of hourly backups, and the manifest of a large one has tens of MiB. So lists read only the
 summaries.
@@ -25,12 +25,12 @@ class AnyBackup:
 
     @property
     def name(self) -> str:
-        """The backup's name, such as C(20261219T080000Z-5a2b)."""
+        """The backup's name, such as `20261219T080000Z-5a2b`."""
         return self.folder.rpartition("/")[2]
 
     @property
     def cluster_folder(self) -> str:
-        """The folder with all backups of the cluster: its name and id, such as C(orders-1c2d3e4f)."""
+        """The folder with all backups of the cluster: its name and id, such as `orders-1c2d3e4f`."""
         return self.folder.partition("/")[0]
 
     @property

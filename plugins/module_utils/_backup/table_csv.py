@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The SQL statements that read and insert a table's rows in slices, and the conversion of these rows to and from CSV. Pure. PRIVATE to the collection.
+"""The SQL statements that read and insert a table's rows in slices, and the conversion of these rows to and from CSV. Pure.
 
-Every value is a text that its type can parse again. NULL is an empty field, and an empty text is C(""). The database
+Every value is a text that its type can parse again. NULL is an empty field, and an empty text is `""`. The database
 can generate exactly the same texts, although that takes twice as long as sending the values. So both sides can compute
 the same checksums.
 """
@@ -48,7 +48,7 @@ _PLAIN = re.compile(r"(INT|FLOAT|DECIMAL|NUMERIC|REAL|DOUBLE|BOOL|DATE|TIME|UUID
 _NUMBER = re.compile(r"(INT|FLOAT)\d?", re.I)
 _TIME = re.compile(r"TIMESTAMP(TZ)?(\(\d+\))?")
 _UTC = "+00:00"  # the end of a timestamp with a time zone
-_BOOLS = {"t": "true", "f": "false"}  # as C(::STRING) writes them
+_BOOLS = {"t": "true", "f": "false"}  # as `::STRING` writes them
 # The separator of values and the text for NULL in the checksum of a row. A real value that contains them is as unlikely
 # as two equal checksums. Searching for them in every text would cost the database a tenth more.
 _SEPARATOR, _NULL = "|Qm5vX2kd|", "|N8hZt4wc|"
@@ -91,14 +91,14 @@ def build_slice_query(
     condition: str = "",
     table_name: str = "",
 ) -> str:
-    """Return the query for the rows of a slice. C(convert_rows_to_text) converts its result.
+    """Return the query for the rows of a slice. `convert_rows_to_text` converts its result.
 
     Time series cannot be read as of the past. Their rows are not sorted, which saves the database time.
 
     Args:
         after_key: The key before the first row; for a time series the first timestamp. None: from the beginning.
         last_key: The key of the last row; for a time series the first timestamp after the slice. None: to the end.
-        table_name: The name of the table as SQL, if it differs from that in C(table).
+        table_name: The name of the table as SQL, if it differs from that in `table`.
     """
     as_of = "" if table.series else f" AS OF SYSTEM TIME {quote_literal(moment)}"
     order = f" ORDER BY {quote_identifiers(table.key)}" if table.key and not table.series else ""
@@ -116,7 +116,7 @@ def _build_from_expression(table: Item, table_name: str) -> str:
 
 
 def convert_rows_to_text(table: Item, rows: Sequence[tuple[str | None, ...]]) -> list[Sequence[str | None]]:
-    """Convert the result of C(build_slice_query) to the texts that a cast to STRING returns.
+    """Convert the result of `build_slice_query` to the texts that a cast to STRING returns.
 
     Return the values by column, because this is faster than row by row.
     """
@@ -138,7 +138,7 @@ def _convert_column_to_text(column_type: str, values: Sequence[str | None]) -> S
 
 
 def format_csv_lines(table: Item, values_by_column: Sequence[Sequence[str | None]]) -> list[str]:
-    """Format the result of C(convert_rows_to_text) as CSV lines, without line breaks at their ends."""
+    """Format the result of `convert_rows_to_text` as CSV lines, without line breaks at their ends."""
     fields = [
         _format_csv_fields(column.type, values) for column, values in zip(table.columns, values_by_column, strict=True)
     ]
@@ -152,7 +152,7 @@ def _format_csv_fields(column_type: str, values: Sequence[str | None]) -> Sequen
 
 
 def compute_row_checksums(table: Item, values_by_column: Sequence[Sequence[str | None]]) -> list[str]:
-    """Return the MD5 checksum of each row, the same as the database computes in C(build_group_checksums_query)."""
+    """Return the MD5 checksum of each row, the same as the database computes in `build_group_checksums_query`."""
     nulls = ["" if _PLAIN.fullmatch(column.type) else _NULL for column in table.columns]
     fields = [
         [null if value is None else value for value in values]
@@ -185,7 +185,7 @@ def _build_sql_for_group_number(table: Item, shift_bits: int) -> str:
 def _build_where_clause(
     table: Item, after_key: Sequence[str] | None, last_key: Sequence[str] | None, condition: str = ""
 ) -> str:
-    """Return the WHERE clause for a range of keys, see C(build_slice_query)."""
+    """Return the WHERE clause for a range of keys, see `build_slice_query`."""
     signs = (">=", "<") if table.series else (">", "<=")
     conditions = [
         f"{_join_as_sql_tuple([quote_identifier(name) for name in table.key])} {sign} {_format_key_as_sql(table, key)}"
@@ -203,7 +203,7 @@ def build_nth_key_query(
     last_key: Sequence[str] | None,
     row_count: int | None,
 ) -> str:
-    """Return the query for the key of row number C(row_count) in a range of keys; by default C(ROWS_PER_SLICE).
+    """Return the query for the key of row number `row_count` in a range of keys; by default `ROWS_PER_SLICE`.
 
     It returns nothing if there are fewer rows. It casts only this one key to text, which takes a third of the time.
     """
@@ -293,7 +293,7 @@ def build_group_checksums_query(
 ) -> str:
     """Return the query for the number, the row count and the checksum of each row group in a slice.
 
-    Without C(shift_bits) all rows are one group. Without C(moment) it reads the present rows. Checksums of CSV lines
+    Without `shift_bits` all rows are one group. Without `moment` it reads the present rows. Checksums of CSV lines
     would cost the database half as much again.
     """
     group, group_by = (

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Completes the engine's statements for creating a table, and adapts them to other releases of the database. Pure. PRIVATE to the collection."""
+"""Completes the engine's statements for creating a table, and adapts them to other releases of the database. Pure."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .._sql.objects.change import quote_identifier, quote_identifiers
 from .._sql.statements import split_statements, tokenize
 
 # Clauses of CREATE TABLE, the first release that supports each one, and the first that does not any more (KWDB/KWDB, sql.y of V2.2.2 to V3.2.1).
-_END = r"(?=$|;| WITH HASH\()"  # end of a line, to which C(complete_series_create_statement) may have added a clause
+_END = r"(?=$|;| WITH HASH\()"  # end of a line, to which `complete_series_create_statement` may have added a clause
 _CLAUSES: tuple[tuple[re.Pattern[str], Version, Version], ...] = (
     (re.compile(rf"^\tpartition interval \w+{_END}", re.MULTILINE), (2,), (3, 1)),
     (re.compile(rf"^\tactivetime \w+(?: DICT ENCODING)?{_END}", re.MULTILINE), (2,), (3, 2)),
@@ -34,7 +34,7 @@ _BARE_ENCODING = re.compile(r"( ENCODE )(\w+-[\w-]+)(?=[ ,\n])")
 def complete_series_create_statement(create_statement: str, descriptor: t.Mapping[str, t.Any]) -> str:
     """Add hash points, partitions and tag indexes, which the engine omits, to the CREATE TABLE of a time series.
 
-    C(descriptor) is the engine's description of the table, which its EXPORT uses too (KWDB/KWDB, export.go).
+    `descriptor` is the engine's description of the table, which its EXPORT uses too (KWDB/KWDB, export.go).
     """
     first, *comments = (statement.text for statement in split_statements(create_statement))
     name = quote_identifier(descriptor["name"])

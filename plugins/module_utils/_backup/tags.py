@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the columns of a time series that are tags. Pure. PRIVATE to the collection.
+"""Finds the columns of a time series that are tags. Pure.
 
 The primary tags identify a device. Every other tag has one value for all rows of a device: UPDATE changes it in every
 row at once, and INSERT sets it only for a new device (KWDB 3.2.1). So a backup saves the rows without these tags, and

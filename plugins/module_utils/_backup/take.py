@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Makes a backup: reads all rows as of one moment, slice by slice, with several sessions. PRIVATE to the collection.
+"""Makes a backup: reads all rows as of one moment, slice by slice, with several sessions.
 
 After an interrupted run, the next one keeps that moment and reads only the missing slices.
 """
@@ -41,8 +41,8 @@ class BackupRequest:
 
     cluster: dict[str, str]  # name and namespace
     databases: tuple[str, ...] | None = None  # names; None: all
-    tables: tuple[str, ...] | None = None  # back up only these, written as C(DATABASE.TABLE)
-    as_of: str | None = None  # the result of C(parse_past_moment); None: now
+    tables: tuple[str, ...] | None = None  # back up only these, written as `DATABASE.TABLE`
+    as_of: str | None = None  # the result of `parse_past_moment`; None: now
     passwords: bool = False  # whether to save password hashes
     reread: bool = False  # whether to read all rows instead of reusing parts of the last backup
 
@@ -94,7 +94,7 @@ def _plan_new_backup(
         unsaved = {} if request.tables else read_unsaved_pipes_and_publications(run_query)
         run_query(f"BEGIN AS OF SYSTEM TIME {quote_literal(moment)}")
         try:
-            # Use a fixed moment, because an interval such as C(-2h) means another moment in every statement.
+            # Use a fixed moment, because an interval such as `-2h` means another moment in every statement.
             moment = query_current_timestamp()
             seconds = int(moment.partition(".")[0]) / 1e9
             folder = backup_files.choose_new_folder(destination, cluster, seconds, request.stored_options)
@@ -126,9 +126,9 @@ def _find_backup_to_reuse(
 ) -> Backup | None:
     """Return the newest suitable backup whose files a new one may reuse; None if there is none.
 
-    It is never of a later moment than the new one. C(finished_backups) must begin with the newest.
+    It is never of a later moment than the new one. `finished_backups` must begin with the newest.
     """
-    # C(retention) relies on this: it knows that a damaged backup can only need files of older ones.
+    # `retention` relies on this: it knows that a damaged backup can only need files of older ones.
     finished_backups = [other for other in finished_backups if other.seconds <= backup.seconds]
     same = (
         other for other in finished_backups if other.selected_databases_or_tables == backup.selected_databases_or_tables
@@ -179,7 +179,7 @@ def save_planned_backup(
 ) -> Backup:
     """Save all rows that the older backup does not have, and return the finished backup.
 
-    C(is_begun) says whether C(begun.json) is written already. C(warn) receives messages about damaged older backups.
+    `is_begun` says whether `begun.json` is written already. `warn` receives messages about damaged older backups.
     """
     if not is_begun:
         backup_files.mark_as_begun(destination, backup)
@@ -282,8 +282,8 @@ def _find_intact_reusable_parts(
 
     If a file is missing or has the wrong size, keep only the bounds of its slice, and its rows are read again.
 
-    C(begun.json) already names these parts, so no other run deletes them any more. If one did so just before,
-    C(removed.json) exists.
+    `begun.json` already names these parts, so no other run deletes them any more. If one did so just before,
+    `removed.json` exists.
     """
     if not backup.before:
         return {}

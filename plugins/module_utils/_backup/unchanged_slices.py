@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds slices that nobody has written to since an older backup. Their parts are reused without reading a row. PRIVATE to the collection.
+"""Finds slices that nobody has written to since an older backup. Their parts are reused without reading a row.
 
 The engine stores for each range when a row in it was last written, as the time of the transaction (pkg/storage/mvcc.go,
 updateStatsOnPut and ...OnResolve, of KWDB 3.2.1). First, all keys are counted as of the new backup's moment, which
@@ -100,7 +100,7 @@ def _read_primary_indexes(
 ) -> dict[int, tuple[int, str]]:
     """Return the number and name of the primary index of each table, by table id.
 
-    Omit tables whose definition has changed between C(since), in nanoseconds of the epoch, and C(moment).
+    Omit tables whose definition has changed between `since`, in nanoseconds of the epoch, and `moment`.
     """
     return {
         row["descriptor_id"]: (row["index_id"], row["index_name"])
@@ -114,7 +114,7 @@ def _read_primary_indexes(
 
 
 def _query_recently_written_ranges(session: RetryingSession, since: int) -> list[tuple[KeyPosition, KeyPosition]]:
-    """Return the first and last key of each range that may have been written to after C(since) (Unix nanoseconds).
+    """Return the first and last key of each range that may have been written to after `since` (Unix nanoseconds).
 
     This includes ranges with unfinished writes, and those without statistics.
     """
@@ -130,9 +130,9 @@ def _query_recently_written_ranges(session: RetryingSession, since: int) -> list
 
 
 def _parse_range_key(key: str, unknown_value: float) -> KeyPosition:
-    """Parse a range key such as C(/Table/78/1/1000) into table id, index id and first key column.
+    """Parse a range key such as `/Table/78/1/1000` into table id, index id and first key column.
 
-    C(unknown_value) stands for a column that is not an integer.
+    `unknown_value` stands for a column that is not an integer.
     """
     match = _KEY.match(key)
     if not match:  # the engine's own keys come before all tables

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Restores everything except tables and rows: users, privileges, zones, settings, functions, triggers and the like. PRIVATE to the collection."""
+"""Restores everything except tables and rows: users, privileges, zones, settings, functions, triggers and the like."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _BEFORE_TABLES = "ts.raftlog_combine_wal.enabled"
 def restore_setting_needed_before_tables(session: RetryingSession, plan: RestorePlan) -> None:
     """Restore the one cluster setting that can only be set before the first table exists.
 
-    If the database refuses it, C(restore_users_and_settings) reports that later.
+    If the database refuses it, `restore_users_and_settings` reports that later.
     """
     _apply_cluster_settings(
         session, [setting for setting in _list_settings_to_restore(plan) if setting.name == _BEFORE_TABLES]

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Parameters of a module call, and the state that a run hands from one call to the next. PRIVATE to the collection.
+"""Parameters of a module call, and the state that a run hands from one call to the next.
 
 Usually a run is one call. Over a remote connection it is several short calls, because Ansible shows output only after
 a call has ended.
@@ -110,7 +110,7 @@ class Handover:
 
     @classmethod
     def from_dict(cls, data: t.Mapping[str, t.Any] | None) -> Handover:
-        """Restore a run's state from the result of C(to_dict). Without data, return the state of a new run."""
+        """Restore a run's state from the result of `to_dict`. Without data, return the state of a new run."""
         values = {item.name: data[item.name] for item in fields(cls) if data and item.name in data}
         timers = {name: Timer(since) for name, since in values.pop("timers", {}).items()}
         return cls(**values, timers=Timers(**timers))
@@ -125,7 +125,7 @@ class Handover:
             self.proven = {}
 
     def record_completed_steps(self, steps: t.Sequence[str], format_time: t.Callable[[float], str]) -> None:
-        """Record that these steps were completed together. C(format_time) formats a Unix time for the journal."""
+        """Record that these steps were completed together. `format_time` formats a Unix time for the journal."""
         began = float(self.at.get("since") or time.time())
         seconds = round(max(0.0, time.time() - began), 1)
         self.steps += steps

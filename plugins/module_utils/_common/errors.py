@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Exceptions for failures that the user sees. They build the message and the result fields. PRIVATE to the collection."""
+"""Exceptions for failures that the user sees. They build the message and the result fields."""
 
 from __future__ import annotations
 
@@ -162,9 +162,9 @@ class TaskError(Exception):
 
     Args:
         explanation: what failed and why, as one sentence.
-        reason: a stable code for programs, such as C(nodes_needed) or C(image_pull).
+        reason: a stable code for programs, such as `nodes_needed` or `image_pull`.
         remedy: what the user can do, as full sentences.
-        facts: further fields of the module's result, such as C(step), C(node), C(waited), C(evidence), C(resumable).
+        facts: further fields of the module's result, such as `step`, `node`, `waited`, `evidence`, `resumable`.
     """
 
     def __init__(self, explanation: str, reason: str, remedy: str = "", **facts: t.Any) -> None:
@@ -206,8 +206,8 @@ class TaskError(Exception):
 class Refusal(TaskError):
     """A refusal to start a run or a step. The refused run or step has not changed anything.
 
-    C(untouched) replaces the sentence "Nothing was changed." by a more exact one. If earlier steps of the run have
-    changed something, the run adds the fact C(changed), and the message says so.
+    `untouched` replaces the sentence "Nothing was changed." by a more exact one. If earlier steps of the run have
+    changed something, the run adds the fact `changed`, and the message says so.
     """
 
     def __init__(self, explanation: str, reason: str, remedy: str = "", *, untouched: str = "", **facts: t.Any) -> None:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Stops a run after a signal, or when its caller has died, but never in the middle of a write. PRIVATE to the collection."""
+"""Stops a run after a signal, or when its caller has died, but never in the middle of a write."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ CALLER_CHECK_SECONDS = 1.0  # between two checks whether the caller is still ali
 class Interrupted(BaseException):
     """A signal has ended the run.
 
-    This is not an Exception, so that code which handles failures does not catch it. C(number) is the signal's number.
+    This is not an Exception, so that code which handles failures does not catch it. `number` is the signal's number.
     """
 
     def __init__(self, number: int) -> None:
@@ -90,7 +90,7 @@ def interrupt_on_signal(parent_pid: int | None = None, output_descriptor: int | 
 
     Args:
         parent_pid: if it is given, the end of this process interrupts the block.
-        output_descriptor: with C(parent_pid), the block is also interrupted when the reader closes this file
+        output_descriptor: with `parent_pid`, the block is also interrupted when the reader closes this file
             descriptor. The parent alone is not enough: it may be a shell or SSH server that outlives the caller.
     """
     if threading.current_thread() is not threading.main_thread():

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Work queues that several threads share. PRIVATE to the collection."""
+"""Work queues that several threads share."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def run_parallel(function: t.Callable[[T], V], items: t.Iterable[T]) -> dict[T, 
 class TaskQueue(t.Generic[T]):
     """A queue of tasks for several threads. A task may add further tasks.
 
-    The event C(ended) is set when the work has ended, also by a failure.
+    The event `ended` is set when the work has ended, also by a failure.
     """
 
     def __init__(self, tasks: t.Iterable[T]) -> None:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks and expands local paths that users type. PRIVATE to the collection."""
+"""Checks and expands local paths that users type."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ _NOT_LOCAL = re.compile(
 
 
 def parse_local_path(option: str, value: object, advice: str = "write a path on this machine") -> str:
-    """Return the absolute path of a file or directory to write, with C(~) and environment variables expanded.
+    """Return the absolute path of a file or directory to write, with `~` and environment variables expanded.
 
     A slash at the end is kept, because it marks a directory. Raise InputError for URLs, Windows paths and the like:
-    used as a local path, C(s3://x) would create a directory C(./s3:).
+    used as a local path, `s3://x` would create a directory `./s3:`.
     """
     typed = str(value).strip()
     path = os.path.expanduser(os.path.expandvars(typed))
@@ -52,6 +52,6 @@ def refuse_path_in_installed_collection(option: str, path: str) -> None:
 
 
 def parse_file_path(option: str, value: object, default_name: str) -> str:
-    """Return the absolute path of a file to write. If the value is a directory, append C(default_name)."""
+    """Return the absolute path of a file to write. If the value is a directory, append `default_name`."""
     path = parse_local_path(option, value)
     return os.path.join(path, default_name) if os.path.isdir(path) or path.endswith("/") else path

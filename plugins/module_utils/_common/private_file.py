@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Writes and locks files that only their owner may read. PRIVATE to the collection."""
+"""Writes and locks files that only their owner may read."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .errors import InputError
 
 
 def write_private_file(path: str, data: bytes, option: str = "dest") -> None:
-    """Write a file atomically and with mode 0600. If that fails, raise InputError for C(option)."""
+    """Write a file atomically and with mode 0600. If that fails, raise InputError for `option`."""
     temporary = ""
     try:
         handle, temporary = tempfile.mkstemp(dir=os.path.dirname(path) or ".", prefix=".")
@@ -31,7 +31,7 @@ def write_private_file(path: str, data: bytes, option: str = "dest") -> None:
 def hold_file_lock(path: str) -> t.Iterator[None]:
     """Lock the file for the duration of the block, after waiting for other processes that have locked it.
 
-    The lock is a hidden file beside it. If that cannot be created, raise InputError for the option C(dest).
+    The lock is a hidden file beside it. If that cannot be created, raise InputError for the option `dest`.
     """
     lock_file = os.path.join(os.path.dirname(path), f".{os.path.basename(path)}.lock")
     while True:
@@ -52,7 +52,7 @@ def hold_file_lock(path: str) -> t.Iterator[None]:
 
 
 def _is_same_file(handle: int, path: str) -> bool:
-    """Return whether the path still refers to the file that is open as C(handle)."""
+    """Return whether the path still refers to the file that is open as `handle`."""
     try:
         return os.path.samestat(os.fstat(handle), os.stat(path))
     except FileNotFoundError:

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Converts Kubernetes quantities to numbers. PRIVATE to the collection.
+"""Converts Kubernetes quantities to numbers.
 
-The API server stores C(0.5) as C(500m) and C(1024Mi) as C(1Gi). So compare quantities as numbers, not as text.
+The API server stores `0.5` as `500m` and `1024Mi` as `1Gi`. So compare quantities as numbers, not as text.
 Source: https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity/
 """
 
@@ -19,7 +19,7 @@ _QUANTITY = re.compile(r"([+-]?\d+(?:\.\d*)?|[+-]?\.\d+)(?:([eE][+-]?\d+)|([numk
 
 
 def parse_quantity(value: object) -> Decimal:
-    """Parse a Kubernetes quantity such as C(500m) or C(1Gi) as a number. Raise ValueError for anything else."""
+    """Parse a Kubernetes quantity such as `500m` or `1Gi` as a number. Raise ValueError for anything else."""
     match = _QUANTITY.fullmatch(str(value))
     if not match:
         raise ValueError(f"{value!r} is not a quantity such as 500m or 2Gi")
@@ -36,7 +36,7 @@ def is_same_quantity(first: object, second: object) -> bool:
 
 
 def format_bytes(count: float) -> str:
-    """Format a number of bytes with a binary unit, such as C(1.5 GiB)."""
+    """Format a number of bytes with a binary unit, such as `1.5 GiB`."""
     if count < 1024:
         return f"{count:.0f} B"
     for unit in ("KiB", "MiB", "GiB"):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Names of the database's volume and of the collection's own files in it. PRIVATE to the collection."""
+"""Names of the database's volume and of the collection's own files in it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads JSON that a release of the collection has stored in the cluster. PRIVATE to the collection.
+"""Reads JSON that a release of the collection has stored in the cluster.
 
 Users may have edited it, and it may come from an older or newer release. So it has a format number.
 """
@@ -37,7 +37,7 @@ def select_fields_of_right_type(dataclass_type: type, stored: t.Mapping[str, t.A
 
 
 def get_supported_format_number(stored: t.Mapping[str, t.Any], newest_format: int, data_name: str) -> int:
-    """Return the format number of stored data, by default 1. Raise Refusal if it is above C(newest_format)."""
+    """Return the format number of stored data, by default 1. Raise Refusal if it is above `newest_format`."""
     number = stored.get(FORMAT_KEY)
     if not isinstance(number, int):
         return 1

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Formats tables as text with aligned columns. Pure. PRIVATE to the collection."""
+"""Formats tables as text with aligned columns. Pure."""
 
 from __future__ import annotations
 
@@ -48,13 +48,13 @@ def measure_display_width(text: str) -> int:
 
 
 def pad_text(text: str, column_width: int, align_right: bool = False) -> str:
-    """Pad the text with spaces to C(column_width) terminal columns."""
+    """Pad the text with spaces to `column_width` terminal columns."""
     spaces = " " * (column_width - measure_display_width(text))
     return spaces + text if align_right else text + spaces
 
 
 def shorten_text(text: str, max_width: int) -> str:
-    """Cut the text off with an ellipsis if it is wider than C(max_width) terminal columns."""
+    """Cut the text off with an ellipsis if it is wider than `max_width` terminal columns."""
     if measure_display_width(text) <= max_width:
         return text
     kept = text[:max_width]

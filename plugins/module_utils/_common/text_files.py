@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Decodes users' text files, whatever editor or system wrote them. PRIVATE to the collection."""
+"""Decodes users' text files, whatever editor or system wrote them."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def _guess_format_with_advice(data: bytes) -> str:
 
 
 def read_text_file(path: str, max_bytes: int) -> str:
-    """Read and decode a text file of at most C(max_bytes) bytes.
+    """Read and decode a text file of at most `max_bytes` bytes.
 
     If that fails, raise OSError or ValueError. The message of a ValueError has no subject: put the file's name in front.
     """

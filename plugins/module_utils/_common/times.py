@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Formats and parses times and durations. PRIVATE to the collection."""
+"""Formats and parses times and durations."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ UTC_FORMAT = "%Y-%m-%dT%H:%M:%SZ"  # of the journal
 
 
 def format_utc(unix_seconds: float | None = None, time_format: str = UTC_FORMAT) -> str:
-    """Format a Unix time in UTC, by default the current time, such as C(2026-12-21T06:30:00Z)."""
+    """Format a Unix time in UTC, by default the current time, such as `2026-12-21T06:30:00Z`."""
     moment = time.time() if unix_seconds is None else unix_seconds
     return datetime.fromtimestamp(moment, timezone.utc).strftime(time_format)
 
@@ -27,7 +27,7 @@ def format_lease_time(unix_seconds: float | None = None) -> str:
 
 
 def format_rounded_duration(seconds: float) -> str:
-    """Format a duration, rounded to one unit: C(40 s), C(4 min), C(2 h), C(9 days)."""
+    """Format a duration, rounded to one unit: `40 s`, `4 min`, `2 h`, `9 days`."""
     if seconds < 90:
         return f"{max(1, round(seconds))} s"
     if seconds < 5400:
@@ -36,13 +36,13 @@ def format_rounded_duration(seconds: float) -> str:
 
 
 def format_duration(seconds: float) -> str:
-    """Format a duration in minutes and seconds: C(3 min 12 s)."""
+    """Format a duration in minutes and seconds: `3 min 12 s`."""
     minutes, left = divmod(round(seconds), 60)
     return f"{minutes} min {left} s" if minutes else f"{left} s"
 
 
 def format_exact_duration(seconds: int) -> str:
-    """Format a duration in the largest unit that needs no rounding: C(12 minutes), C(90 days), C(1 year)."""
+    """Format a duration in the largest unit that needs no rounding: `12 minutes`, `90 days`, `1 year`."""
     for size, noun in ((31536000, "year"), (86400, "day"), (3600, "hour"), (60, "minute")):
         if seconds and seconds % size == 0:
             return pluralize(seconds // size, noun)
@@ -59,7 +59,7 @@ _CLOCK = re.compile(r"(\d{1,15}):([0-5]\d):([0-5]\d(?:\.\d+)?)", re.ASCII)
 def parse_duration(text: object) -> float | None:
     """Parse a duration and return its seconds; None if the text is not a duration.
 
-    Examples: C(90m), C(26h), C(7d), C(2 hours), C(1d 12h), C(1h30m0s), C(00:30:00), C(6 months).
+    Examples: `90m`, `26h`, `7d`, `2 hours`, `1d 12h`, `1h30m0s`, `00:30:00`, `6 months`.
     """
     typed = str(text).strip().lower()
     if clock := _CLOCK.fullmatch(typed):
@@ -85,7 +85,7 @@ _TIME_PATTERN = re.compile(
 def parse_time(value: object) -> datetime:
     """Parse a time that a user typed and convert it to UTC. The default time zone is UTC, the default hour 0.
 
-    C(value) may also be the date or datetime that YAML has parsed. Raise ValueError if it is not a time.
+    `value` may also be the date or datetime that YAML has parsed. Raise ValueError if it is not a time.
     """
     if isinstance(value, date) and not isinstance(value, datetime):
         value = datetime.combine(value, day_time())
@@ -104,7 +104,7 @@ def parse_time(value: object) -> datetime:
 
 @lru_cache(4096)
 def to_unix_time(value: object) -> float | None:
-    """Convert a timestamp, such as C(2026-12-21T06:30:00Z), to Unix time; None if the value is not a timestamp."""
+    """Convert a timestamp, such as `2026-12-21T06:30:00Z`, to Unix time; None if the value is not a timestamp."""
     try:
         return parse_time(value).timestamp()
     except ValueError:
@@ -114,7 +114,7 @@ def to_unix_time(value: object) -> float | None:
 def _add_time_zone(local: datetime, zone: str) -> datetime:
     """Add a time zone to a naive datetime. Raise ValueError if the zone is unknown or the time is ambiguous in it.
 
-    C(zone) is C(Z), C(UTC), C(GMT), C(+08:00), C(+0800), C(+08) or a name such as C(Asia/Shanghai).
+    `zone` is `Z`, `UTC`, `GMT`, `+08:00`, `+0800`, `+08` or a name such as `Asia/Shanghai`.
     """
     if zone.upper() in ("Z", "UTC", "GMT"):
         return local.replace(tzinfo=timezone.utc)
@@ -136,6 +136,6 @@ def _add_time_zone(local: datetime, zone: str) -> datetime:
 
 
 def find_time_zone(value: object) -> tzinfo | None:
-    """Return the time zone at the end of a typed time, such as C(+08:00); None if it has none."""
+    """Return the time zone at the end of a typed time, such as `+08:00`; None if it has none."""
     match = _TIME_PATTERN.fullmatch(str(value).strip())
     return _add_time_zone(datetime(2000, 1, 1), match[9]).tzinfo if match and match[9] else None

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Types that all packages share. PRIVATE to the collection."""
+"""Types that all packages share."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds texts that YAML has parsed as another type, because the user wrote them without quotes. Pure. PRIVATE to the collection."""
+"""Finds texts that YAML has parsed as another type, because the user wrote them without quotes. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class TextFromNumber(str):
 def parse_text(option: str, value: t.Any) -> str:
     """Return an option's value as text, "" for None. Raise InputError for a boolean, a list or a dictionary.
 
-    A number becomes a TextFromNumber, which C(refuse_unquoted_number) refuses before it is used. The numbers 0 to 7
+    A number becomes a TextFromNumber, which `refuse_unquoted_number` refuses before it is used. The numbers 0 to 7
     become plain texts, because YAML does not change them.
     """
     if value is None:

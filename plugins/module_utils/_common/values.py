@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Parses values of options: booleans, numbers, durations, sizes, lists and dictionaries. Pure. PRIVATE to the collection.
+"""Parses values of options: booleans, numbers, durations, sizes, lists and dictionaries. Pure.
 
-YAML gives typed values, C(-e) and AWX surveys give text, and a vault may add a line end. Every form that has only one
-meaning is accepted. Texts are in C(unquoted_texts), times in C(times), local paths in C(paths).
+YAML gives typed values, `-e` and AWX surveys give text, and a vault may add a line end. Every form that has only one
+meaning is accepted. Texts are in `unquoted_texts`, times in `times`, local paths in `paths`.
 """
 
 from __future__ import annotations
@@ -28,13 +28,13 @@ def parse_boolean(option: str, value: t.Any) -> bool:
 
 
 def parse_integer(value: t.Any) -> int | None:
-    """Parse a whole number; None for anything else, also for C(3_0), which int() would accept."""
+    """Parse a whole number; None for anything else, also for `3_0`, which int() would accept."""
     word = str(value).strip()
     return int(word) if re.fullmatch("[+-]?[0-9]{1,18}", word) else None
 
 
 def parse_seconds(value: t.Any) -> float | None:
-    """Parse a duration such as C(3h), C(180 min) or C(1h30m) and return its seconds; None if it is not a duration.
+    """Parse a duration such as `3h`, `180 min` or `1h30m` and return its seconds; None if it is not a duration.
 
     A number without a unit means seconds.
     """
@@ -45,7 +45,7 @@ def parse_seconds(value: t.Any) -> float | None:
 
 
 def parse_number_or_duration(value: t.Any, unit_seconds: int = 1) -> int | None:
-    """Parse a whole number, or a duration that is converted to a number of units: C(5m) is 300 if a unit is 1 second.
+    """Parse a whole number, or a duration that is converted to a number of units: `5m` is 300 if a unit is 1 second.
 
     Return None for other values, and if the duration is not a whole number of units.
     """
@@ -55,7 +55,7 @@ def parse_number_or_duration(value: t.Any, unit_seconds: int = 1) -> int | None:
 
 
 def parse_byte_size(value: t.Any) -> int | None:
-    """Parse a number of bytes or a quantity such as C(512Mi); None for other values and for fractions of a byte."""
+    """Parse a number of bytes or a quantity such as `512Mi`; None for other values and for fractions of a byte."""
     try:
         number = quantities.parse_quantity(str(value).strip())
     except ValueError:
@@ -66,7 +66,7 @@ def parse_byte_size(value: t.Any) -> int | None:
 def _split_command_line_arguments(typed: str) -> t.Iterator[str]:
     """Split command-line arguments at the commas before and after an option's name, but not inside its value.
 
-    C(--vmodule,raft=1,store=2,--x) gives C(--vmodule), C(raft=1,store=2) and C(--x).
+    `--vmodule,raft=1,store=2,--x` gives `--vmodule`, `raft=1,store=2` and `--x`.
     """
     for part in re.split(r",(?=\s*-|\s*$)", typed):
         name, comma, value = part.partition(",")

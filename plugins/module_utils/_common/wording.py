@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Words that messages share: numbers with nouns, and the names of options. PRIVATE to the collection."""
+"""Words that messages share: numbers with nouns, and the names of options."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ NOTHING_CHANGED = "Nothing was changed."
 
 
 def pluralize(number: int, noun: str) -> str:
-    """Return the number followed by the noun in singular or plural: C(1 node), C(3 nodes)."""
+    """Return the number followed by the noun in singular or plural: `1 node`, `3 nodes`."""
     return f"{number} {noun}" + ("" if number == 1 else "s")
 
 
 def user_option_name(name: str) -> str:
-    """Return an option's name as the user knows it: the variable C(kaiwudb_replicas) if that was set, else C(replicas).
+    """Return an option's name as the user knows it: the variable `kaiwudb_replicas` if that was set, else `replicas`.
 
-    The name may continue with an index or a key, such as C(users[0].name).
+    The name may continue with an index or a key, such as `users[0].name`.
     """
     word = re.match(r"\w*", name)[0]  # type: ignore[index]  # matches always
     return _parse_option_variables(os.environ.get(OPTION_VARIABLES, "{}")).get(word, word) + name[len(word) :]

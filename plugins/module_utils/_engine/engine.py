@@ -33,7 +33,7 @@ _STREAM_MARGIN = 5.0  # seconds by which the exec stream's timeout is longer tha
 
 
 def build_pod_command_runner(client: Client, namespace: str, container: str | Callable[[str], str]) -> RunInPod:
-    """Return a function that runs a command in a pod. C(container) is a name, or a function that gives it for a pod."""
+    """Return a function that runs a command in a pod. `container` is a name, or a function that gives it for a pod."""
 
     def run_in_pod(pod: str, argv: Sequence[str], timeout: float) -> ExecResult:
         name = container if isinstance(container, str) else container(pod)
@@ -51,7 +51,7 @@ class Engine:
     """
 
     profile: Profile
-    run: RunInPod  # runs a command in a pod; see C(build_pod_command_runner)
+    run: RunInPod  # runs a command in a pod; see `build_pod_command_runner`
     pods: Sequence[str] | Callable[[], Sequence[str]] = ()  # names of pods to try, the best first
     _: KW_ONLY  # pylint: disable=disallowed-name
     # Directory in the pods with root's client certificate. None means ``--insecure``.
@@ -90,7 +90,7 @@ class Engine:
         return self._run_and_parse_output(arguments, pods, parse.parse_node_status, "node status")
 
     def run_queries(self, *statements: str, pod: str | None = None) -> list[list[Row]]:
-        """Run several queries and return the rows of each, with all values as text. If C(pod) is given, ask only that.
+        """Run several queries and return the rows of each, with all values as text. If `pod` is given, ask only that.
 
         Without a SQL session, one command in a pod runs them all.
         """
@@ -115,7 +115,7 @@ class Engine:
             return None
 
     def run_query(self, statement: str, pod: str | None = None) -> list[Row]:
-        """Run one query and return its rows; all values are texts. If C(pod) is given, only this pod is asked."""
+        """Run one query and return its rows; all values are texts. If `pod` is given, only this pod is asked."""
         return self.run_queries(statement, pod=pod)[0]
 
     def read_setting(self, name: str) -> str:
@@ -144,7 +144,7 @@ class Engine:
         return self._run_in_any_pod(arguments, None, timeout=timeout, repeatable=repeatable).stdout
 
     def read_cluster_id(self, pod: str | None = None) -> str:
-        """Return the cluster's UUID. If C(pod) is given, only this pod is asked."""
+        """Return the cluster's UUID. If `pod` is given, only this pod is asked."""
         table = f"{self.profile.virtual_schema}.node_build_info"
         rows = self.run_query(f"SELECT value FROM {table} WHERE field = 'ClusterID'", pod=pod)  # noqa: S608 - our own words
         value = rows[0].get("value") if rows else None
@@ -196,7 +196,7 @@ class Engine:
         """Return whether a node is being decommissioned, and how many ranges list it as holding a replica.
 
         Replicas that are still being copied to the node are not listed, so 0 does not mean that it is empty.
-        C(decommission) counts those, too.
+        `decommission` counts those, too.
         """
         schema, number = self.profile.virtual_schema, int(node_id)
         liveness, ranges = self.run_queries(
@@ -244,7 +244,7 @@ class Engine:
     ) -> ExecResult:
         """Run a command in the first pod that answers. If a pod fails, and not the command itself, try the next one.
 
-        A command that is not C(repeatable) goes to the next pod only if it has certainly not run.
+        A command that is not `repeatable` goes to the next pod only if it has certainly not run.
         """
         deadline = time.monotonic() + max(self.total_timeout, self._adaptive_timeout.seconds)
         command = " ".join(word for word in arguments[:2] if not word.startswith("-"))
@@ -320,9 +320,9 @@ class Engine:
 
 
 def _add_limit_all(statement: str) -> str:
-    """Add C(LIMIT ALL) to a query, so that the cluster setting C(sql.auto_limit.quantity) does not cut off its result.
+    """Add `LIMIT ALL` to a query, so that the cluster setting `sql.auto_limit.quantity` does not cut off its result.
 
-    Up to KWDB 3.0 the setting also applies to system views. Unlike C(_sql/statements.add_limit_all), this needs no
+    Up to KWDB 3.0 the setting also applies to system views. Unlike `_sql/statements.add_limit_all`, this needs no
     parser, because these queries contain no texts of users.
     """
     return statement if " LIMIT " in statement or not statement.startswith("SELECT") else f"{statement} LIMIT ALL"

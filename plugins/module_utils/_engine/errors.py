@@ -13,10 +13,10 @@ from dataclasses import dataclass
 
 from .._kube.errors import ExecResult
 
-# Message of C(start) if another process uses the store. For some seconds that may be the previous container.
+# Message of `start` if another process uses the store. For some seconds that may be the previous container.
 STORE_IN_USE = "IO error: lock: Resource temporarily unavailable"
 
-# Message of C(start) if it has not reached another node for 30 s.
+# Message of `start` if it has not reached another node for 30 s.
 UNREACHABLE = "unable to contact the other nodes"
 
 # The end of the message with which the database stops if its disk is full (KWDB 3.2.1).
@@ -63,7 +63,7 @@ RETRY_IN_OTHER_POD = frozenset({"unreachable", "timeout", "draining", "waiting_f
 class EngineError(Exception):
     """A failed query or command of the engine. It never contains a password."""
 
-    # A key of C(_MESSAGES_BY_REASON), or: sql (with sqlstate), pod_gone, cut (lost connection), no_pod, refused, output (unreadable).
+    # A key of `_MESSAGES_BY_REASON`, or: sql (with sqlstate), pod_gone, cut (lost connection), no_pod, refused, output (unreadable).
     reason: str
     text: str  # the engine's message
     pod: str = ""
@@ -111,7 +111,7 @@ def find_command_error(result: ExecResult) -> EngineError | None:
 
 
 def _find_error_or_warning(text: str) -> str:
-    """Return the message after C(ERROR:), with the cause of a failed connection; else the last warning, or ""."""
+    """Return the message after `ERROR:`, with the cause of a failed connection; else the last warning, or ""."""
     match = re.search(r"^ERROR: (.*)$", text, re.MULTILINE)
     if match:
         cause = re.search(r"^ERROR: cannot dial server\.\n(?:.+\n)*\n(.+)$", text, re.MULTILINE)
@@ -131,7 +131,7 @@ _SHOWN_LOG_LINES = 20  # how many lines of a log are shown to the user
 def find_crash_cause(log: str) -> tuple[str, list[str]]:
     """Return the fatal error in a container's log as one sentence, and the lines of the log from there on.
 
-    Without one, return the log's end. Usually that is only C(Failed running "start") or the end of a stack trace.
+    Without one, return the log's end. Usually that is only `Failed running "start"` or the end of a stack trace.
     """
     match = _FATAL.search(log)
     if match is None:
@@ -140,12 +140,12 @@ def find_crash_cause(log: str) -> tuple[str, list[str]]:
 
 
 def _find_last_meaningful_line(text: str) -> str:
-    """Return the last line that is neither empty nor C(Failed running …)."""
+    """Return the last line that is neither empty nor `Failed running …`."""
     lines = [line.strip() for line in text.splitlines() if line.strip() and not line.startswith("Failed running")]
     return lines[-1] if lines else "no output"
 
 
 def _find_labelled_value(text: str, name: str) -> str | None:
-    """Return the value in the line C(NAME: value), such as C(SQLSTATE: 42601); None if there is no such line."""
+    """Return the value in the line `NAME: value`, such as `SQLSTATE: 42601`; None if there is no such line."""
     match = re.search(rf"^{name}: (.*)$", text, re.MULTILINE)
     return match[1].strip() if match else None

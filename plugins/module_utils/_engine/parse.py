@@ -41,7 +41,7 @@ NEXT = "SELECT 1 AS kaiwudb_kubernetes_next"
 
 
 def parse_csv_results(text: str, count: int) -> list[list[Row]]:
-    """Split the CSV output of C(count) statements into the rows of each. Raise OutputError if a result is missing."""
+    """Split the CSV output of `count` statements into the rows of each. Raise OutputError if a result is missing."""
     results: list[list[list[str]]] = [[]]
     lines = csv.reader(io.StringIO(text))
     for line in lines:
@@ -142,9 +142,9 @@ def _build_node_row(row: Row) -> NodeRow:
 
 
 def build_node_rows(liveness: Iterable[Row], nodes: Iterable[Row]) -> list[NodeRow]:
-    """Return the status of all nodes from the rows of C(gossip_liveness) and C(gossip_nodes), like C(node status).
+    """Return the status of all nodes from the rows of `gossip_liveness` and `gossip_nodes`, like `node status`.
 
-    The liveness rows need a column C(now) with the server's Unix time. C(gossip_nodes) does not have all nodes.
+    The liveness rows need a column `now` with the server's Unix time. `gossip_nodes` does not have all nodes.
     """
     by_id = {row["node_id"]: row for row in nodes}
     merged = []
@@ -173,7 +173,7 @@ class DecommissionReport(NamedTuple):
 
 
 def parse_decommission_report(stdout: str) -> DecommissionReport:
-    """Parse the output of C(node decommission). Raise OutputError if there is no table in it.
+    """Parse the output of `node decommission`. Raise OutputError if there is no table in it.
 
     With ``--wait=all`` the table is printed again at every change. The last one counts.
     """

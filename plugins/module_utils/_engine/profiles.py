@@ -29,7 +29,7 @@ class RequiredSetting(NamedTuple):
     seconds: int
 
     def is_met_by(self, value: str) -> bool:
-        """Return whether C(value) is the required value of the setting. Some releases write C(0s) as C(00:00:00)."""
+        """Return whether `value` is the required value of the setting. Some releases write `0s` as `00:00:00`."""
         return value in (self.value, "00:00:00" if self.value == "0s" else self.value)
 
 
@@ -184,7 +184,7 @@ def choose_profile(image: str) -> Profile:
 
 
 def check_version_change(profile: Profile, source: Version | None, target: Version | None) -> VersionChangeVerdict:
-    """Return whether and how a running cluster can be upgraded or downgraded from version C(source) to C(target).
+    """Return whether and how a running cluster can be upgraded or downgraded from version `source` to `target`.
 
     If one of the versions is unknown, the change is allowed.
     """
@@ -202,13 +202,13 @@ def check_version_change(profile: Profile, source: Version | None, target: Versi
 
 
 def is_same_release(one: Version, other: Version) -> bool:
-    """Return whether two versions are equal in the numbers that both have: the tag C(3.3) equals the build V3.3.0."""
+    """Return whether two versions are equal in the numbers that both have: the tag `3.3` equals the build V3.3.0."""
     parts = min(len(one), len(other), 3)
     return one[:parts] == other[:parts]
 
 
 def find_newest_cluster_version(profile: Profile, version: Version | None) -> str:
-    """Return the highest value of the cluster setting C(version) that a release supports, such as C(20.1-3), or ""."""
+    """Return the highest value of the cluster setting `version` that a release supports, such as `20.1-3`, or ""."""
     supported = [name for since, name in profile.cluster_versions if version is not None and version >= since]
     return supported[-1] if supported else ""
 
@@ -216,7 +216,7 @@ def find_newest_cluster_version(profile: Profile, version: Version | None) -> st
 def _list_changes_between_releases(
     changes: Iterable[Change], older: Version | None, newer: Version | None
 ) -> list[Change]:
-    """Return the changes that came after release C(older), up to C(newer); none if one of the two is unknown."""
+    """Return the changes that came after release `older`, up to `newer`; none if one of the two is unknown."""
     if older is None or newer is None or is_same_release(older, newer):
         return []
     return [change for change in changes if older < change.since <= newer]
@@ -235,7 +235,7 @@ def list_setting_values_with_new_meaning(
 
 
 def is_older_cluster_version(one: str, other: str) -> bool:
-    """Return whether the first cluster version came before the other: C(20.1), then C(20.1-3), then C(3.2-2)."""
+    """Return whether the first cluster version came before the other: `20.1`, then `20.1-3`, then `3.2-2`."""
     return _rank_cluster_version(one) < _rank_cluster_version(other)
 
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What is known about pairs of KWDB releases in a cluster with time series. Pure: imports neither kubernetes nor Ansible.
 
-The vendor promises only offline upgrades, and no downgrade. A pair can do more only if C(make pair) has shown it on
+The vendor promises only offline upgrades, and no downgrade. A pair can do more only if `make pair` has shown it on
 real builds of both releases. Time series change their formats without any cluster version, and even in a patch release.
 """
 
@@ -27,12 +27,12 @@ class Failure:
     """An ability that two releases lack. Releases that are further apart lack it, too."""
 
     ability: Ability
-    older: Version | None  # None: every release before C(newer)
+    older: Version | None  # None: every release before `newer`
     newer: Version
     what_happens: str
 
 
-# Each entry is the older release, the newer one, and what C(make pair) has shown.
+# Each entry is the older release, the newer one, and what `make pair` has shown.
 PROVEN: frozenset[tuple[Version, Version, Ability]] = frozenset()
 
 FAILURES = (
@@ -66,18 +66,18 @@ def describe_known_failures(ability: Ability, one: Version | None, other: Versio
 
 
 def parse_build(build: str | None) -> Version | None:
-    """Parse the release that a database reports. Commits after a tag count: C(V3.2.1-28-ga5c90efc1) is (3, 2, 1, 28)."""
+    """Parse the release that a database reports. Commits after a tag count: `V3.2.1-28-ga5c90efc1` is (3, 2, 1, 28)."""
     version, commits = parse_version(build), re.search(r"-(\d+)-g[0-9a-f]+", build or "")
     return (*version, int(commits[1])) if version and commits else version
 
 
 def parse_release_in_tag(image: str) -> Version | None:
-    """Parse the release that an image's tag names; None for a tag such as C(3.2) or C(latest)."""
+    """Parse the release that an image's tag names; None for a tag such as `3.2` or `latest`."""
     version = parse_image_version(image)
     return version if version and len(version) >= 3 else None
 
 
 def has_moving_tag(image: str) -> bool:
-    """Return whether an image's name stands for another release from time to time, as C(latest) and C(3.2) do."""
+    """Return whether an image's name stands for another release from time to time, as `latest` and `3.2` do."""
     tag = image.rpartition("/")[2].partition(":")[2]
     return "@" not in image and re.fullmatch(r"|latest|[vV]?\d+(\.\d+)?", tag) is not None

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Builds the database's start command for the StatefulSet, and parses that of existing pods. Pure. PRIVATE to the collection."""
+"""Builds the database's start command for the StatefulSet, and parses that of existing pods. Pure."""
 
 from __future__ import annotations
 
@@ -137,7 +137,7 @@ def remove_log_deletion_from_script(script: str) -> str:
 def build_reload_command(certificate_files: Mapping[str, str]) -> list[str]:
     """Return the command that makes the engine of a pod load these certificates.
 
-    It ends with exit code C(CERTIFICATES_LATE) if the pod does not have them yet.
+    It ends with exit code `CERTIFICATES_LATE` if the pod does not have them yet.
     """
     content = "".join(certificate_files[name] for name in sorted(certificate_files))
     return ["/bin/sh", "-c", _RELOAD, "sh", sha256(content.encode()).hexdigest()]
@@ -185,7 +185,7 @@ _WORD = re.compile(r"""(?:\$\([^)]*\)|"[^"]*"|'[^']*'|[^\s"'$;]|\$)+|;""")
 def _split_into_shell_words(container: Mapping[str, Any]) -> tuple[list[str], int | None]:
     """Split a container's command and arguments into words, like a shell.
 
-    Return the words, and the index of the database's subcommand, such as C(start); None if there is none.
+    Return the words, and the index of the database's subcommand, such as `start`; None if there is none.
     """
     command = " ".join(map(str, [*(container.get("command") or []), *(container.get("args") or [])]))
     words = [word.replace('"', "").replace("'", "") for word in _WORD.findall(command.replace("\\\n", " "))]

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Adapts the timeout of engine commands to a busy database. PRIVATE to the collection."""
+"""Adapts the timeout of engine commands to a busy database."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads and changes the disks of the Kubernetes node on which the module runs. PRIVATE to the collection."""
+"""Reads and changes the disks of the Kubernetes node on which the module runs."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _UNSYNCHRONISED = 0x40  # STA_UNSYNC of adjtimex(2)
 
 
 class RunCommand(t.Protocol):
-    """The type of C(AnsibleModule.run_command), which returns exit code, stdout and stderr."""
+    """The type of `AnsibleModule.run_command`, which returns exit code, stdout and stderr."""
 
     def __call__(self, args: list[str], **options: t.Any) -> tuple[int, str, str]: ...
 
@@ -160,7 +160,7 @@ class Node:
         )
 
     def _resolve_fstab_source(self, source: str) -> str | None:
-        """Return the device to which a source in fstab refers, such as C(UUID=…); None if it does not exist."""
+        """Return the device to which a source in fstab refers, such as `UUID=…`; None if it does not exist."""
         if source.startswith("/dev/"):
             return os.path.realpath(source) if os.path.exists(source) else None
         if "=" not in source:
@@ -210,7 +210,7 @@ class Node:
         self._run_program(f"mkfs.{entry.fstype}", "-q", *uuid_arguments, device.real_path, data="n\n")
 
     def _mount_path(self, step: HostStep, spec: StorageSpec) -> None:
-        """Run C(mount PATH), which uses the line in fstab. It is no error if systemd has just mounted the device."""
+        """Run `mount PATH`, which uses the line in fstab. It is no error if systemd has just mounted the device."""
         device = require_not_none(step.device)
         try:
             self._run_program("mount", spec.path)
@@ -249,7 +249,7 @@ def _find_program(name: str) -> str | None:
 def _read_path_state(path: str, *ignored_names: str) -> PathState | None:
     """Return the state of a path; None if it does not exist.
 
-    A directory with nothing but lost+found and C(ignored_names) counts as empty.
+    A directory with nothing but lost+found and `ignored_names` counts as empty.
     """
     try:
         status = os.lstat(path)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Options for a Kubernetes node's disk, and their checks. Pure. PRIVATE to the collection."""
+"""Options for a Kubernetes node's disk, and their checks. Pure."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class StorageSpec:
     min_free: int | None = None  # bytes
     directories: tuple[str, ...] = ()  # directories to create in the path
     new_directories: tuple[str, ...] = ()  # the same, but it is an error if they are not empty
-    huge_pages: str = "warn"  # what to do if transparent huge pages are on: C(warn), C(fail) or C(ignore)
+    huge_pages: str = "warn"  # what to do if transparent huge pages are on: `warn`, `fail` or `ignore`
     clock: str = "warn"  # the same if the clock is not synchronised
     max_map_count: int | None = None  # minimum of vm.max_map_count
 
@@ -53,7 +53,7 @@ def parse_bytes(option: str, size: str | None) -> int | None:
 
 
 def parse_optional_file_mode(mode: str | None) -> int | None:
-    """Parse a file mode such as C(0750); None if it is not set. Raise InputError if it is not valid."""
+    """Parse a file mode such as `0750`; None if it is not set. Raise InputError if it is not valid."""
     if not mode:
         return None
     if not re.fullmatch(r"0[0-7]{3}", mode):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Parses fstab, files in /proc, and the output of lsblk, blkid and wipefs. Pure. PRIVATE to the collection.
+"""Parses fstab, files in /proc, and the output of lsblk, blkid and wipefs. Pure.
 
 Formats: lsblk(8), blkid(8), wipefs(8) of util-linux; proc_pid_mountinfo(5), fstab(5).
 """
@@ -15,18 +15,18 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class Mount:
-    """One line of C(/proc/self/mountinfo)."""
+    """One line of `/proc/self/mountinfo`."""
 
     target: str
     source: str
     fstype: str
-    number: str  # C(MAJOR:MINOR) of the device; unlike its name it does not change
+    number: str  # `MAJOR:MINOR` of the device; unlike its name it does not change
     options: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
 class DiskSignature:
-    """A signature that wipefs finds on a device, such as C(ext4), C(gpt), C(LVM2_member) or C(swap)."""
+    """A signature that wipefs finds on a device, such as `ext4`, `gpt`, `LVM2_member` or `swap`."""
 
     type: str
     offset: str
@@ -42,11 +42,11 @@ class DiskSignature:
 class BlockDevice:
     """A block device, as lsblk describes it."""
 
-    number: str  # C(MAJOR:MINOR)
+    number: str  # `MAJOR:MINOR`
     kind: str
     size: int  # bytes
     read_only: bool
-    parts: tuple[str, ...] = ()  # partitions, logical volumes and arrays on it, as C(NAME (TYPE))
+    parts: tuple[str, ...] = ()  # partitions, logical volumes and arrays on it, as `NAME (TYPE)`
 
 
 @dataclass(frozen=True)
@@ -66,7 +66,7 @@ class FstabEntry:
 
 
 def _unescape_octal(text: str) -> str:
-    """Replace the octal escapes of fstab and mountinfo, such as C(\\040) for a space."""
+    """Replace the octal escapes of fstab and mountinfo, such as `\\040` for a space."""
     return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), text)
 
 
@@ -75,7 +75,7 @@ def _escape_octal(text: str) -> str:
 
 
 def parse_mountinfo(text: str) -> tuple[Mount, ...]:
-    """Parse C(/proc/self/mountinfo) and keep its order: of several mounts at one path, the last is visible."""
+    """Parse `/proc/self/mountinfo` and keep its order: of several mounts at one path, the last is visible."""
     mounts = []
     for line in text.split("\n"):
         head, _dash, tail = line.partition(" - ")
@@ -88,7 +88,7 @@ def parse_mountinfo(text: str) -> tuple[Mount, ...]:
 
 
 def parse_lsblk(text: str) -> BlockDevice:
-    """Parse the output of C(lsblk --json --bytes --output NAME,MAJ:MIN,TYPE,SIZE,RO DEVICE).
+    """Parse the output of `lsblk --json --bytes --output NAME,MAJ:MIN,TYPE,SIZE,RO DEVICE`.
 
     Raise ValueError if it has no device.
     """
@@ -112,13 +112,13 @@ def parse_lsblk(text: str) -> BlockDevice:
 
 
 def parse_blkid(text: str) -> dict[str, str]:
-    """Parse the output of C(blkid --probe --output export DEVICE). It is empty if blkid found nothing."""
+    """Parse the output of `blkid --probe --output export DEVICE`. It is empty if blkid found nothing."""
     pairs = (line.partition("=") for line in text.splitlines())
     return {key: re.sub(r"\\(.)", r"\1", value) for key, equals, value in pairs if equals}
 
 
 def parse_wipefs(text: str) -> tuple[DiskSignature, ...]:
-    """Parse the output of C(wipefs --no-act --parsable DEVICE).
+    """Parse the output of `wipefs --no-act --parsable DEVICE`.
 
     Each line has offset, UUID, label and type. Commas in the label are not escaped.
     """
@@ -136,7 +136,7 @@ def _unescape_hex(text: str) -> str:
 
 
 def parse_swaps(text: str) -> tuple[str, ...]:
-    """Parse the device names in C(/proc/swaps)."""
+    """Parse the device names in `/proc/swaps`."""
     return tuple(_unescape_octal(line.split()[0]) for line in text.splitlines()[1:] if line.strip())
 
 
@@ -159,7 +159,7 @@ INTENT_PREFIX = "# kaiwudb_host_storage makes: "
 
 
 def find_planned_fstab_entry(text: str, path: str) -> FstabEntry | None:
-    """Return the entry for C(path) that a run wrote into fstab as a comment before it created the filesystem."""
+    """Return the entry for `path` that a run wrote into fstab as a comment before it created the filesystem."""
     for line in text.split("\n"):
         entry = _parse_fstab_line(line.removeprefix(INTENT_PREFIX)) if line.startswith(INTENT_PREFIX) else None
         if entry is not None and entry.target == path:
@@ -168,9 +168,9 @@ def find_planned_fstab_entry(text: str, path: str) -> FstabEntry | None:
 
 
 def replace_fstab_entry(text: str, entry: FstabEntry, *, as_comment: bool = False) -> str:
-    """Return the text of an fstab with C(entry) instead of the lines for the same path, or else at the end.
+    """Return the text of an fstab with `entry` instead of the lines for the same path, or else at the end.
 
-    C(as_comment) writes the entry as a comment, which C(find_planned_fstab_entry) finds.
+    `as_comment` writes the entry as a comment, which `find_planned_fstab_entry` finds.
     """
     new_line = (INTENT_PREFIX if as_comment else "") + entry.format_line()
     lines = text.removesuffix("\n").split("\n") if text else []
@@ -182,12 +182,12 @@ def replace_fstab_entry(text: str, entry: FstabEntry, *, as_comment: bool = Fals
 
 
 def parse_huge_pages_setting(text: str) -> str:
-    """Return the current setting in C(/sys/kernel/mm/transparent_hugepage/enabled), such as C(madvise); "" for none."""
+    """Return the current setting in `/sys/kernel/mm/transparent_hugepage/enabled`, such as `madvise`; "" for none."""
     match = re.search(r"\[(\w+)\]", text)
     return match[1] if match else ""
 
 
 def parse_findmnt_error_count(text: str) -> int:
-    """Return how many parse errors C(findmnt --verify) reports."""
+    """Return how many parse errors `findmnt --verify` reports."""
     match = re.search(r"(\d+) parse errors?", text)
     return int(match[1]) if match else 0

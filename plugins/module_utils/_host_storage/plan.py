@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that prepare a Kubernetes node's disk for volumes. Pure. PRIVATE to the collection.
+"""Plans the steps that prepare a Kubernetes node's disk for volumes. Pure.
 
 No data is ever erased. A device that has any signature or is in use is refused, unless it has the filesystem that fstab
 mounts at the path. If a run is killed, the next one continues: before a filesystem is made, its UUID is noted in fstab
@@ -40,9 +40,9 @@ def require_not_none(value: T | None) -> T:
 
 @dataclass(frozen=True)
 class HostStep:
-    """A step of the plan. C(before) and C(after) describe the change for the user."""
+    """A step of the plan. `before` and `after` describe the change for the user."""
 
-    id: str  # C(KIND) or C(KIND/NAME)
+    id: str  # `KIND` or `KIND/NAME`
     changed_object: str  # the object that changes, such as a path
     before: str
     after: str
@@ -83,7 +83,7 @@ def find_mount_containing(mounts: t.Sequence[Mount], path: str) -> Mount | None:
 def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostPlan:
     """Return the steps that prepare the node's disk. Raise TaskError if they could hide or destroy existing data.
 
-    A new filesystem gets the UUID C(new_uuid). If an existing one must be mounted first, the plan has no steps for the
+    A new filesystem gets the UUID `new_uuid`. If an existing one must be mounted first, the plan has no steps for the
     content of the path; make another plan after the mount.
     """
     warnings = _check_huge_pages_and_clock(spec, observed)
@@ -125,7 +125,7 @@ def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostP
 
 
 def _check_huge_pages_and_clock(spec: StorageSpec, observed: HostState) -> list[str]:
-    """Check transparent huge pages and the clock. Return warnings, or raise TaskError if the spec says C(fail)."""
+    """Check transparent huge pages and the clock. Return warnings, or raise TaskError if the spec says `fail`."""
     failures = []
     if observed.huge_pages == "always":
         finding = "they are 'always' on this node; transparent huge pages cost the database memory and cause pauses"
@@ -303,7 +303,7 @@ def _build_fstab_entry(spec: StorageSpec, source: str, fstype: str, existing: Fs
 
 
 def _is_unstable_device_name(source: str) -> bool:
-    """Return whether another disk may have this name after a restart, as with C(/dev/sdb)."""
+    """Return whether another disk may have this name after a restart, as with `/dev/sdb`."""
     return source.startswith("/dev/") and not source.startswith(("/dev/disk/", "/dev/mapper/"))
 
 
@@ -394,7 +394,7 @@ def _plan_directory_steps(spec: StorageSpec, children: t.Mapping[str, PathState 
 
 
 def _check_free_space(spec: StorageSpec, capacity: int, steps: t.Sequence[HostStep], is_unmounted: bool) -> list[str]:
-    """Refuse if the free space is below C(min_free) and the steps create something. Otherwise return a warning."""
+    """Refuse if the free space is below `min_free` and the steps create something. Otherwise return a warning."""
     if spec.min_free is None or is_unmounted or capacity >= spec.min_free:
         return []
     size, minimum = (quantities.format_bytes(count) for count in (capacity, spec.min_free))

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Data classes for the current state of a Kubernetes node's disks. PRIVATE to the collection."""
+"""Data classes for the current state of a Kubernetes node's disks."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from .parse import BlockDevice, DiskSignature, Mount
 class Device:
     """A block device."""
 
-    real_path: str  # its path after all links are resolved, such as C(/dev/sdb)
+    real_path: str  # its path after all links are resolved, such as `/dev/sdb`
     block: BlockDevice
     signatures: tuple[DiskSignature, ...] = ()
     fstype: str = ""  # type of its filesystem; "" for none
     uuid: str = ""  # UUID of its filesystem
     ambiguous: bool = False  # whether blkid finds signatures of several types
-    holders: tuple[str, ...] = ()  # devices that use it, such as C(dm-0)
+    holders: tuple[str, ...] = ()  # devices that use it, such as `dm-0`
     swap: bool = False  # whether it is used as swap
     busy: bool = False  # whether it is in use, also in other mount namespaces
 
@@ -34,14 +34,14 @@ class Device:
 class PathState:
     """A file or directory. Only directories have an owner and a mode here."""
 
-    kind: str  # C(directory), C(link) or C(file)
+    kind: str  # `directory`, `link` or `file`
     uid: int = 0
     gid: int = 0
     mode: int = 0o755
     empty: bool = True
 
     def format_ownership(self) -> str:
-        """Return owner, group and mode, such as C(0:0 0755)."""
+        """Return owner, group and mode, such as `0:0 0755`."""
         return f"{self.uid}:{self.gid} {self.mode:04o}"
 
 
@@ -57,9 +57,9 @@ class HostState:
     device: Device | None  # None if the device does not exist or the spec has none
     # Directory in the path -> its state; None if it does not exist.
     children: t.Mapping[str, PathState | None]
-    # Source in fstab, such as C(UUID=…) -> its device; None if it does not exist.
+    # Source in fstab, such as `UUID=…` -> its device; None if it does not exist.
     sources: t.Mapping[str, str | None]
     tools: tuple[str, ...]  # installed programs of mkfs.ext4 and mkfs.xfs
-    huge_pages: str  # setting of transparent huge pages, such as C(madvise)
+    huge_pages: str  # setting of transparent huge pages, such as `madvise`
     synchronised: bool | None  # whether the clock is synchronised; None if this is unknown
     max_map_count: int | None  # vm.max_map_count; None if this is unknown

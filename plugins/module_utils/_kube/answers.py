@@ -34,7 +34,7 @@ def list_rbac_verbs_for_exec(server_version: Mapping[str, Any]) -> tuple[str, ..
 
 
 def parse_server_version(server_version: Mapping[str, Any]) -> tuple[int, int]:
-    """Return the major and minor version as numbers. Some clouds report a minor version such as C(34+)."""
+    """Return the major and minor version as numbers. Some clouds report a minor version such as `34+`."""
     return int(server_version["major"]), int("".join(filter(str.isdigit, server_version["minor"])))
 
 
@@ -65,7 +65,7 @@ def read_response_lines(response: Any, deadline: float) -> Iterator[bytes]:
 
 
 def build_error_from_status(status: Object, code: int, request: Request, pause: float = 0.0) -> KubeError:
-    """Convert a Kubernetes Status object into a KubeError. C(code) is the HTTP status, used if the object has none."""
+    """Convert a Kubernetes Status object into a KubeError. `code` is the HTTP status, used if the object has none."""
     reason, message = str(status.get("reason") or "Unknown"), str(status.get("message") or "no message")
     return KubeError(int(status.get("code") or code), reason, message, *request, pause=pause)
 
@@ -107,7 +107,7 @@ def _parse_retry_after(response: Any) -> float:
 def classify_connection_error(error: Exception, server: str, timeout: float) -> tuple[str, str, bool]:
     """Return reason code and message for an exception of urllib3, and whether the request was certainly not sent.
 
-    C(server) and C(timeout) are only used in the message.
+    `server` and `timeout` are only used in the message.
     """
     import urllib3
 

@@ -165,7 +165,7 @@ class Client:
         return dict(json.loads(response.data))
 
     def build_kubeconfig_cluster_entry(self) -> dict[str, Any]:
-        """Return URL, TLS settings and proxy of this API server in the form of a kubeconfig's C(clusters[].cluster)."""
+        """Return URL, TLS settings and proxy of this API server in the form of a kubeconfig's `clusters[].cluster`."""
         tls = self.connection.tls
         entry = {
             "server": self.server,
@@ -179,7 +179,7 @@ class Client:
     # ---- writing
 
     def create_token(self, account: str, namespace: str, seconds: int) -> str:
-        """Create a token for a ServiceAccount. The server may choose a shorter lifetime than C(seconds)."""
+        """Create a token for a ServiceAccount. The server may choose a shorter lifetime than `seconds`."""
         spec = {"expirationSeconds": seconds}
         body = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec}
         answer = self._send_and_parse_json(

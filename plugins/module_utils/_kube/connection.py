@@ -201,7 +201,7 @@ def _read_kubeconfig_tls_settings(cluster: KubeconfigEntry, user: KubeconfigEntr
 
 
 def _read_pem(entry: KubeconfigEntry, key: str, source: str) -> str:
-    """Return PEM data from a kubeconfig's entry: from C(KEY-data) or the file in C(KEY); "" if it has neither."""
+    """Return PEM data from a kubeconfig's entry: from `KEY-data` or the file in `KEY`; "" if it has neither."""
     data, path = entry.get(f"{key}-data"), entry.get(key)
     try:
         content = base64.b64decode(str(data)) if data else b""

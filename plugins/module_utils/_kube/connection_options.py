@@ -44,7 +44,7 @@ _SECRET_KEYS = frozenset(
 
 
 def _find_credentials_in_url(url: Any) -> set[str]:
-    """Return the C(user:password) part of a URL as a set of one text, or an empty set if the URL has none.
+    """Return the `user:password` part of a URL as a set of one text, or an empty set if the URL has none.
 
     Results hide it as a whole, because the password alone may be a common word.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Credentials for the API server: tokens, passwords, credential plugins, and impersonation. PRIVATE to the collection."""
+"""Credentials for the API server: tokens, passwords, credential plugins, and impersonation."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ class Identity:
         return (*authorization, *self._impersonation)
 
     def renew_credentials(self, refused: Credentials) -> bool:
-        """Fetch new credentials, unless another thread has done so. Return whether they differ from C(refused)."""
+        """Fetch new credentials, unless another thread has done so. Return whether they differ from `refused`."""
         with self._lock:
             if self._current is refused:
                 self._current = self._fetch()
@@ -71,7 +71,7 @@ class Identity:
 
 
 def build_token_file_reader(path: str, fallback_token: str = "") -> Callable[[], Credentials]:
-    """Return a function that reads a token from its file. If the file cannot be read, it returns C(fallback_token)."""
+    """Return a function that reads a token from its file. If the file cannot be read, it returns `fallback_token`."""
 
     def read_token_file() -> Credentials:
         try:
@@ -110,7 +110,7 @@ def format_bearer_header(token: str, source: str) -> str:
 def build_identity(user: KubeconfigEntry, cluster: KubeconfigEntry, source: str) -> Identity:
     """Return the identity of a kubeconfig's user.
 
-    A credential plugin may ask for information about C(cluster). C(source) names the kubeconfig in messages.
+    A credential plugin may ask for information about `cluster`. `source` names the kubeconfig in messages.
     """
     return Identity(_build_credentials_fetcher(user, cluster, source), _build_impersonation_headers(user))
 
@@ -154,7 +154,7 @@ def _fetch_credentials_from_plugin(plugin: Mapping[str, Any], cluster: Kubeconfi
 
 
 def _fetch_auth_provider_token(user: KubeconfigEntry, source: str) -> Credentials:
-    """Fetch a token from a kubeconfig's C(auth-provider), the older form of OpenID Connect, with the Python library."""
+    """Fetch a token from a kubeconfig's `auth-provider`, the older form of OpenID Connect, with the Python library."""
     import_library("kubernetes")
     try:
         from kubernetes.client import Configuration

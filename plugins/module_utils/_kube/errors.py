@@ -106,7 +106,7 @@ def suppress_http_status(*statuses: int) -> Iterator[None]:
 
 
 def fallback_if_forbidden(request: Callable[[], Answer], fallback: Other) -> Answer | Other:
-    """Return the result of a request, or C(fallback) if the user lacks the permission for it (HTTP 403)."""
+    """Return the result of a request, or `fallback` if the user lacks the permission for it (HTTP 403)."""
     with suppress_http_status(403):
         return request()
     return fallback

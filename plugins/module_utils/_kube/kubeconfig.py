@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads kubeconfig files and merges them like kubectl: the first file that sets a value wins. PRIVATE to the collection.
+"""Reads kubeconfig files and merges them like kubectl: the first file that sets a value wins.
 
 The rules are in https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/ and in
 k8s.io/client-go/tools/clientcmd. The Python library kubernetes differs: it takes the last current-context, and ignores
@@ -31,7 +31,7 @@ _PATH_FIELDS = ("certificate-authority", "client-certificate", "client-key", "to
 class Kubeconfig:
     """The merged content of kubeconfig files.
 
-    An instance can also be used as the option C(kubeconfig) of many connections. That saves time, because parsing the
+    An instance can also be used as the option `kubeconfig` of many connections. That saves time, because parsing the
     YAML takes longer than connecting.
     """
 
@@ -95,9 +95,9 @@ def require_existing_file(option: str, path: str) -> str:
 
 
 def read_kubeconfig(kubeconfig: Any = None) -> Kubeconfig:
-    """Read the kubeconfig of the option C(kubeconfig), which is a path, several paths with colons, or a dictionary.
+    """Read the kubeconfig of the option `kubeconfig`, which is a path, several paths with colons, or a dictionary.
 
-    The default is KUBECONFIG, or else C(~/.kube/config). Raise KubeError with reason ConfigInvalid if it is not valid.
+    The default is KUBECONFIG, or else `~/.kube/config`. Raise KubeError with reason ConfigInvalid if it is not valid.
     """
     if isinstance(kubeconfig, Kubeconfig):
         return kubeconfig
@@ -108,7 +108,7 @@ def read_kubeconfig(kubeconfig: Any = None) -> Kubeconfig:
 
 
 def _find_given_kubeconfig_files(kubeconfig: Any) -> list[str]:
-    """Return the files that the option C(kubeconfig) names. If it names several, ignore those that do not exist."""
+    """Return the files that the option `kubeconfig` names. If it names several, ignore those that do not exist."""
     if not isinstance(kubeconfig, str):
         raise build_config_error(f"{user_option_name('kubeconfig')}: must be a path or a dictionary")
     paths = [_expand_path(path) for path in _split_path_list(kubeconfig)]
@@ -119,7 +119,7 @@ def _find_given_kubeconfig_files(kubeconfig: Any) -> list[str]:
 
 
 def _find_default_kubeconfig_files() -> list[str]:
-    """Return the files that kubectl would read. If there are none, also expand C(~) in KUBECONFIG, unlike kubectl."""
+    """Return the files that kubectl would read. If there are none, also expand `~` in KUBECONFIG, unlike kubectl."""
     default = os.environ.get("KUBECONFIG") or _expand_path("~/.kube/config")
     paths = _split_path_list(default)
     existing_paths = [path for path in paths if os.path.exists(path)]
@@ -159,7 +159,7 @@ def _read_kubeconfig_file(path: str) -> dict[str, Any]:
 def _parse_kubeconfig(content: Any, source: str, directory: str) -> dict[str, Any]:
     """Return current-context, and the entries of contexts, clusters and users by name.
 
-    Paths in the kubeconfig are relative to C(directory).
+    Paths in the kubeconfig are relative to `directory`.
     """
     if not isinstance(content, Mapping):
         raise build_config_error(f"{source} is not a valid kubeconfig: it is not a dictionary")
@@ -180,7 +180,7 @@ def _parse_kubeconfig(content: Any, source: str, directory: str) -> dict[str, An
 
 
 def _make_paths_absolute(entry: KubeconfigEntry, directory: str) -> KubeconfigEntry:
-    """Return the entry with its paths joined to C(directory). A command without a slash stays, to be found in PATH."""
+    """Return the entry with its paths joined to `directory`. A command without a slash stays, to be found in PATH."""
     resolved = {
         key: os.path.join(directory, str(value)) if key in _PATH_FIELDS and value else value
         for key, value in entry.items()

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Imports third-party libraries only when they are needed, because some are slow to import. PRIVATE to the collection."""
+"""Imports third-party libraries only when they are needed, because some are slow to import."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ INSTALL_HINT = "install it for the Python that runs this module: pip install 'ku
 
 
 def import_library(name: str, hint: str = INSTALL_HINT) -> Any:
-    """Import a library. If it is missing, raise KubeError with reason LibraryMissing and C(hint).
+    """Import a library. If it is missing, raise KubeError with reason LibraryMissing and `hint`.
 
     The default hint is to install kubernetes, which depends on all other libraries that are needed here.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a kubeconfig's credential plugin (C(exec)), such as the login program of a cloud. PRIVATE to the collection.
+"""Runs a kubeconfig's credential plugin (`exec`), such as the login program of a cloud.
 
 https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins
 """
@@ -25,9 +25,9 @@ _CLUSTER_FIELDS = ("server", "tls-server-name", "insecure-skip-tls-verify", "cer
 
 
 def run_credential_plugin(plugin: Mapping[str, Any], cluster: KubeconfigEntry) -> dict[str, Any]:
-    """Run a kubeconfig's login program, and return the credentials that it prints: the C(status) of an ExecCredential.
+    """Run a kubeconfig's login program, and return the credentials that it prints: the `status` of an ExecCredential.
 
-    The status has a token, or clientCertificateData and clientKeyData. C(plugin) is the user's entry C(exec). If the
+    The status has a token, or clientCertificateData and clientKeyData. `plugin` is the user's entry `exec`. If the
     plugin fails, raise KubeError with reason ConfigInvalid; its message contains no credential.
     """
     command, version = str(plugin.get("command") or ""), str(plugin.get("apiVersion") or "")

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Replaces secrets in everything that users and other programs can read. Pure. PRIVATE to the collection.
+"""Replaces secrets in everything that users and other programs can read. Pure.
 
 A value is masked if the name of its field suggests a secret, if it looks like one, or if it is in a Secret that the
 run has read. In doubt it is masked: a harmless value too many is better than a leak.
@@ -89,7 +89,7 @@ def is_secret_name(name: str) -> bool:
 
 
 def mask_text(text: str) -> str:
-    """Mask everything in a text that looks like a secret: private keys, tokens, passwords in URLs, C(password=…)."""
+    """Mask everything in a text that looks like a secret: private keys, tokens, passwords in URLs, `password=…`."""
     if "PRIVATE KEY-----" in text:
         for pattern in _PRIVATE_KEY_PATTERNS:
             text = pattern.sub(MASK, text)
@@ -119,9 +119,9 @@ def _mask_line(text: str) -> str:
 
 
 def mask_secrets(value: t.Any, field_name: str = "") -> t.Any:
-    """Return an object, or a part of it, with masked secrets and without C(managedFields).
+    """Return an object, or a part of it, with masked secrets and without `managedFields`.
 
-    C(field_name) is the field that contains the value.
+    `field_name` is the field that contains the value.
     """
     if isinstance(value, t.Mapping):
         return _mask_mapping(value, field_name)
@@ -149,7 +149,7 @@ def mask_env_secrets(options: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
 
 def restore_env_secrets(options: t.Mapping[str, t.Any], env: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Replace masked environment variables in a cluster's options by their values in C(env), or else drop them."""
+    """Replace masked environment variables in a cluster's options by their values in `env`, or else drop them."""
     variables = options.get("env")
     if not isinstance(variables, t.Mapping):
         return dict(options)
@@ -160,7 +160,7 @@ def restore_env_secrets(options: t.Mapping[str, t.Any], env: t.Mapping[str, t.An
 def mask_diff(current: t.Any, desired: t.Any, field_name: str = "") -> tuple[t.Any, t.Any]:
     """Mask the secrets on both sides of a diff. A secret that changes gets another mask, so that the change shows.
 
-    C(field_name) is the field that contains the values.
+    `field_name` is the field that contains the values.
     """
     before, after = mask_secrets(current, field_name), mask_secrets(desired, field_name)
     if isinstance(before, dict) and isinstance(after, dict):

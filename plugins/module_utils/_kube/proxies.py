@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Chooses the proxy for a server from the environment, like kubectl. Pure. PRIVATE to the collection.
+"""Chooses the proxy for a server from the environment, like kubectl. Pure.
 
 The rules are those of Go, in which kubectl is written: https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config
 """
@@ -31,7 +31,7 @@ def find_environment_proxy(server: str) -> str:
 def is_exempt_from_proxy(server: str) -> bool:
     """Return whether the environment variable NO_PROXY exempts the server.
 
-    Its entries are IP addresses, networks, host names and domains, with or without a port; C(*) exempts all servers.
+    Its entries are IP addresses, networks, host names and domains, with or without a port; `*` exempts all servers.
     """
     _scheme, host, port = _split_scheme_host_port(server)
     no_proxy = os.environ.get("NO_PROXY") or os.environ.get("no_proxy") or ""
@@ -42,7 +42,7 @@ def is_exempt_from_proxy(server: str) -> bool:
 def parse_proxy_url(source: str, text: str) -> str:
     """Return a proxy's URL; its default scheme is http. Raise KubeError if it is not valid.
 
-    The error message names only the C(source) of the URL, because the URL may contain a password.
+    The error message names only the `source` of the URL, because the URL may contain a password.
     """
     url = add_default_scheme(text, "http")
     if url.partition("://")[0] not in _SCHEMES:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Sends requests to the API server and retries them if that is safe. PRIVATE to the collection."""
+"""Sends requests to the API server and retries them if that is safe."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _METHODS = {"create": "POST", "update": "PUT", "patch": "PATCH", "delete": "DELE
 
 
 class RequestSender:
-    """Sends requests over one connection. For its parameters see C(Client)."""
+    """Sends requests over one connection. For its parameters see `Client`."""
 
     def __init__(
         self, connection: Connection, retry_seconds: float, first_retry_seconds: float, answer_seconds: float | None
@@ -49,7 +49,7 @@ class RequestSender:
         self._answer_seconds = answer_seconds or READ_TIMEOUT
 
     def call_with_retries(self, action: Callable[[], T], retry: Retry) -> T:
-        """Call C(action), which sends one request, and return its result. Retry temporary failures, with backoff."""
+        """Call `action`, which sends one request, and return its result. Retry temporary failures, with backoff."""
         seconds = self._retry_seconds if self._answered else self._first_retry_seconds
         # A run that a signal has ended must not wait long for a server that cannot be reached.
         deadline = min(time.monotonic() + seconds, interruption.get_cleanup_deadline())
@@ -87,7 +87,7 @@ class RequestSender:
         Args:
             url: path and query.
             request: names the request in error messages.
-            count: the entry of C(counts) to increase. Signals do not interrupt a request that counts as C(writes).
+            count: the entry of `counts` to increase. Signals do not interrupt a request that counts as `writes`.
             stream_for: seconds for which the caller wants to read the response as a stream.
         """
         import urllib3

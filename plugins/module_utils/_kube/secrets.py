@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Decodes and encodes the data of Secrets. Pure. PRIVATE to the collection."""
+"""Decodes and encodes the data of Secrets. Pure."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from .._common.text_files import decode_text
 
 
 def decode_secret(secret: Mapping[str, Any] | None) -> dict[str, str]:
-    """Return a Secret's values as texts by key. Binary values are left out; C(explain_undecodable_values) returns those."""
+    """Return a Secret's values as texts by key. Binary values are left out; `explain_undecodable_values` returns those."""
     return _decode_texts_and_list_problems(secret)[0]
 
 
 def explain_undecodable_values(secret: Mapping[str, Any] | None) -> dict[str, str]:
-    """Return, by key, why a Secret's value cannot be decoded as text, such as C(is not UTF-8 …)."""
+    """Return, by key, why a Secret's value cannot be decoded as text, such as `is not UTF-8 …`."""
     return _decode_texts_and_list_problems(secret)[1]
 
 
@@ -33,5 +33,5 @@ def _decode_texts_and_list_problems(secret: Mapping[str, Any] | None) -> tuple[d
 
 
 def encode_secret(texts_by_key: Mapping[str, str]) -> dict[str, str]:
-    """Encode texts for the field C(data) of a Secret."""
+    """Encode texts for the field `data` of a Secret."""
     return {key: base64.b64encode(value.encode()).decode() for key, value in texts_by_key.items()}

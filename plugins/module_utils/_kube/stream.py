@@ -125,7 +125,7 @@ def open_port_websocket(transport: Transport, pod: PodAndNamespace, port: int) -
 
 
 class PodSocket(io.RawIOBase):
-    """A connection to a pod's port with the methods of a socket that C(http.client) and TLS use. Raises OSError."""
+    """A connection to a pod's port with the methods of a socket that `http.client` and TLS use. Raises OSError."""
 
     def __init__(self, ws: Any) -> None:
         self._ws, self._unread = ws, bytearray()
@@ -300,7 +300,7 @@ def choose_address_family(address: str) -> socket.AddressFamily:
 
 
 def relay_until_closed(local: socket.socket, ws: Any, stopped: socket.socket) -> str | None:
-    """Copy data in both directions until one side closes its connection or C(stopped) becomes readable.
+    """Copy data in both directions until one side closes its connection or `stopped` becomes readable.
 
     Return why the connection failed, such as the message from the pod's error channel; None if a side closed it. All
     this is done in one thread, because two threads must not use the same TLS socket.
@@ -363,7 +363,7 @@ def _connect_websocket(
     protocols: str,
     timeout: float,
 ) -> Any:
-    """Open a WebSocket for an action on a pod: C(exec) or C(portforward)."""
+    """Open a WebSocket for an action on a pod: `exec` or `portforward`."""
     websocket = import_library("websocket")
     server, path = transport.connection.server.replace("http", "ws", 1), build_rest_path("Pod", *pod, action)
     headers = [f"{name}: {value}" for name, value in transport.fetch_auth_headers()]
@@ -393,7 +393,7 @@ def _connect_websocket(
 def _convert_connection_errors(
     transport: Transport, seconds: float, pod: PodAndNamespace, *, sent: bool
 ) -> Iterator[None]:
-    """Convert connection errors into KubeError. C(sent) says whether the server may have received the request."""
+    """Convert connection errors into KubeError. `sent` says whether the server may have received the request."""
     import urllib3
     import websocket
 
@@ -419,7 +419,7 @@ def _build_handshake_error(status: int, body: Any, action: str, pod: PodAndNames
     except ValueError:
         message = raw[:300].decode("utf-8", "replace").strip() or message
     message = _COMMAND.sub("", message)
-    # The server's version decides which verb is missing; see C(answers.list_rbac_verbs_for_exec).
+    # The server's version decides which verb is missing; see `answers.list_rbac_verbs_for_exec`.
     match = re.search(r" cannot (\w+) resource", message)
     verb = (match[1] if match else "get") if status == 403 else action
     kind = f"pods/{action}" if status == 403 else "Pod"

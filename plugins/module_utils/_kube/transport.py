@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Opens connections to the API server for requests and WebSockets, with TLS, proxy and credentials. PRIVATE to the collection."""
+"""Opens connections to the API server for requests and WebSockets, with TLS, proxy and credentials."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class Transport:
         return self.connection.identity.renew_credentials(self._credentials)
 
     def request(self, method: str, path: str, headers: dict[str, str], **more: Any) -> Any:
-        """Send a request and return urllib3's response, whatever its status is. C(path) follows the server's URL."""
+        """Send a request and return urllib3's response, whatever its status is. `path` follows the server's URL."""
         # This path of the class exists in urllib3 1 and 2.
         all_headers = import_library("urllib3._collections").HTTPHeaderDict(headers)
         for name, value in self.fetch_auth_headers():
@@ -65,7 +65,7 @@ class Transport:
         return pool.request_encode_url(method, base + path, headers=all_headers, **options, **more)
 
     def open_socket(self, timeout: float) -> Any:
-        """Open a socket to the API server for a WebSocket, with proxy and TLS. C(timeout) limits each step of this."""
+        """Open a socket to the API server for a WebSocket, with proxy and TLS. `timeout` limits each step of this."""
         pool = self._manager.connection_from_url(self.connection.server)
         connection = pool._new_conn()  # urllib3 has no public method for this
         connection.timeout = timeout

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds out whether a cluster's database has an Admin UI. PRIVATE to the collection."""
+"""Finds out whether a cluster's database has an Admin UI."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Queries about tables, slow statements and jobs, and their answers as data for the page. PRIVATE to the collection."""
+"""Queries about tables, slow statements and jobs, and their answers as data for the page."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def build_table_summaries(
     """Return the database's most important tables for the page, and the number of those that are left out.
 
     Tables with missing replicas or without new rows come first, then the largest. Dropped tables are ignored, although
-    their ranges remain for a day. C(sizes) is None if the database did not return them.
+    their ranges remain for a day. `sizes` is None if the database did not return them.
     """
     size_by_table = {
         (row["database_name"] or "", row["table_name"] or ""): int(float(row["size"] or 0)) for row in sizes or ()

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""All clusters of a play on one page, and the messages about them at the terminal. PRIVATE to the collection."""
+"""All clusters of a play on one page, and the messages about them at the terminal."""
 
 from __future__ import annotations
 
@@ -60,14 +60,14 @@ class Fleet:
             watcher.stop()
 
     def is_waiting_for_first_reads(self) -> bool:
-        """Return whether a cluster has not been read yet; always False after the first C(_FIRST_READ_SECONDS)."""
+        """Return whether a cluster has not been read yet; always False after the first `_FIRST_READ_SECONDS`."""
         is_starting = time.monotonic() - self._began < _FIRST_READ_SECONDS
         return is_starting and not all(watcher.is_ready_to_show for watcher in self.watchers.values())
 
     def find_page_open_in_browser(self, host: str) -> OpenPage:
-        """Return what a browser has open: this cluster's page (C(one)), the overview (C(all)), or neither (C(none)).
+        """Return what a browser has open: this cluster's page (`one`), the overview (`all`), or neither (`none`).
 
-        If the page is saved as a file, return C(one), because the file needs all details.
+        If the page is saved as a file, return `one`, because the file needs all details.
         """
         open_since = time.monotonic() - _OPEN_SECONDS
         if not self._live or self._last_requests.get(host, float("-inf")) > open_since:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Computes the values of the page's charts from the metrics of the nodes. Pure. PRIVATE to the collection.
+"""Computes the values of the page's charts from the metrics of the nodes. Pure.
 
 Counters and histograms start at 0 whenever a node starts. The engine's metrics have the same names from version 2.2 to
 3.2 (KWDB/KWDB, kwbase/pkg).

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the metrics of a cluster's nodes over connections that stay open. PRIVATE to the collection.
+"""Reads the metrics of a cluster's nodes over connections that stay open.
 
 This needs no login and costs a node a few milliseconds for each answer.
 """
@@ -33,7 +33,7 @@ def list_pods_serving_metrics(pods: t.Sequence[Object]) -> list[DatabasePod]:
 class MetricsReader:
     """Reads metrics from the nodes of one cluster. Not thread-safe.
 
-    C(last_error) says why a node did not answer in the last round; it is empty if no request failed.
+    `last_error` says why a node did not answer in the last round; it is empty if no request failed.
     """
 
     def __init__(self, client: Client, namespace: str) -> None:
@@ -45,7 +45,7 @@ class MetricsReader:
     def read_metrics(self, targets: t.Sequence[DatabasePod]) -> metrics.MetricsRound:
         """Read the metrics of all nodes, one after the other.
 
-        Nodes that do not answer are missing in the result. They are asked again after C(_RETRY_DELAY) seconds.
+        Nodes that do not answer are missing in the result. They are asked again after `_RETRY_DELAY` seconds.
         """
         for target in set(self._connections) - set(targets):
             self._connections.pop(target).close()

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads errors and slow statements, which each node knows only of itself. PRIVATE to the collection."""
+"""Reads errors and slow statements, which each node knows only of itself."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class NodeStatistics:
     """The errors and slow statements of all nodes.
 
     If a node stops answering, its last error counts are kept. `statements` is None until a node has answered;
-    C(last_error) says why none did. `schema` is the name of the engine's virtual schema.
+    `last_error` says why none did. `schema` is the name of the engine's virtual schema.
     """
 
     def __init__(

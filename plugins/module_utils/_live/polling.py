@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Decides how often a query is repeated, so that a page takes less than a hundredth of a processor of the database. Pure. PRIVATE to the collection."""
+"""Decides how often a query is repeated, so that a page takes less than a hundredth of a processor of the database. Pure."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _PAUSE_FACTOR = 100  # the pause after a query is so many times as long as its a
 class QuerySchedule:
     """When a query is due again. A database that answers slowly is queried less often.
 
-    C(min_interval) is the shortest time between two queries, C(max_pause) the longest pause after a slow answer.
+    `min_interval` is the shortest time between two queries, `max_pause` the longest pause after a slow answer.
     """
 
     def __init__(self, min_interval: float, max_pause: float = 120.0) -> None:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Serves the page on this machine, to those who know its secret address. PRIVATE to the collection.
+"""Serves the page on this machine, to those who know its secret address.
 
 Other users of the machine can reach the port, and so can any web page in the same browser. Therefore the path begins
 with a secret, and the header Host is checked, which stops web pages whose domain name resolves to 127.0.0.1 (DNS
@@ -42,7 +42,7 @@ class PageRequest(t.NamedTuple):
 
 
 class PageServer(ThreadingHTTPServer):
-    """The page's HTTP server. C(render_page) returns the requested HTML, or None if there is no such cluster."""
+    """The page's HTTP server. `render_page` returns the requested HTML, or None if there is no such cluster."""
 
     daemon_threads, allow_reuse_port = True, False
     request_queue_size = 64

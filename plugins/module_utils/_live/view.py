@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Builds the page's data of one cluster from what the watcher last read. PRIVATE to the collection.
+"""Builds the page's data of one cluster from what the watcher last read.
 
 It sends no requests.
 """

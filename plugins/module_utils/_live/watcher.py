@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Watches one cluster in threads of its own, so that a slow part delays neither the others nor other clusters. PRIVATE to the collection.
+"""Watches one cluster in threads of its own, so that a slow part delays neither the others nor other clusters.
 
 Kubernetes' objects are read every second or two. Metrics cost each node a few milliseconds and are read every few
 seconds. Queries that are work for the database share one SQL session and run only while somebody looks at the page.
@@ -162,7 +162,7 @@ class Watcher:
         return self._snapshot.engine is not None or self._snapshot.spec is None
 
     def _update_snapshot(self, **parts: t.Any) -> None:
-        """Replace the given fields of C(view.ClusterSnapshot) with what a thread has just read."""
+        """Replace the given fields of `view.ClusterSnapshot` with what a thread has just read."""
         with self._lock:
             self._snapshot = replace(self._snapshot, **parts)
             self.version += 1
@@ -171,7 +171,7 @@ class Watcher:
     def _hold_turn_for_heavy_work(self) -> t.Iterator[None]:
         """Limit how many clusters do heavy work at the same time: hold one of the fleet's turns during the block.
 
-        After C(_MAX_TURN_WAIT) seconds the block runs anyway, because clusters that do not answer may hold all turns.
+        After `_MAX_TURN_WAIT` seconds the block runs anyway, because clusters that do not answer may hold all turns.
         """
         taken = self._fleet.turns.acquire(timeout=_MAX_TURN_WAIT)
         try:
@@ -181,7 +181,7 @@ class Watcher:
                 self._fleet.turns.release()
 
     def _set_read_error(self, source: str, explanation: str) -> None:
-        """Record why C(source) cannot be read. An empty explanation removes the record."""
+        """Record why `source` cannot be read. An empty explanation removes the record."""
         if self._snapshot.missing.get(source, "") != explanation:
             others = {key: text for key, text in self._snapshot.missing.items() if key != source}
             self._update_snapshot(missing={**others, source: explanation} if explanation else others)
@@ -369,7 +369,7 @@ class Watcher:
             self._update_snapshot(engine=engine)
 
     def _run_query(self, ctx: Context, engine: view.EngineAnswers, name: str) -> view.EngineAnswers:
-        """Run the query with this name, and return a copy of C(engine) that contains its result."""
+        """Run the query with this name, and return a copy of `engine` that contains its result."""
         if name == "nodes":
             seen = look.read_database_nodes(ctx.engine, ctx.observed)
             return replace(engine, nodes=seen.nodes, silence=seen.engine_silence, denied=False, ids=seen.ids)

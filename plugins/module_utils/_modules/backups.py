@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What the modules for backups have in common: their options, and sessions that are spread over the cluster's pods.
-
-PRIVATE to the collection.
-"""
+"""What the modules for backups have in common: their options, and sessions that are spread over the cluster's pods."""
 
 from __future__ import annotations
 
@@ -112,9 +109,9 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
 
 
 def find_backup_by_name_prefix(backups: t.Sequence[Summary], name: str) -> Summary | None:
-    """Return the backup whose name begins with C(name); None if there is none. Raise InputError if several match.
+    """Return the backup whose name begins with `name`; None if there is none. Raise InputError if several match.
 
-    C(name) may also be a path that ends with the name.
+    `name` may also be a path that ends with the name.
     """
     typed_name = name.rstrip("/").rpartition("/")[2]
     matches = [backup for backup in backups if typed_name and backup.name.startswith(typed_name)]
@@ -148,7 +145,7 @@ def read_cluster_id(client: Client, names: Names) -> str:
 
 
 def record_verification_in_lease(client: Client, backup: Backup) -> None:
-    """Write the time of a backup's verification to the Lease of its cluster, where playbook C(status) reads it.
+    """Write the time of a backup's verification to the Lease of its cluster, where playbook `status` reads it.
 
     Do nothing for a backup of single tables. Ignore errors of the API server, because the backup is verified anyway.
     """

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_account) creates a ServiceAccount for Ansible, with its rights and a kubeconfig.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_account` creates a ServiceAccount for Ansible, with its rights and a kubeconfig."""
 
 from __future__ import annotations
 
@@ -75,7 +72,7 @@ def _keep_existing_subjects(obj: Object, live: Object | None) -> Object:
 class AccountUpdater:
     """Changes one ServiceAccount and its kubeconfig.
 
-    C(changes) lists the changed objects, in check mode those that would change.
+    `changes` lists the changed objects, in check mode those that would change.
     """
 
     def __init__(self, client: Client, options: t.Mapping[str, t.Any], check: bool) -> None:
@@ -89,7 +86,7 @@ class AccountUpdater:
         self.written = False
 
     def apply_or_delete_objects(self, desired: t.Sequence[Object], state: str = "present") -> None:
-        """Create or change these Kubernetes objects, or delete them if C(state) is C(absent)."""
+        """Create or change these Kubernetes objects, or delete them if `state` is `absent`."""
         for obj, live in _find_objects_to_change(self.client, desired, state):
             meta = obj["metadata"]
             if not self.check and state == "present":
@@ -135,7 +132,7 @@ class AccountUpdater:
     # ---- a kubeconfig for one cluster, with a token that expires
 
     def write_kubeconfig_with_expiring_token(self, hours: int) -> None:
-        """Overwrite the kubeconfig with one context and a new token that expires after C(hours)."""
+        """Overwrite the kubeconfig with one context and a new token that expires after `hours`."""
         self.written = True
         if self.check:
             return
@@ -189,7 +186,7 @@ class AccountUpdater:
             return account_namespace
 
     def renew_token_if_old(self, max_age_seconds: float) -> str:
-        """Replace the permanent token in the kubeconfig if it is older than C(max_age_seconds). Return what was done.
+        """Replace the permanent token in the kubeconfig if it is older than `max_age_seconds`. Return what was done.
 
         The account has the right to do this itself. Raise InputError if the file has no permanent token.
         """
@@ -259,7 +256,7 @@ def _is_file_private_and_up_to_date(path: str, content: bytes) -> bool:
 
 
 def _parse_options(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Check the module's options. Return them with C(dest) as an absolute path, and C(renew_after) in seconds."""
+    """Check the module's options. Return them with `dest` as an absolute path, and `renew_after` in seconds."""
     for option in ("namespace", "account"):
         if not re.fullmatch(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", name := params[option]):
             raise InputError(option, f"{name[:80]!r} is not allowed. Use up to 63 of the characters a-z, 0-9 and -")

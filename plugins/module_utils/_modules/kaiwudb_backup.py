@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The module M(kaiwudb.kubernetes.kaiwudb_backup), which saves all rows as of one moment to files.
-
-PRIVATE to the collection.
-"""
+"""The module M(kaiwudb.kubernetes.kaiwudb_backup), which saves all rows as of one moment to files."""
 
 from __future__ import annotations
 
@@ -103,9 +100,9 @@ def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
 def _record_backup_in_lease(
     client: Client, backup: Backup, location: str, max_age: float | None, identity: str
 ) -> None:
-    """Write time and location of a backup to the cluster's Lease, for playbook C(status) and for Prometheus.
+    """Write time and location of a backup to the cluster's Lease, for playbook `status` and for Prometheus.
 
-    A partial backup does not replace a full one that is not overdue, which it is after C(max_age) seconds. Ignore
+    A partial backup does not replace a full one that is not overdue, which it is after `max_age` seconds. Ignore
     errors of the API server, because the backup exists anyway.
     """
     names = Names(backup.cluster["name"], backup.cluster["namespace"])

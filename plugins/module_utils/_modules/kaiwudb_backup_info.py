@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The module M(kaiwudb.kubernetes.kaiwudb_backup_info), which lists backups and checks their age.
-
-PRIVATE to the collection.
-"""
+"""The module M(kaiwudb.kubernetes.kaiwudb_backup_info), which lists backups and checks their age."""
 
 from __future__ import annotations
 
@@ -125,7 +122,7 @@ def _read_state_of_scheduled_backups(
 
 
 def _format_backup_age(label: str, backup: Summary | None) -> str:
-    """Format the age of a backup after a label, such as C(newest: 3 h old)."""
+    """Format the age of a backup after a label, such as `newest: 3 h old`."""
     return f"{label}: {format_rounded_duration(time.time() - backup.seconds)} old" if backup else f"{label}: none"
 
 

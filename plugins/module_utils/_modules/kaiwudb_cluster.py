@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_cluster) creates, changes or removes a cluster. PRIVATE to the collection."""
+"""Module `kaiwudb_cluster` creates, changes or removes a cluster."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class ClusterTask(Task):
 
 
 class RemovalTask(ClusterTask):
-    """Removes the cluster, and treats its volumes as the option C(volumes) says."""
+    """Removes the cluster, and treats its volumes as the option `volumes` says."""
 
     is_removal = True
 
@@ -94,7 +94,7 @@ class SleepTask(Task):
     """Stops a cluster and keeps its data, or starts it again.
 
     Args:
-        state: C(stopped) or C(started).
+        state: `stopped` or `started`.
     """
 
     accepts_stopped = True
@@ -117,7 +117,7 @@ class SleepTask(Task):
 
 
 def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
-    """Return the task that deploys, removes, stops or starts the cluster, as the option C(state) says."""
+    """Return the task that deploys, removes, stops or starts the cluster, as the option `state` says."""
     requested = prepare_options_for_backup_pods(parse_requested_options(module.params))
     schedule = requested.get("backup_schedule")
     if schedule and (warning := cron.explain_assumed_time_zone(schedule, datetime.now().astimezone())):

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_cluster_adopt) takes over a cluster that the collection has not created.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_cluster_adopt` takes over a cluster that the collection has not created."""
 
 from __future__ import annotations
 
@@ -48,7 +45,7 @@ HINTS = ("engine", "binary", "cluster_domain", "certificates_secret")
 class AdoptTask(Task):
     """Adopts a cluster.
 
-    Once the StatefulSet has the collection's labels, the run is the same as for C(kaiwudb_cluster).
+    Once the StatefulSet has the collection's labels, the run is the same as for `kaiwudb_cluster`.
     """
 
     may_create = True  # before the adoption, no object has the collection's labels
@@ -83,7 +80,7 @@ class AdoptTask(Task):
         return plan
 
     def _plan_adoption(self, ctx: Context) -> tuple[list[t.Any], Changes]:
-        """Return the steps of the adoption and their changes. Set C(ctx.observed) to the state after these steps."""
+        """Return the steps of the adoption and their changes. Set `ctx.observed` to the state after these steps."""
         found_cluster, adoption = self._read_cluster_and_options()
         refuse_unadoptable_cluster(found_cluster, adoption)
         provided = found_cluster.secrets.get(ctx.spec.certificates_secret or "", {})

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_cluster_info) returns the state of a cluster, or watches it for a while.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_cluster_info` returns the state of a cluster, or watches it for a while."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_db) creates, changes or drops a database. PRIVATE to the collection."""
+"""Module `kaiwudb_db` creates, changes or drops a database."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_host_storage) prepares the disk of a Kubernetes node for volumes. PRIVATE to the collection."""
+"""Module `kaiwudb_host_storage` prepares the disk of a Kubernetes node for volumes."""
 
 from __future__ import annotations
 

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_live_page) serves a web page with the state of many clusters, or writes it to a file.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_live_page` serves a web page with the state of many clusters, or writes it to a file."""
 
 from __future__ import annotations
 
@@ -66,7 +63,7 @@ def _merge_connection_options(module: AnsibleModule, given: dict[str, t.Any], ho
 
 
 def parse_watched_clusters(module: AnsibleModule) -> list[WatchedCluster]:
-    """Return the clusters of the option C(clusters). Raise InputError if one is not valid."""
+    """Return the clusters of the option `clusters`. Raise InputError if one is not valid."""
     clusters: list[WatchedCluster] = []
     for number, item in enumerate(module.params["clusters"]):
         host = str(item.get("inventory_host") or item["name"])

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_local_volume) creates, changes or removes only the volumes of a cluster.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_local_volume` creates, changes or removes only the volumes of a cluster."""
 
 from __future__ import annotations
 

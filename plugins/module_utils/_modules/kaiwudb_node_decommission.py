@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_node_decommission) decommissions a database node, or cancels that.
+"""Module `kaiwudb_node_decommission` decommissions a database node, or cancels that.
 
-The node may be down, or its pod gone. PRIVATE to the collection.
+The node may be down, or its pod gone.
 """
 
 from __future__ import annotations
@@ -35,8 +35,8 @@ class DecommissionTask(Task):
     """Decommissions a database node, or makes it active again.
 
     Args:
-        node: a pod's name, an ordinal, or C(id=N).
-        state: C(decommissioned) or C(active).
+        node: a pod's name, an ordinal, or `id=N`.
+        state: `decommissioned` or `active`.
     """
 
     def __init__(self, requested: Options, *, node: str, state: str) -> None:

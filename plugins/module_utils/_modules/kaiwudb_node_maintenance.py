@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_node_maintenance) moves a cluster's pods off a Kubernetes node for its maintenance, and back.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_node_maintenance` moves a cluster's pods off a Kubernetes node for its maintenance, and back."""
 
 from __future__ import annotations
 
@@ -35,7 +32,7 @@ DEFAULT_WINDOW = "3h"  # the value of the engine's command `node upgrade`
 
 
 def parse_maintenance_window(value: t.Any) -> int:
-    """Return option C(window) in seconds. Raise InputError if it is no duration, or shorter than the engine allows."""
+    """Return option `window` in seconds. Raise InputError if it is no duration, or shorter than the engine allows."""
     window = str(value if value not in (None, "") else DEFAULT_WINDOW).strip()
     seconds = values.parse_seconds(window)
     if seconds is None or seconds < plans.MIN_STORE_DEAD_SECONDS:
@@ -48,7 +45,7 @@ class MaintenanceTask(Task):
     """Prepares a Kubernetes node for maintenance, or takes it back afterwards.
 
     Args:
-        state: C(drained) or C(ready).
+        state: `drained` or `ready`.
         window: seconds that the node may be down before the engine replaces its replicas.
     """
 

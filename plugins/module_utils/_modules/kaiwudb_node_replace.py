@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_node_replace) replaces a database node that has lost its Kubernetes node or its disk.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_node_replace` replaces a database node that has lost its Kubernetes node or its disk."""
 
 from __future__ import annotations
 
@@ -94,7 +91,7 @@ class ReplaceTask(Task):
         return can_retain or not planning.find_claims_whose_deletion_erases_data(ctx, [claim])
 
     def _is_confirmed_lost(self, ctx: Context, loss: lost_node.PodDiagnosis) -> bool:
-        """Return whether option C(lost) confirms the loss of the Kubernetes node on which the pod is now.
+        """Return whether option `lost` confirms the loss of the Kubernetes node on which the pod is now.
 
         The option only counts for the node on which the run first found the pod, not for the one to which it moves.
         """

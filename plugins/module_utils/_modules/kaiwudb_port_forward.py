@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_port_forward) forwards a local port to the cluster for a limited time. PRIVATE to the collection."""
+"""Module `kaiwudb_port_forward` forwards a local port to the cluster for a limited time."""
 
 from __future__ import annotations
 

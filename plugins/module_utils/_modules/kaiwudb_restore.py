@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The module M(kaiwudb.kubernetes.kaiwudb_restore), which restores a backup to new tables and compares the rows.
-
-PRIVATE to the collection.
-"""
+"""The module M(kaiwudb.kubernetes.kaiwudb_restore), which restores a backup to new tables and compares the rows."""
 
 from __future__ import annotations
 
@@ -53,14 +50,14 @@ ARGUMENTS: ArgumentSpec = {
 
 
 def parse_old_and_new_names(option: str, value: t.Any) -> dict[str, str] | None:
-    """Parse which databases or tables to restore under which names, such as C(shop=shop_old, crm).
+    """Parse which databases or tables to restore under which names, such as `shop=shop_old, crm`.
 
     The value may also be a list or a dictionary. Return new names by old names; None if nothing is given.
     """
     if value in (None, "", [], {}):
         return None
     if isinstance(value, str):
-        if value.lstrip().startswith("{"):  # as C(-e) and surveys pass it
+        if value.lstrip().startswith("{"):  # as `-e` and surveys pass it
             value = values.parse_list_or_dict(option, value, dict)
         else:
             value = list(values.parse_text_list(option, value))
@@ -69,7 +66,7 @@ def parse_old_and_new_names(option: str, value: t.Any) -> dict[str, str] | None:
             (parse_text(option, old), refuse_unquoted_number(f"{option}.{old}", new)) for old, new in value.items()
         ]
     elif isinstance(value, list) and all(isinstance(name, str) for name in value):
-        pairs = [name.partition("=")[::2] for name in value]  # C(old=new), as users type it in surveys
+        pairs = [name.partition("=")[::2] for name in value]  # `old=new`, as users type it in surveys
     else:
         raise InputError(option, "must be a list of names, or a dictionary of old names to new ones")
     names = {old.strip(): new.strip() or old.strip() for old, new in pairs}
@@ -91,8 +88,8 @@ def choose_cluster_and_backup(params: t.Mapping[str, t.Any]) -> tuple[str, str]:
 def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id: str, warn: Show) -> list[Summary]:
     """Choose between the backups of several clusters with the same name, and return those of one cluster.
 
-    Prefer those of the cluster to restore into (C(own_id)). If none of them has a table, that cluster probably replaces
-    a lost one: then return those of the only other cluster. C(backups) must be finished, the newest first.
+    Prefer those of the cluster to restore into (`own_id`). If none of them has a table, that cluster probably replaces
+    a lost one: then return those of the only other cluster. `backups` must be finished, the newest first.
     """
     by_folder: dict[str, list[Summary]] = {}
     for backup in backups:
@@ -115,9 +112,9 @@ def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id
 
 
 def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Show, own_id: str) -> Backup:
-    """Read a cluster's backup by its name or C(latest). Raise Refusal if it is missing, unfinished or damaged.
+    """Read a cluster's backup by its name or `latest`. Raise Refusal if it is missing, unfinished or damaged.
 
-    C(own_id) is the id of the cluster to restore into.
+    `own_id` is the id of the cluster to restore into.
     """
     backups, unreadable = backup_files.list_backups(location, cluster)
     finished = [backup for backup in backups if backup.finished]
@@ -143,7 +140,7 @@ def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Sho
 
 
 def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[str, str], warn: Show) -> Summary | None:
-    """Return the backup that C(latest) means. Warn if a newer one is unreadable, or if it has only some databases."""
+    """Return the backup that `latest` means. Warn if a newer one is unreadable, or if it has only some databases."""
     if not finished:
         return None
     latest = backup_files.find_newest_backup_of_whole_databases(finished) or finished[0]
@@ -217,7 +214,7 @@ def _check_files_and_restore(
 ) -> Result:
     """Check the files, restore the backup unless in check mode, and return the module's result.
 
-    C(leftover_tables) are those that interrupted restores of other backups have left.
+    `leftover_tables` are those that interrupted restores of other backups have left.
     """
     params, backup, began = module.params, plan.backup, time.monotonic()
     restore.refuse_damaged_files(location, plan, params["parallel"], call.show)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_setting) sets or resets a cluster setting. PRIVATE to the collection."""
+"""Module `kaiwudb_setting` sets or resets a cluster setting."""
 
 from __future__ import annotations
 

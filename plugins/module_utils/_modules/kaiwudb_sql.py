@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_sql) runs SQL statements, over the wire protocol or the engine's command line.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_sql` runs SQL statements, over the wire protocol or the engine's command line."""
 
 from __future__ import annotations
 
@@ -112,7 +109,7 @@ def build_login(params: dict[str, Any]) -> Login:
 def list_running_pods_or_fail(
     client: Client, names: Names, pod: str | None = None, password: str | None = None
 ) -> list[DatabasePod]:
-    """Return the cluster's running pods, ready ones first; only one if C(pod) is its name or ordinal.
+    """Return the cluster's running pods, ready ones first; only one if `pod` is its name or ordinal.
 
     Raise SqlError if none runs, or if a password is given for an insecure cluster, and TaskError without a cluster.
     """
@@ -184,7 +181,7 @@ def build_module_result(report: StatementReport, params: dict[str, Any], check_m
 
 
 def summarize_outcomes(report: StatementReport, check_mode: bool) -> str:
-    """Summarize what the statements did for the module's message, such as C(CREATE TABLE, 3 rows)."""
+    """Summarize what the statements did for the module's message, such as `CREATE TABLE, 3 rows`."""
     if report.skipped:
         return "nothing was run, because unless returned a row"
     first_five = report.outcomes[:5]

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_stream) creates, changes or drops a stream. PRIVATE to the collection."""
+"""Module `kaiwudb_stream` creates, changes or drops a stream."""
 
 from __future__ import annotations
 

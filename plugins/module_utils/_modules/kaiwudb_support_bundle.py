@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_support_bundle) collects the state and logs of a cluster in one file, without secrets.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_support_bundle` collects the state and logs of a cluster in one file, without secrets."""
 
 from __future__ import annotations
 
@@ -66,7 +63,7 @@ def choose_path_and_writer(params: t.Mapping[str, t.Any], names: Names, created_
 
 
 def build_archive(top_directory: str, files: t.Mapping[str, str], modified_at: float) -> bytes:
-    """Return a .tar.gz archive of the texts in C(files), whose keys are their paths below C(top_directory)."""
+    """Return a .tar.gz archive of the texts in `files`, whose keys are their paths below `top_directory`."""
     content = io.BytesIO()
     with tarfile.open(fileobj=content, mode="w:gz") as archive:
         for path, text in files.items():

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_user) creates, changes or drops a user or role. PRIVATE to the collection."""
+"""Module `kaiwudb_user` creates, changes or drops a user or role."""
 
 from __future__ import annotations
 

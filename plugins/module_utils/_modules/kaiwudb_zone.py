@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Module C(kaiwudb_zone) sets number and places of replicas, and garbage collection, for a database, table or range.
-
-PRIVATE to the collection.
-"""
+"""Module `kaiwudb_zone` sets number and places of replicas, and garbage collection, for a database, table or range."""
 
 from __future__ import annotations
 

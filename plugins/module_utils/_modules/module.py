@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The base of all modules: checks the arguments, runs the module's work, and returns its result or error to Ansible.
-
-PRIVATE to the collection.
-"""
+"""The base of all modules: checks the arguments, runs the module's work, and returns its result or error to Ansible."""
 
 from __future__ import annotations
 
@@ -53,7 +50,7 @@ class Module:
     long: bool = False  # whether a run may be divided into several short calls
 
     def run(self, module_class: type[DiscreetModule] = DiscreetModule, show: Show = lambda _line: None) -> t.NoReturn:
-        """Run the module, and exit with its result or error. C(show) prints a line of progress for the user."""
+        """Run the module, and exit with its result or error. `show` prints a line of progress for the user."""
         spec = {**self.arguments, **(REMOTE_CALL if self.long else {})}
         module = module_class(argument_spec=spec, supports_check_mode=True, **self.rules)
         try:

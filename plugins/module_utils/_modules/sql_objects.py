@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What the modules for users, databases, grants, settings, streams and zones share. PRIVATE to the collection."""
+"""What the modules for users, databases, grants, settings, streams and zones share."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def build_sql_object_module(
 
 
 def build_admin_login(params: t.Mapping[str, t.Any]) -> Login:
-    """Return the login that the options C(login_user) and C(login_password) describe; root by default."""
+    """Return the login that the options `login_user` and `login_password` describe; root by default."""
     return Login(database="system", user=params["login_user"] or "root", password=params["login_password"])
 
 

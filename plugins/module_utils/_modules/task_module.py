@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Builds the modules that run a task on one cluster. PRIVATE to the collection."""
+"""Builds the modules that run a task on one cluster."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What needs attention in a cluster, and the playbook that solves it. Pure. PRIVATE to the collection."""
+"""What needs attention in a cluster, and the playbook that solves it. Pure."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def build_sentence(code: str, **figures: object) -> Sentence:
 def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) -> list[Concern]:
     """Return what needs attention, the worst first.
 
-    C(cluster_info) is the result of kaiwudb_cluster_info and may be empty. C(nodes) are the nodes of the report.
+    `cluster_info` is the result of kaiwudb_cluster_info and may be empty. `nodes` are the nodes of the report.
     """
     cluster, ranges = (cluster_info.get(name) or {} for name in ("cluster", "ranges"))
     if cluster.get("stopped"):
@@ -71,9 +71,9 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
 
 
 def build_concern(state: State, code: str, remedy: str = "", about: str = "", **figures: object) -> Concern:
-    """Return a problem or hint. C(remedy) is the playbook that solves it, and C(about) the pod or table that has it.
+    """Return a problem or hint. `remedy` is the playbook that solves it, and `about` the pod or table that has it.
 
-    C(code) selects its text in words.py, and C(figures) are the values to fill in.
+    `code` selects its text in words.py, and `figures` are the values to fill in.
     """
     return t.cast("Concern", {"state": state, "about": about, "remedy": remedy, **build_sentence(code, **figures)})
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The state of a cluster as one word and as one sentence, and its problems. Pure. PRIVATE to the collection."""
+"""The state of a cluster as one word and as one sentence, and its problems. Pure."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def describe_cluster_problems(cluster_info: ClusterInfo) -> list[str]:
 def _is_caused_by_current_step(condition: Sentence | None, pod: str, step_targets: str) -> bool:
     """Return whether the pod is in this condition only because the current step works on it.
 
-    C(step_targets) contains the id of the step and the pods that it restarts.
+    `step_targets` contains the id of the step and the pods that it restarts.
     """
     if condition is None or condition["code"] not in _TEMPORARY_CODES:
         return False
@@ -139,7 +139,7 @@ def format_running_versions(report: Report) -> str:
 
 
 def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
-    """Return the cluster's report with the state C(work) for each node that the current step has stopped on purpose."""
+    """Return the cluster's report with the state `work` for each node that the current step has stopped on purpose."""
     report, step_targets = cluster["report"], _format_current_step_and_pods(cluster)
     if report is None:
         return None
@@ -155,7 +155,7 @@ def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
 
 
 def judge_displayed_state(cluster: ClusterData) -> State:
-    """Return a cluster's state, such as C(good) or C(bad), from its health, its concerns and the operation on it."""
+    """Return a cluster's state, such as `good` or `bad`, from its health, its concerns and the operation on it."""
     if cluster["trouble"] or cluster["report"] is None:
         return State.UNKNOWN
     state, step_targets = State(cluster["report"]["state"]), _format_current_step_and_pods(cluster)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Formats sentences, numbers, durations and times in one language. Pure. PRIVATE to the collection."""
+"""Formats sentences, numbers, durations and times in one language. Pure."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Translator:
         self._now = to_unix_time(now) or 0.0
 
     def __call__(self, code: str, **figures: object) -> str:
-        """Return the text with this code in words.py, with the values C(figures) filled in."""
+        """Return the text with this code in words.py, with the values `figures` filled in."""
         text = WORDS[code][self._column]
         return text.format_map({name: _SentenceValue(value, self) for name, value in figures.items()})
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The data that the page of clusters shows. Pure. PRIVATE to the collection.
+"""The data that the page of clusters shows. Pure.
 
 The live page builds it anew every few seconds, a report saves it once.
 """
@@ -11,7 +11,7 @@ import typing as t
 
 from .._cluster.run.condition import State
 
-Report = t.Mapping[str, t.Any]  # result of C(report.build_report)
+Report = t.Mapping[str, t.Any]  # result of `report.build_report`
 
 
 class Sentence(t.TypedDict):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The operation under way as data, from the journal and from the progress that its run reports. Pure. PRIVATE to the collection."""
+"""The operation under way as data, from the journal and from the progress that its run reports. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The report on one cluster as data: the page shows it, and programs read it as JSON. Pure. PRIVATE to the collection."""
+"""The report on one cluster as data: the page shows it, and programs read it as JSON. Pure."""
 
 from __future__ import annotations
 
@@ -45,8 +45,8 @@ def build_report(
 ) -> dict[str, t.Any]:
     """Return the report on a cluster as data that can be written as JSON.
 
-    C(cluster_info) is the result of kaiwudb_cluster_info; None if it could not be read. C(objects) are Kubernetes
-    objects by kind and may be empty. C(missing) says for each thing that could not be read why.
+    `cluster_info` is the result of kaiwudb_cluster_info; None if it could not be read. `objects` are Kubernetes
+    objects by kind and may be empty. `missing` says for each thing that could not be read why.
     """
     known_info = cluster_info or {}
     cluster = known_info.get("cluster") or {}
@@ -82,7 +82,7 @@ def build_report(
 
 
 def build_verdict(cluster_info: ClusterInfo | None) -> dict[str, t.Any]:
-    """Return the report's fields C(state), C(verdict) and C(headline), which say how healthy the cluster is."""
+    """Return the report's fields `state`, `verdict` and `headline`, which say how healthy the cluster is."""
     state, verdict = State.UNKNOWN, [build_sentence("unread")]
     if cluster_info is not None:
         condition = judge_cluster_health(cluster_info)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Every text of the page in English and Chinese. Pure. PRIVATE to the collection.
+"""Every text of the page in English and Chinese. Pure.
 
 Messages of Kubernetes, the database and runs are quoted unchanged.
 """

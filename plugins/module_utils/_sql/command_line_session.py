@@ -46,7 +46,7 @@ class CommandLineSession:
     commit = rollback = begin
 
     def _run_in_pod(self, statement: Statement, arguments: Arguments, text: str, *, repeatable: bool) -> Outcome:
-        """Run the statement, which C(text) may wrap in a transaction. If it is C(repeatable), it may be sent twice."""
+        """Run the statement, which `text` may wrap in a transaction. If it is `repeatable`, it may be sent twice."""
         if arguments:
             raise _build_unsupported_error("bind arguments", statement.number)
         database, user, seconds = self.login.database, self.login.user, self.statement_timeout or _LONGEST_TIMEOUT

@@ -3,7 +3,7 @@
 """Queries about the state of the database, over one SQL session for a whole run.
 
 This is faster than the engine's command line, which starts a process in a database pod for each query. The first query opens the session. If the
-session is lost, the next query opens one with another pod. If no session is possible (no psycopg, no right to forward a port), C(NoSession) tells
+session is lost, the next query opens one with another pod. If no session is possible (no psycopg, no right to forward a port), `NoSession` tells
 the caller to use the command line.
 """
 

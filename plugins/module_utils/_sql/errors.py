@@ -41,7 +41,7 @@ POD_UNAVAILABLE = (Reason.CONNECTION, Reason.DRAINING)  # reasons with which ano
 
 
 def classify_sql_error(sqlstate: str | None, message: str = "") -> str:
-    """Return the collection's reason code for a database error, such as C(syntax); C(sql) for unknown errors."""
+    """Return the collection's reason code for a database error, such as `syntax`; `sql` for unknown errors."""
     state = sqlstate or ""
     if reason := _REASONS.get(state) or _REASONS.get(state[:2]):
         return reason
@@ -56,7 +56,7 @@ def classify_sql_error(sqlstate: str | None, message: str = "") -> str:
 class SqlError(Exception):
     """A statement or a login that failed."""
 
-    reason: str  # from C(classify_sql_error), or connection, login, security, library_missing, no_pod, timeout
+    reason: str  # from `classify_sql_error`, or connection, login, security, library_missing, no_pod, timeout
     message: str
     _: KW_ONLY  # pylint: disable=disallowed-name
     sqlstate: str | None = None

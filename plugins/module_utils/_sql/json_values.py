@@ -28,7 +28,7 @@ def to_json_value(value: Any) -> Any:
 
 
 def format_csv_value(value: Any) -> str | None:
-    """Return a value as the command line prints it in CSV: C(true), C({1,2,3}), C(2026-01-01 19:04:05)."""
+    """Return a value as the command line prints it in CSV: `true`, `{1,2,3}`, `2026-01-01 19:04:05`."""
     if isinstance(value, str):
         return re.sub(r"^(\d+-\d\d-\d\d)T(?=\d\d:)", r"\1 ", value)  # the session returns times in ISO 8601
     if isinstance(value, bool):
@@ -45,7 +45,7 @@ def to_iso_time(text: str) -> str:
 
 
 def format_time_like_string_cast(text: str) -> str:
-    """Format a timestamp as the engine's cast C(::STRING) does in UTC (seen on KWDB 3.2.1, also for years BC)."""
+    """Format a timestamp as the engine's cast `::STRING` does in UTC (seen on KWDB 3.2.1, also for years BC)."""
     if text.endswith(" BC"):
         year, _dash, rest = text[:-3].partition("-")
         years_before_zero = int(year) - 1  # 1 BC is the year 0

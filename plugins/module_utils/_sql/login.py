@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Login to the database with the certificates in the cluster's Secret, as root by default. PRIVATE to the collection."""
+"""Login to the database with the certificates in the cluster's Secret, as root by default."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def add_certificate_files_to_login(login: Login, files: Mapping[str, str]) -> It
     """Write the certificates to private temporary files for libpq, and yield the login with their paths.
 
     The files are deleted at the end of the block, so connect inside it. Users other than root get only the CA's
-    certificate. C(files) has the certificates and keys by their file names in the Secret.
+    certificate. `files` has the certificates and keys by their file names in the Secret.
     """
     with TemporaryDirectory(prefix="kaiwudb-") as directory:
         paths: dict[str, Any] = {}

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The pods that may serve SQL, and how to connect to each. Pure. PRIVATE to the collection."""
+"""The pods that may serve SQL, and how to connect to each. Pure."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class DatabasePod:
 def list_database_pods(pods: Sequence[Mapping[str, Any]], requested_pod: str | None = None) -> list[DatabasePod]:
     """Return the running database pods, ready ones first, then by name.
 
-    If C(requested_pod) is a pod's name or ordinal, return only that pod.
+    If `requested_pod` is a pod's name or ordinal, return only that pod.
     """
     running = [
         _build_database_pod(pod)

@@ -56,7 +56,7 @@ class WireSession:
     def __init__(
         self, client: Client, namespace: str, target: DatabasePod, login: Login, *, statement_timeout: int = 0
     ) -> None:
-        """Prepare a session, which connects on entering the C(with) block. A timeout of 0 seconds means no limit."""
+        """Prepare a session, which connects on entering the `with` block. A timeout of 0 seconds means no limit."""
         self.pod = target.pod
         self._client = client
         self._namespace = namespace
@@ -246,7 +246,7 @@ class WireSession:
 
 
 def _lift_row_limit_if_internal(statement: Statement) -> str:
-    """Return the statement's text. A query of the collection itself gets C(LIMIT ALL), so that no rows are missing."""
+    """Return the statement's text. A query of the collection itself gets `LIMIT ALL`, so that no rows are missing."""
     return statement.text if statement.number else add_limit_all(statement.text)
 
 

@@ -77,7 +77,7 @@ def run_statements(
 
 
 def _run_request_in_session(session: Session, request: StatementRequest, report: StatementReport) -> None:
-    """Run the statements and record their outcomes in the report. Skip them if the query C(unless) returns a row."""
+    """Run the statements and record their outcomes in the report. Skip them if the query `unless` returns a row."""
     if request.unless is not None and _unless_query_returns_rows(session, request.unless):
         report.skipped = True
         return

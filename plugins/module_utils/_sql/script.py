@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The SQL statements in a task's options or in a file. PRIVATE to the collection."""
+"""The SQL statements in a task's options or in a file."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ MAX_FILE_BYTES = 1 << 27
 
 
 def read_statements(query: Any, src: str | None) -> list[Statement]:
-    """Return the statements of the file C(src), or else of C(query), which is a text or a list of texts.
+    """Return the statements of the file `src`, or else of `query`, which is a text or a list of texts.
 
     They are numbered from 1. Raise SqlError (input) if there are none or they cannot be read.
     """

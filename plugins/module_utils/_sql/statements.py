@@ -52,7 +52,7 @@ class SplitError(ValueError):
 
 
 class Token(t.NamedTuple):
-    """A token of SQL text: the characters from C(start) up to, but without, C(end)."""
+    """A token of SQL text: the characters from `start` up to, but without, `end`."""
 
     kind: str  # blank (also a comment), string, name (in quotes), dollar (a string between $$), word, number, sign or mark
     start: int
@@ -114,7 +114,7 @@ class Statement:
 
 @lru_cache(maxsize=8)
 def _compile_token_pattern(delimiter: str) -> re.Pattern[str]:
-    """Return the regular expression for one token. C(delimiter), if not empty, ends a statement like a semicolon."""
+    """Return the regular expression for one token. `delimiter`, if not empty, ends a statement like a semicolon."""
     token = _TOKEN.replace("0-9$]", "0-9]") if "$" in delimiter else _TOKEN  # otherwise END$$ would be one word
     return re.compile(f"(?P<mark>{re.escape(delimiter)})|{token}" if delimiter else token, re.VERBOSE | re.DOTALL)
 
@@ -133,7 +133,7 @@ def tokenize(text: str, position: int = 0, delimiter: str = "") -> t.Iterator[To
 
 
 def _scan_quoted_token(text: str, start: int, opening: str) -> tuple[str, int]:
-    """Return the kind and the end position of the string, quoted name or block comment that begins at C(start)."""
+    """Return the kind and the end position of the string, quoted name or block comment that begins at `start`."""
     inside = start + len(opening)
     if opening[0] == "/":
         kind, description, end = "blank", "comment", _find_comment_end(text, inside)
@@ -167,7 +167,7 @@ def split_statements(text: str, first_number: int = 1) -> list[Statement]:
     end the statement.
     """
     statements: list[Statement] = []
-    line, counted = 1, 0  # the number of the line at the position C(counted)
+    line, counted = 1, 0  # the number of the line at the position `counted`
     start: int | None = 0
     delimiter = ""
     while start is not None:
@@ -182,7 +182,7 @@ def split_statements(text: str, first_number: int = 1) -> list[Statement]:
 
 
 def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int | None, str]:
-    """Find the end of the statement that begins at C(start). An empty statement ends at C(start).
+    """Find the end of the statement that begins at `start`. An empty statement ends at `start`.
 
     Return its end, the start of the next statement (None if there is none), and the delimiter in force there.
     """
@@ -207,9 +207,9 @@ def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int
 
 
 def add_limit_all(query: str) -> str:
-    """Add C(LIMIT ALL) to a query without a limit, and return other statements unchanged.
+    """Add `LIMIT ALL` to a query without a limit, and return other statements unchanged.
 
-    Otherwise the engine limits the result to the cluster setting C(sql.auto_limit.quantity) (KWDB 3.2.1, addAutoLimit in
+    Otherwise the engine limits the result to the cluster setting `sql.auto_limit.quantity` (KWDB 3.2.1, addAutoLimit in
     kwbase/pkg/sql/parser/parse.go).
     """
     if Statement(0, query).keyword not in ("SELECT", "WITH"):
@@ -223,7 +223,7 @@ def add_limit_all(query: str) -> str:
 
 
 def refuse_client_commands_and_lookalikes(statement: Statement) -> None:
-    """Raise SplitError for a psql command such as C(\\d), or a character that only looks like a space or semicolon."""
+    """Raise SplitError for a psql command such as `\\d`, or a character that only looks like a space or semicolon."""
     text = statement.text
     if text[0] == "\\":
         command = text.split()[0]

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds and changes the names of tables, views and sequences in SQL text. Pure. PRIVATE to the collection.
+"""Finds and changes the names of tables, views and sequences in SQL text. Pure.
 
 The text is read token by token, so that strings and comments are not mistaken for names.
 """
@@ -12,7 +12,7 @@ import typing as t
 from .objects.change import quote_identifier, quote_literal
 from .statements import tokenize
 
-TableName = tuple[str, ...]  # the parts of a name without quotes: C(("shop", "public", "items")) or C(("items",))
+TableName = tuple[str, ...]  # the parts of a name without quotes: `("shop", "public", "items")` or `("items",)`
 RenameTable = t.Callable[[TableName], TableName]  # returns the new name, with the same number of parts
 
 # Keywords that the name of a table follows.
@@ -30,7 +30,7 @@ _SEQUENCE_FUNCTIONS = frozenset({"CURRVAL", "NEXTVAL", "SETVAL"})
 
 
 def rename_tables(text: str, rename: RenameTable) -> str:
-    """Return the SQL text with each table name replaced by C(rename(name)). Raise SplitError for an unclosed quote."""
+    """Return the SQL text with each table name replaced by `rename(name)`. Raise SplitError for an unclosed quote."""
     return _TableRenamer(text, rename).replace_table_names()
 
 
@@ -77,7 +77,7 @@ class _TableRenamer:
         # Whether the next ON is followed by a table, as in CREATE INDEX … ON items. A later ON begins a condition.
         self.table_follows_on = bool(first_words & {"INDEX", "TRIGGER"})
         self.output: list[str] = []
-        self.copied = 0  # up to this position, the text is in C(output)
+        self.copied = 0  # up to this position, the text is in `output`
 
     def replace_table_names(self) -> str:
         scopes, position = [_Scope()], 0
@@ -111,7 +111,7 @@ class _TableRenamer:
         return self.words[position].text if 0 <= position < len(self.words) else ""
 
     def _collect_dotted_name(self, position: int) -> list[_Word]:
-        """Return the parts of the name that begins at this position, such as C(shop), C(public) and C(items)."""
+        """Return the parts of the name that begins at this position, such as `shop`, `public` and `items`."""
         words: list[_Word] = []
         while position < len(self.words) and (
             self.words[position].kind in ("word", "name") or (words and self._get_word_at(position) == "*")
@@ -139,7 +139,7 @@ class _TableRenamer:
             scope.is_query = scope.is_query or word in ("SELECT", "DELETE")
 
     def _replace_table_name(self, parts: list[_Word], scope: _Scope, previous_word: str) -> None:
-        """Replace a table's name. In a column's name, such as C(shop.items.price), replace only the table part."""
+        """Replace a table's name. In a column's name, such as `shop.items.price`, replace only the table part."""
         table_parts = len(parts)
         if not scope.expects_table or previous_word == "COLUMN":
             table_parts = table_parts - 1 if table_parts > 2 or previous_word == "COLUMN" else 0
@@ -160,7 +160,7 @@ class _TableRenamer:
             self._replace_word(word, quote_literal(new))
 
     def _replace_names_in_procedure_body(self, word: _Word) -> None:
-        """Replace table names in a text between C($$) if it begins with BEGIN. Any other such text is a string."""
+        """Replace table names in a text between `$$` if it begins with BEGIN. Any other such text is a string."""
         text = self.text[word.start : word.end]
         mark = text[: text.index("$", 1) + 1]
         body = text[len(mark) : -len(mark)]

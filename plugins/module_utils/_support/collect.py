@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Collects everything that helps to diagnose a cluster from afar, as files without secrets. PRIVATE to the collection."""
+"""Collects everything that helps to diagnose a cluster from afar, as files without secrets."""
 
 from __future__ import annotations
 
@@ -77,7 +77,7 @@ def collect_support_bundle(
     Args:
         time_limit: seconds for all requests together.
         log_lines: the number of lines that are read from the end of each log; 0 means no logs.
-        inventory: the argument of C(-i) in the commands that the report shows.
+        inventory: the argument of `-i` in the commands that the report shows.
         host: the cluster's name in this inventory.
     """
     reader = TolerantClient(client, time_limit)

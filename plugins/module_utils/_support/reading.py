@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads as much as possible of a cluster: a request that fails is noted, and the next one is sent. PRIVATE to the collection."""
+"""Reads as much as possible of a cluster: a request that fails is noted, and the next one is sent."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class TolerantClient:
         return answer
 
     def record_unreadable(self, item: str, cause: object) -> None:
-        """Record why C(item) could not be read. A reason that was recorded earlier stays."""
+        """Record why `item` could not be read. A reason that was recorded earlier stays."""
         self.missing.setdefault(item, " ".join(str(cause).split()))
 
     # ---- as a Client

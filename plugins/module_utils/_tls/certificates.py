@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Creates and reads certificates as PEM text, without files and Kubernetes. PRIVATE to the collection.
+"""Creates and reads certificates as PEM text, without files and Kubernetes.
 
-Only secure clusters need the library C(cryptography). If it is missing or too old, the functions raise TaskError with
+Only secure clusters need the library `cryptography`. If it is missing or too old, the functions raise TaskError with
 reason library_missing.
 """
 
@@ -36,7 +36,7 @@ try:
     )
     from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 except BaseException as error:
-    # A broken installation may raise Rust's PanicException, which is not an Exception. C(require_cryptography) reports it.
+    # A broken installation may raise Rust's PanicException, which is not an Exception. `require_cryptography` reports it.
     if not isinstance(error, Exception) and type(error).__name__ != "PanicException":
         raise
     _IMPORT_ERROR = error
@@ -99,7 +99,7 @@ class CertificateFacts:
 
 
 class CertificateError(TaskError):
-    """A text does not contain the expected certificate or key. C(fault) is the reason code for C(CertificateFault)."""
+    """A text does not contain the expected certificate or key. `fault` is the reason code for `CertificateFault`."""
 
     def __init__(self, fault: str, msg: str) -> None:
         super().__init__(msg, "certificates_invalid", fault=fault, resumable=False)
@@ -198,7 +198,7 @@ def _build_x509_name(common_name: str) -> x509.Name:
 def _prepare_certificate_builder(
     subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePublicKey, now: datetime, end: datetime
 ) -> x509.CertificateBuilder:
-    """Return a builder with the fields that all certificates share. Validity begins a day before C(now)."""
+    """Return a builder with the fields that all certificates share. Validity begins a day before `now`."""
     return (
         x509.CertificateBuilder()
         .subject_name(subject)
@@ -238,7 +238,7 @@ def _key_to_pem(key: ec.EllipticCurvePrivateKey) -> str:
 def parse_certificates(pem: str, name: str = "The text") -> list[CertificateFacts]:
     """Parse all certificates in a text. Raise CertificateError if it has none, or contains something else, such as a key.
 
-    C(name) is the beginning of the error messages.
+    `name` is the beginning of the error messages.
     """
     require_cryptography()
     certificates = []
@@ -256,7 +256,7 @@ def parse_certificates(pem: str, name: str = "The text") -> list[CertificateFact
 def parse_private_key(pem: str, name: str) -> CertificateIssuerPrivateKeyTypes:
     """Parse the only private key in a text. Like the engine, ignore everything else in it.
 
-    Raise CertificateError if there is no key, more than one, or one that cannot be read without a password. C(name) is
+    Raise CertificateError if there is no key, more than one, or one that cannot be read without a password. `name` is
     the beginning of the error messages.
     """
     require_cryptography()
@@ -280,7 +280,7 @@ def parse_private_key(pem: str, name: str) -> CertificateIssuerPrivateKeyTypes:
 def is_key_of_certificate(key: CertificateIssuerPrivateKeyTypes, certificate: CertificateFacts) -> bool:
     """Return whether the private key is that of the certificate.
 
-    The answer is also true if the certificate has a key of an unknown type. C(find_key_problem) refuses those.
+    The answer is also true if the certificate has a key of an unknown type. `find_key_problem` refuses those.
     """
     if certificate.key == UNKNOWN:
         return True
@@ -405,7 +405,7 @@ def _get_utc_time(certificate: x509.Certificate, attribute: str) -> datetime:
 
 
 def _describe_public_key(certificate: x509.Certificate) -> str:
-    """Return the type and size of the certificate's public key, such as C(RSA 2048) or C(EC secp256r1)."""
+    """Return the type and size of the certificate's public key, such as `RSA 2048` or `EC secp256r1`."""
     try:
         key = certificate.public_key()
     except (UnsupportedAlgorithm, ValueError):  # such as SM2

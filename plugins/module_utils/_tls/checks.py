@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks a cluster's certificates before pods use them. PRIVATE to the collection.
+"""Checks a cluster's certificates before pods use them.
 
 With most wrong certificates the engine starts, but never becomes healthy. The checks follow the rules of Go, which the
 engine uses, and of OpenSSL, which libpq uses. The verifier of the library cryptography is not suitable: it has the rules
@@ -39,7 +39,7 @@ _PURPOSES = {NODE: ("server", "client"), ROOT: ("client",)}
 class CertificateFault:
     """A mistake in one of the certificate files."""
 
-    key: str  # the file, such as C(node.crt)
+    key: str  # the file, such as `node.crt`
     reason: str  # a stable code for programs
     text: str  # a message that says what is wrong and what to do
 
@@ -49,7 +49,7 @@ def find_certificate_faults(
 ) -> list[CertificateFault]:
     """Return all mistakes in ca.crt, node.crt, node.key, client.root.crt and client.root.key.
 
-    C(node_names) are the DNS names and addresses for which the node certificate must be valid. A wildcard stands for one
+    `node_names` are the DNS names and addresses for which the node certificate must be valid. A wildcard stands for one
     label, and may also be one of the names.
     """
     all_faults: list[CertificateFault] = []
@@ -173,9 +173,9 @@ def _find_certificate_chain(
     allowed_ends: Collection[CertificateFacts],
     accepts: Callable[[CertificateFacts, int], bool] = lambda _issuer, _cas_below: True,
 ) -> tuple[CertificateFacts, ...] | None:
-    """Return the shortest certificate chain from a leaf to one of the C(allowed_ends), or None.
+    """Return the shortest certificate chain from a leaf to one of the `allowed_ends`, or None.
 
-    C(accepts) gets an issuer, and the number of CAs between it and the leaf. It says whether the chain may use the
+    `accepts` gets an issuer, and the number of CAs between it and the leaf. It says whether the chain may use the
     issuer.
     """
     paths: deque[tuple[CertificateFacts, ...]] = deque([(leaf,)])
@@ -196,7 +196,7 @@ def _find_issuer_problem(
 ) -> tuple[str, str] | None:
     """Return why a CA may not be in the leaf's certificate chain, as (reason code, message); None if it may.
 
-    C(cas_below) is the number of CAs between the issuer and the leaf.
+    `cas_below` is the number of CAs between the issuer and the leaf.
     """
     if not issuer.is_ca or "certificates" not in issuer.usages:
         return "not_a_ca", "may not sign certificates; use another CA"

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Decides when a cluster's certificates expire, when users are warned, and when they are renewed. PRIVATE to the collection."""
+"""Decides when a cluster's certificates expire, when users are warned, and when they are renewed."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def calculate_switch_time_to_new_ca(
     """Return the time from which a run replaces these certificates by ones that the new CA has signed.
 
     That is when they are due for renewal, but not before applications had a week to trust the new CA. The week begins
-    at C(trusted_since), when all pods trusted the new CA; that is None if they do not yet.
+    at `trusted_since`, when all pods trusted the new CA; that is None if they do not yet.
     """
     dates = []
     for entry in (NODE, ROOT):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the certificate that a running server uses. PRIVATE to the collection."""
+"""Reads the certificate that a running server uses."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _TIMEOUT = 10.0  # seconds
 
 
 def read_served_fingerprint(address: tuple[str, int]) -> str:
-    """Return the SHA-256 fingerprint of the server's certificate, like C(CertificateFacts.fingerprint).
+    """Return the SHA-256 fingerprint of the server's certificate, like `CertificateFacts.fingerprint`.
 
     The certificate is not verified, because nothing is sent over the connection. Raise OSError if there is no TLS
     connection.

@@ -4,7 +4,7 @@
 
     unshare --map-root-user --net --mount python3 compare.py --count 1000 --seed 1 [--kubectl PATH]
 
-It prints JSON: the numbers of all cases and of equal ones, and the cases that differ. In its own network namespace (C(unshare)), only the servers of this
+It prints JSON: the numbers of all cases and of equal ones, and the cases that differ. In its own network namespace (`unshare`), only the servers of this
 process can be reached, also by addresses other than the loopback's. NO_PROXY needs those, because it does not apply to the loopback.
 """
 

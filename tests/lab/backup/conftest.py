@@ -109,9 +109,9 @@ class ClusterUnderTest:
 
     @contextlib.contextmanager
     def writing(self, turn: Callable[..., object], workers: Iterable[int]) -> Iterator[list[str]]:
-        """Let each worker repeat C(turn(run, worker, chance)) in a session of its own. Yield the errors so far.
+        """Let each worker repeat `turn(run, worker, chance)` in a session of its own. Yield the errors so far.
 
-        C(run) runs a statement, and C(chance) is the worker's random generator. After an error it opens a new session.
+        `run` runs a statement, and `chance` is the worker's random generator. After an error it opens a new session.
         """
         failures: list[str] = []
 

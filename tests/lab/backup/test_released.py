@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Backups of earlier releases can be restored.
 
-The folder C(released) has these archives:
+The folder `released` has these archives:
 
 - d5d7d12.zip was made by the code of that commit from KWDB 3.2.1. It has all types, defaults that contain names,
   comments, a sequence, a foreign key, and views that also use another database.

@@ -42,7 +42,7 @@ def _pump(source: socket.socket, target: socket.socket) -> None:
 
 
 class Proxy(ThreadingHTTPServer):
-    """The proxy. Its clients know the server by C(name), a HOST:PORT that no DNS server knows.
+    """The proxy. Its clients know the server by `name`, a HOST:PORT that no DNS server knows.
 
     Args:
         target: the real address of the server.

@@ -59,7 +59,7 @@ class Walk:
     def play(self, playbook: str, *variables: str, each_line: Callable[[str], None] | None = None) -> None:
         """Run a playbook by the command that a user would type. Raise Failed if it fails.
 
-        C(each_line) is called with every line of the output.
+        `each_line` is called with every line of the output.
         """
         quoted = [re.sub(r'([$`"\\])', r"\\\1", each) for each in variables]
         command = " ".join(

@@ -21,10 +21,10 @@ KEYS = {"s3_access_key": "lab", "s3_secret_key": "lab-secret"}
 
 @contextmanager
 def served(root: Path, *more: str, host: str = "127.0.0.1", **options: str) -> Iterator[dict[str, str]]:
-    """Start an S3 server, and yield the options for its bucket C(lab).
+    """Start an S3 server, and yield the options for its bucket `lab`.
 
-    By default the buckets are the directories in C(root). C(more) are other arguments for the server.
-    C(host) is the address of this machine at which it listens.
+    By default the buckets are the directories in `root`. `more` are other arguments for the server.
+    `host` is the address of this machine at which it listens.
     """
     program = shutil.which("versitygw")
     if not program:

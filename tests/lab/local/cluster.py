@@ -52,7 +52,7 @@ def reserve_port() -> socket.socket:
 
 
 def build_binary(target: Path) -> Path:
-    """Build the stand-in database, copy it to C(target) and return that path.
+    """Build the stand-in database, copy it to `target` and return that path.
 
     It is always built at the same place and with the flags of its image, so that Go can use its cache.
     """
@@ -189,7 +189,7 @@ class Cluster:
             return 0, ""
 
     def await_http(self, number: int, path: str, seconds: float = 30) -> None:
-        """Wait until a GET request to C(path) succeeds. If that does not happen, the error shows the node's state."""
+        """Wait until a GET request to `path` succeeds. If that does not happen, the error shows the node's state."""
         try:
             until(f"node {number} {path} answers 200", lambda: self.get(number, path)[0] == 200, seconds)
         except ClusterError as error:
@@ -212,7 +212,7 @@ class Cluster:
             self.await_http(number, "/health?ready=1", seconds)
 
     def cli(self, *arguments: str, at: int = 1, seconds: float = 30) -> subprocess.CompletedProcess[str]:
-        """Run the database's command line against the node C(at). The exit code is 124 after a timeout."""
+        """Run the database's command line against the node `at`. The exit code is 124 after a timeout."""
         command = [str(self.binary), *arguments, "--insecure", f"--host={self.declare(at).sql}"]
         try:
             return subprocess.run(

@@ -60,7 +60,7 @@ class Prometheus:
         return False
 
     def ask(self, what: str, **parameters: object) -> Any:
-        """Call Prometheus' API, such as C(query) or C(rules), and return the data."""
+        """Call Prometheus' API, such as `query` or `rules`, and return the data."""
         url = f"http://{self.address}/api/v1/{what}?{urllib.parse.urlencode(parameters)}"
         try:
             with urllib.request.urlopen(url, timeout=30) as answer:
@@ -69,5 +69,5 @@ class Prometheus:
             raise AssertionError(f"{parameters}: {error.read().decode()}") from None
 
     def query(self, text: str) -> list[Any]:
-        """Return the present result of a query. Grafana's C($__rate_interval) is replaced by a minute."""
+        """Return the present result of a query. Grafana's `$__rate_interval` is replaced by a minute."""
         return self.ask("query", query=text.replace("$__rate_interval", "1m"))["result"]

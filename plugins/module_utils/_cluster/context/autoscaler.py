@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Tells a pod that waits for a new machine from one that can never be placed. PRIVATE to the collection.
+"""Tells a pod that waits for a new machine from one that can never be placed.
 
 The events are those of the Cluster Autoscaler (kubernetes/autoscaler, cluster-autoscaler/FAQ.md) and of Karpenter.
 """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What the steps of a run share: clients, the cluster's last state, deadline and lock. PRIVATE to the collection."""
+"""What the steps of a run share: clients, the cluster's last state, deadline and lock."""
 
 from __future__ import annotations
 
@@ -135,7 +135,7 @@ class Context:
         return self.observed
 
     def refresh_pods(self) -> t.Mapping[str, Object]:
-        """Read the cluster's pods again into C(observed), and return them by name."""
+        """Read the cluster's pods again into `observed`, and return them by name."""
         items, self._pods_version = self.client.list("Pod", self.spec.namespace, labels=self.names.pod_selector)
         pods = {item["metadata"]["name"]: item for item in items if has_cluster_labels(item, self.names)}
         self.observed = self.observed.with_replaced_objects(Pod=pods)
@@ -182,7 +182,7 @@ class Context:
             raise TaskError(cause, Reason.LOCK_LOST, resumable=True)
 
     def wait_for_pod_change(self, seconds: float = POLL_SECONDS) -> None:
-        """Wait until one of the cluster's pods changes, but no longer than C(seconds).
+        """Wait until one of the cluster's pods changes, but no longer than `seconds`.
 
         Raise CallTimeOver if the time limit of this call is reached, or TaskError if another run has taken the lock.
         """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Progress of work that brings a count down to 0: rate and time left, over several calls and runs. Pure. PRIVATE to the collection."""
+"""Progress of work that brings a count down to 0: rate and time left, over several calls and runs. Pure."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ REPORT_INTERVAL = 5.0  # minimum seconds between two progress lines about the sa
 class Countdown:
     """The number of items that some work has left, such as replicas to move.
 
-    C(earlier_state) is the result of C(state_for_journal) in an earlier call or run. From another run only the counts
+    `earlier_state` is the result of `state_for_journal` in an earlier call or run. From another run only the counts
     and the seconds without progress are used, because its clock may differ. Without those seconds, a run that is
     restarted again and again would never notice a stall.
     """
@@ -32,7 +32,7 @@ class Countdown:
         """Record how many items are left, and return a progress line.
 
         Return "" if the count has not changed, or if it is not 0 and the last line is less than
-        C(REPORT_INTERVAL) seconds old.
+        `REPORT_INTERVAL` seconds old.
         """
         state = self._state
         is_new_count = remaining != state.get("left") or "moved" not in state
@@ -53,7 +53,7 @@ class Countdown:
 
     @property
     def progress_text(self) -> str:
-        """The progress, such as C(120 of 341 replicas left   2.1/s   about 1 min left)."""
+        """The progress, such as `120 of 341 replicas left   2.1/s   about 1 min left`."""
         left, rate = self._state["left"], self.items_per_second
         estimate = f"   {rate:.1f}/s   about {format_rounded_duration(left / rate)} left" if rate and left else ""
         return f"{left} of {self._state['first']} {self._unit} left{estimate}"

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds database nodes that run without their data, at a time when no node answers SQL. PRIVATE to the collection."""
+"""Finds database nodes that run without their data, at a time when no node answers SQL."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _NOT_INITIALIZED = b"waiting for cluster initialization"  # kwbase/pkg/server/se
 
 
 def list_pods_without_data(client: Client, spec: Spec, observed: Observed) -> frozenset[str]:
-    """Return the pods that have lost their data: they wait for C(init), although the cluster is initialised.
+    """Return the pods that have lost their data: they wait for `init`, although the cluster is initialised.
 
     Pods are only asked if no node answers SQL. Otherwise the result is empty.
     """
@@ -40,7 +40,7 @@ def list_pods_without_data(client: Client, spec: Spec, observed: Observed) -> fr
 
 
 def _is_waiting_for_init(client: Client, spec: Spec, pod: str) -> bool:
-    """Return whether the pod's health endpoint says that it waits for C(init); False if it does not answer."""
+    """Return whether the pod's health endpoint says that it waits for `init`; False if it does not answer."""
     try:
         with client.port_forward(spec.namespace, pod, spec.http_port, bind=("127.0.0.1", 0)) as address:
             return _NOT_INITIALIZED in _read_health_endpoint(address, secure=spec.is_secure)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the gates of a step, and waits for those that may still pass. PRIVATE to the collection."""
+"""Checks the gates of a step, and waits for those that may still pass."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ _PERMANENT_REFUSALS = (
 def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]], step: Step) -> None:
     """Wait until all gates of a step hold or are waived. Raise a Refusal if waiting cannot help, or has timed out.
 
-    C(evaluate_gates) returns the gates for the newest state of the cluster; [] if the step needs none.
+    `evaluate_gates` returns the gates for the newest state of the cluster; [] if the step needs none.
     """
 
     def refresh_state_and_judge_gates() -> Verdict:

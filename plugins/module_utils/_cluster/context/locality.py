@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Tells pods on volumes of a storage class their zones, while a run waits for them. PRIVATE to the collection.
+"""Tells pods on volumes of a storage class their zones, while a run waits for them.
 
 This is no step of the plan, because the scheduler chooses the zone in the middle of any step that starts a pod.
 """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Recreates pods that Kubernetes itself would retry only after minutes. PRIVATE to the collection."""
+"""Recreates pods that Kubernetes itself would retry only after minutes."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ def read_event_messages(ctx: Context, name: str, reason: str, current_object: Ob
 def read_container_log_tail(ctx: Context, pod: str, container_name: str = "") -> str:
     """Return the last log lines from before a container's last restart, or its current ones if there are none.
 
-    Without C(container_name), read those of the database container.
+    Without `container_name`, read those of the database container.
     """
     name = container_name or ctx.get_database_container_name(pod)
     logs = (ctx.client.logs(ctx.names.namespace, pod, name, tail=2000, previous=before) for before in (True, False))

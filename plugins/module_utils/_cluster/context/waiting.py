@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until something is done, reports the cause of a delay, and stops early if waiting cannot help. PRIVATE to the collection."""
+"""Waits until something is done, reports the cause of a delay, and stops early if waiting cannot help."""
 
 from __future__ import annotations
 
@@ -42,10 +42,10 @@ def wait_until_done(
     poll_seconds: float = POLL_SECONDS,
     stall_limit: float | None = None,
 ) -> None:
-    """Wait until C(check) returns a verdict that is done.
+    """Wait until `check` returns a verdict that is done.
 
     Raise TaskError with the pod's events and log if the failure is permanent, or if nothing has changed for
-    C(stall_limit) seconds (by default the option C(wait_timeout)). Only a new cause of the delay counts as a change, so
+    `stall_limit` seconds (by default the option `wait_timeout`). Only a new cause of the delay counts as a change, so
     two alternating causes time out, too.
 
     The run's next call continues the wait with the same timers. A step may wait for several things in turn, so a wait
@@ -202,7 +202,7 @@ def _raise_if_failure_is_permanent(ctx: Context, verdict: Verdict, step_id: str)
 def _build_permanent_failure_error(
     ctx: Context, verdict: Verdict, step_id: str, lasted: float, evidence: dict[str, list[str]]
 ) -> TaskError:
-    """Return the error for a permanent failure of a pod, with a remedy. C(lasted) is its duration in seconds."""
+    """Return the error for a permanent failure of a pod, with a remedy. `lasted` is its duration in seconds."""
     is_unschedulable = verdict.never == Reason.UNSCHEDULABLE
     node_problem = describe_kube_node_problem(ctx.refresh_objects(), verdict.pod) if is_unschedulable else ""
     crash_cause = find_crash_cause("\n".join(evidence["log"]))[0]

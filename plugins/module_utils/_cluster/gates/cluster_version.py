@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gates before the cluster version is raised, which completes an upgrade. Pure. PRIVATE to the collection."""
+"""The gates before the cluster version is raised, which completes an upgrade. Pure."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def check_before_finalizing_upgrade(
 ) -> list[Gate]:
     """Return the gates before the cluster version is raised.
 
-    C(requested_version) is the release in the tag of the requested image; None if the tag does not tell it.
+    `requested_version` is the release in the tag of the requested image; None if the tag does not tell it.
     """
     relevant_gates = ("engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable")
     gates = [gate for gate in check_before_disruption(observed, health) if gate.name in relevant_gates]

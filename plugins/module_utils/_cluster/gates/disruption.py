@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gates before database nodes are stopped or restarted. Pure. PRIVATE to the collection."""
+"""The gates before database nodes are stopped or restarted. Pure."""
 
 from __future__ import annotations
 
@@ -70,9 +70,9 @@ def check_before_disruption(
 ) -> list[Gate]:
     """Return the gates before every step that stops, restarts or removes database nodes.
 
-    If the database does not answer, the only gate is C(engine_answers), which does not hold.
+    If the database does not answer, the only gate is `engine_answers`, which does not hold.
 
-    If the step is about one database node, C(node_id) is its id and C(pod) its pod. This node may itself be leaving or
+    If the step is about one database node, `node_id` is its id and `pod` its pod. This node may itself be leaving or
     restarting, and its pod may be missing.
     """
     if observed.nodes is None or health is None:
@@ -144,9 +144,9 @@ def check_before_stopping_cluster(observed: Observed, health: EngineHealth | Non
 
 
 def fold_gates_of_down_nodes(observed: Observed, gates: t.Sequence[Gate]) -> list[Gate]:
-    """Return the gates before a stop of all nodes. If a node is down, C(nodes_live) stands for all that follows from it.
+    """Return the gates before a stop of all nodes. If a node is down, `nodes_live` stands for all that follows from it.
 
-    So the user has to waive only this gate, and C(ranges_unavailable) still holds.
+    So the user has to waive only this gate, and `ranges_unavailable` still holds.
     """
     if all(gate.holds for gate in gates if gate.name == "nodes_live"):
         return list(gates)
@@ -215,7 +215,7 @@ def list_pods_that_would_start_without_data(observed: Observed) -> list[str]:
 def check_volumes_before_start(observed: Observed) -> Gate:
     """Return the gate that checks whether every pod of a stopped cluster will find its data.
 
-    If only one pod lacks its data and the others have copies, return the gate C(nodes_live), which can be waived.
+    If only one pod lacks its data and the others have copies, return the gate `nodes_live`, which can be waived.
     """
     pods = list_pods_that_would_start_without_data(observed)
     problem = f"The claim or volume of {', '.join(pods)} is missing, so it would start without its data."
@@ -233,7 +233,7 @@ def check_volumes_before_start(observed: Observed) -> Gate:
 def check_no_volume_lacks_node_affinity(claims_without_affinity: t.Sequence[str]) -> Gate:
     """Return the gate that refuses a restart of pods whose data may stay behind on another Kubernetes node.
 
-    C(claims_without_affinity) names the claims whose volume is a host directory without node affinity.
+    `claims_without_affinity` names the claims whose volume is a host directory without node affinity.
     """
     explanation = (
         f"The volume of {', '.join(claims_without_affinity)} is a host directory without node affinity. If its pod "
@@ -262,7 +262,7 @@ def build_gate_from_restart_obstacles(obstacles: t.Mapping[str, tuple[str, str]]
 
 
 def _describe_remedy_for_obstacle(kube_node: str, obstacle: str, causing_option: str) -> str:
-    """Return what to do about a pod that could not start again. C(kube_node) is "" if a quota is the obstacle."""
+    """Return what to do about a pod that could not start again. `kube_node` is "" if a quota is the obstacle."""
     if causing_option:
         option, name = user_option_name(causing_option), causing_option.partition("=")[0]
         forget = f"If that value came from an earlier command line, remove it with {user_option_name('forget')}={name}."

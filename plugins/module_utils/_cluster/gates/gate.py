@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""A gate: a condition that must hold before a step. Pure. PRIVATE to the collection."""
+"""A gate: a condition that must hold before a step. Pure."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ UNKNOWN = "unknown"  # the value of a gate that cannot be measured at present
 class Gate:
     """A condition that must hold before a step, and whether it does.
 
-    C(value) is what was measured and C(limit) what is allowed, both as text. C(sentence) says what is wrong and what to
+    `value` is what was measured and `limit` what is allowed, both as text. `sentence` says what is wrong and what to
     do if the gate does not hold.
     """
 
@@ -50,28 +50,28 @@ class Gate:
         return {**fields, "sentence": "" if self.holds else self.sentence, "waits": self.makes_run_wait}
 
     def to_progress_entry(self) -> dict[str, t.Any]:
-        """Return the gate for the web page and the Lease. C(holds) is also true for a waived gate."""
+        """Return the gate for the web page and the Lease. `holds` is also true for a waived gate."""
         holds = self.holds or self.waived
         return {"name": self.name, "holds": holds, "text": f"{self.value} ({self.limit})" if holds else self.sentence}
 
     def format_gate_line(self) -> str:
-        """Return the gate for a list in the plan, such as C(nodes_live 2 of 3 (all) REFUSES)."""
+        """Return the gate for a list in the plan, such as `nodes_live 2 of 3 (all) REFUSES`."""
         failure = " (waived)" if self.waived else " waited for" if self.makes_run_wait else " REFUSES"
         return f"{self.name} {self.value} ({self.limit}){'' if self.holds else failure}"
 
 
 def build_gate_that_fails_if_any(name: str, affected: t.Sequence[object], explanation: str) -> Gate:
-    """Return a gate that passes only if the list C(affected) is empty. Its value is the length of the list."""
+    """Return a gate that passes only if the list `affected` is empty. Its value is the length of the list."""
     return Gate(name, str(len(affected)), "≤ 0", not affected, explanation)
 
 
 def build_minimum_duration_gate(name: str, seconds: float, needed_seconds: float, explanation: str) -> Gate:
-    """Return a gate that holds once a condition has been true for C(needed_seconds)."""
+    """Return a gate that holds once a condition has been true for `needed_seconds`."""
     return Gate(name, f"{seconds:.0f} s", f"≥ {needed_seconds:.0f} s", seconds >= needed_seconds, explanation)
 
 
 def mark_waived_gates(gates: t.Iterable[Gate], waived_names: t.Collection[str]) -> list[Gate]:
-    """Return the gates, with the failed ones marked as waived if they are in C(waived_names) and can be waived."""
+    """Return the gates, with the failed ones marked as waived if they are in `waived_names` and can be waived."""
     waived = set(waived_names).intersection(WAIVABLE)
     return [replace(gate, waived=not gate.holds and gate.name in waived) for gate in gates]
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gate before a cluster is initialised. Pure. PRIVATE to the collection."""
+"""The gate before a cluster is initialised. Pure."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if t.TYPE_CHECKING:
 
 
 def check_before_initialization(observed: Observed) -> list[Gate]:
-    """Return the gate that prevents a second C(init) of a cluster that was initialised before."""
+    """Return the gate that prevents a second `init` of a cluster that was initialised before."""
     traces: dict[str, t.Any] = {
         f"cluster id {observed.cluster_id}": observed.cluster_id,
         "journal": observed.journal.initialized,

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gates before a cluster is removed. Pure. PRIVATE to the collection."""
+"""The gates before a cluster is removed. Pure."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any
 
 
 def describe_required_confirmation(cluster_name: str) -> str:
-    """Return what the option C(confirm) must contain, as part of an error message."""
+    """Return what the option `confirm` must contain, as part of an error message."""
     return f"must repeat the cluster's name to remove it; allowed is {cluster_name!r}"
 
 
 def check_removal_confirmed(cluster_name: str, confirm: str | None) -> Gate:
-    """Return the gate that holds if option C(confirm) repeats the cluster's name."""
+    """Return the gate that holds if option `confirm` repeats the cluster's name."""
     explanation = f"{user_option_name('confirm')} {describe_required_confirmation(cluster_name)}."
     return Gate("confirmed", confirm or "nothing", cluster_name, confirm == cluster_name, explanation)
 
@@ -24,7 +24,7 @@ def check_removal_confirmed(cluster_name: str, confirm: str | None) -> Gate:
 def check_deletion_protection(tables: t.Sequence[str] | None, *, is_enabled: bool) -> Gate:
     """Return the gate that forbids the removal of a cluster in which users have tables.
 
-    C(tables) is None if the tables are unknown, which also forbids it.
+    `tables` is None if the tables are unknown, which also forbids it.
     """
     if not is_enabled:
         return Gate("protected", "off", "no tables, or off", True)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gates before the claim and volume of a lost database node are deleted. Pure. PRIVATE to the collection."""
+"""The gates before the claim and volume of a lost database node are deleted. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gates before a database node leaves: the others must be enough, and have room for its data. Pure. PRIVATE to the collection."""
+"""The gates before a database node leaves: the others must be enough, and have room for its data. Pure."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def check_before_scale_in(
 ) -> list[Gate]:
     """Return the gates before one database node is decommissioned.
 
-    C(later_node_ids) are the ids of the nodes that the same run removes after this one. Whether enough nodes remain is
+    `later_node_ids` are the ids of the nodes that the same run removes after this one. Whether enough nodes remain is
     judged without all of them, so that no run begins which would have to stop half-way.
 
     An unfinished rollout prevents the removal of a live node, but not of a dead one, because the rollout may be waiting
@@ -116,7 +116,7 @@ def check_node_is_empty(health: EngineHealth | None, node_id: int) -> list[Gate]
     """Return the gate that checks whether a decommissioned node has no replicas left, before its pod is removed.
 
     It reads the replica lists of the ranges, not the node's own counter. If SQL does not answer, the gate
-    C(engine_answers) is returned instead.
+    `engine_answers` is returned instead.
     """
     if health is None:
         explanation = "SQL does not answer, so it is not known whether the node still has replicas. Run again later."

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the adoption of a cluster that somebody else created. Its pods keep running. Pure. PRIVATE to the collection.
+"""Plans the adoption of a cluster that somebody else created. Its pods keep running. Pure.
 
 First, all objects get the labels by which the collection finds them. Then the StatefulSet is created again without touching its
 pods, because its selector cannot be changed. It keeps the pod template, and its annotations have the options that were read from
@@ -51,7 +51,7 @@ def build_adopted_statefulset(spec: Spec, found_cluster: ForeignCluster) -> dict
     claim = {"metadata": {"name": claim["metadata"]["name"], "labels": claim_labels}, "spec": claim["spec"]}
     selector = {"matchLabels": names.pod_selector}
     manifest["spec"].update(selector=selector, podManagementPolicy="Parallel", volumeClaimTemplates=[claim])
-    manifest["spec"].pop("persistentVolumeClaimRetentionPolicy", None)  # option C(volumes) decides that instead
+    manifest["spec"].pop("persistentVolumeClaimRetentionPolicy", None)  # option `volumes` decides that instead
     return manifest
 
 
@@ -160,7 +160,7 @@ def describe_found_cluster(found_cluster: ForeignCluster) -> list[str]:
 
 
 def _format_service_ports(service: Object) -> str:
-    """Return the type of the Service and its ports, such as C(NodePort, 26257 at node port 30257)."""
+    """Return the type of the Service and its ports, such as `NodePort, 26257 at node port 30257`."""
     spec = service["spec"]
     ports = ", ".join(
         f"{item['port']}" + (f" at node port {item['nodePort']}" if item.get("nodePort") else "")

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the objects that run scheduled backups. Pure. PRIVATE to the collection."""
+"""Plans the objects that run scheduled backups. Pure."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def plan_backup_program_update(
 ) -> list[Step]:
     """Return the step that installs the current backup program for the CronJob; [] if it is up to date.
 
-    If one of C(earlier_steps) changes the settings of backups, or the identity in them, the step also starts a backup.
+    If one of `earlier_steps` changes the settings of backups, or the identity in them, the step also starts a backup.
     """
     name = observed.names.scheduled_backups
     cronjob = observed.objects["CronJob"].get(name) or {}
@@ -163,7 +163,7 @@ def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: str, change
 
 
 def plan_repair_of_kept_settings(spec: Spec, observed: Observed, operation: str) -> list[Step]:
-    """Return the step that tells backups of another C(security), if this run does not write their settings anyway."""
+    """Return the step that tells backups of another `security`, if this run does not write their settings anyway."""
     name = observed.names.scheduled_backups
     settings = _read_stored_settings(observed)
     if not spec.backup_schedule or spec.backup_options is not None or settings.get("secure") in (None, spec.is_secure):

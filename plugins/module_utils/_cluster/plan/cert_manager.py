@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the objects of cert-manager, and says whether it has issued the certificates. Pure. PRIVATE to the collection."""
+"""Plans the objects of cert-manager, and says whether it has issued the certificates. Pure."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def _explain_unready_certificate(certificate: Object) -> str:
 
 
 def _is_renewal_requested(certificate: Object) -> bool:
-    """Return whether the user has requested a renewal, as C(cmctl renew) does.
+    """Return whether the user has requested a renewal, as `cmctl renew` does.
 
     No run waits for automatic renewals: they begin long before the certificate expires, and the issuer may be down.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans which certificates are issued, renewed or replaced, and the database user for applications. Pure. PRIVATE to the collection."""
+"""Plans which certificates are issued, renewed or replaced, and the database user for applications. Pure."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ def _plan_certificate_change(
 
 
 def calculate_time_of_automatic_ca_switch(observed: Observed, *, is_new_ca_trusted: bool) -> datetime:
-    """Return the time from which a run switches pods to the new CA without waiting for the operation C(finalize)."""
+    """Return the time from which a run switches pods to the new CA without waiting for the operation `finalize`."""
     current_files, recorded = observed.decoded_secret_data(observed.names.certificates), observed.journal.certificates
     trusted_since = (
         is_new_ca_trusted
@@ -159,7 +159,7 @@ def _plan_change_to_external_files(current_files: Files, desired_files: Files, n
 
 
 def _insert_before_ca_removal(phases: t.Sequence[Phase], phase: Phase) -> list[Phase]:
-    """Return the phases with C(phase) inserted before the one that removes the old CA; at the end if there is none."""
+    """Return the phases with `phase` inserted before the one that removes the old CA; at the end if there is none."""
     return [*(item for item in phases if item is not DISTRUST), phase, *(item for item in phases if item is DISTRUST)]
 
 
@@ -226,7 +226,7 @@ def _require_past_time(option: str, spec: Spec, observed: Observed) -> str:
 
 
 def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the step that creates the database user C(app) and its Secret, or brings them up to date.
+    """Return the step that creates the database user `app` and its Secret, or brings them up to date.
 
     If somebody has written another password into the Secret, the step sets it in the database. If only the address has
     changed, the step corrects the Secret.

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that bring a cluster into the requested state. Pure. PRIVATE to the collection."""
+"""Plans the steps that bring a cluster into the requested state. Pure."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def plan_cluster(
     program_version: str = "",
     health: EngineHealth | None = None,
 ) -> Plan:
-    """Return the plan that leads from the observed state C(observed) to the requested state C(spec).
+    """Return the plan that leads from the observed state `observed` to the requested state `spec`.
 
     Raise TaskError if a requested change is not possible or not allowed.
 
@@ -256,7 +256,7 @@ def _plan_scaling_and_rollout(
 ) -> tuple[list[Step], list[Step]]:
     """Return the steps that enlarge, remove, restart and add nodes, and the steps that are left for a later run.
 
-    If C(pause_after) interrupts a rollout, new nodes have to wait for its end, too.
+    If `pause_after` interrupts a rollout, new nodes have to wait for its end, too.
     """
     steps = [
         *identity.plan_store_identity_corrections(spec, observed),
@@ -295,7 +295,7 @@ def _postpone_steps_if_paused(
 ) -> tuple[list[Step], list[Step]]:
     """Return the steps that this run may do if the cluster is paused, and those that wait for the end of the pause.
 
-    Also add the step that begins or ends the pause. Raise Refusal (reason C(paused)) if the user asked for a step that
+    Also add the step that begins or ends the pause. Raise Refusal (reason `paused`) if the user asked for a step that
     has to wait.
     """
     desired = spec.paused if "paused" in spec.requested else None
@@ -375,7 +375,7 @@ def _refuse_impossible_changes(spec: Spec, observed: Observed) -> None:
     if not spec.single_node and spec.replicas < 3 and "replicas" not in spec.requested:
         problem = f"somebody else scaled the StatefulSet to {spec.replicas}, which is too few"
         raise InputError("replicas", f"{problem}. Give the number of nodes that you want; allowed are 3 and more")
-    # C(single_node) can never change, because the database writes the start mode into each store.
+    # `single_node` can never change, because the database writes the start mode into each store.
     if spec.single_node and spec.replicas != 1:
         problem = f"{spec.replicas} is not possible: a cluster that was created with a single node keeps one node"
         raise InputError("replicas", f"{problem}; allowed is 1")

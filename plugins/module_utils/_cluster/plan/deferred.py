@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets roles follow each other: each leaves to the others what it may not do itself. Pure. PRIVATE to the collection."""
+"""Lets roles follow each other: each leaves to the others what it may not do itself. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps a cluster from being open to the outside by accident. Pure. PRIVATE to the collection."""
+"""Keeps a cluster from being open to the outside by accident. Pure."""
 
 from __future__ import annotations
 

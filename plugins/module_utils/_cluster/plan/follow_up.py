@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that resume what a run suspends while nodes change: streams and settings. Pure. PRIVATE to the collection."""
+"""Plans the steps that resume what a run suspends while nodes change: streams and settings. Pure."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
 def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[StreamState] | None) -> Plan:
     """Return the plan with the steps that resume what this run or an interrupted one suspends.
 
-    C(streams) are those to start again; None if the database does not tell which it has.
+    `streams` are those to start again; None if the database does not tell which it has.
     """
     if observed.paused_by or plan.paused:
         return plan

@@ -14,7 +14,7 @@ from .step_kinds import Trait
 
 
 def format_headline(spec: Spec, observed: Observed, steps: t.Sequence[Step], held_steps: t.Sequence[Step]) -> str:
-    """Return a summary of the plan in one line. C(held_steps) has the steps that C(pause_after) leaves for a later run."""
+    """Return a summary of the plan in one line. `held_steps` has the steps that `pause_after` leaves for a later run."""
     held_pods = pluralize(len(held_steps), "pod")
     if not steps:
         return f"{spec.name}: " + (f"stopped, {held_pods} left" if held_steps else "nothing to do")

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds options that are in force although this run does not set them. Pure. PRIVATE to the collection.
+"""Finds options that are in force although this run does not set them. Pure.
 
 An option that is not given keeps its value. So a value that was once given on the command line stays as well, and the user has to
 know how to get rid of it.
@@ -29,8 +29,8 @@ _SET_WITHOUT_INVENTORY = ("image", "restart_id", "locality")
 def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t.Any], ...]:
     """Return the options that an earlier run set to a non-default value, and that this run does not set.
 
-    Each entry has C(option) and C(value). If the value was given after the cluster was created, it also has C(since)
-    and C(who).
+    Each entry has `option` and `value`. If the value was given after the cluster was created, it also has `since`
+    and `who`.
     """
     if observed.statefulset is None:
         return ()
@@ -76,7 +76,7 @@ def _format_advice_to_reset(options: _KeptOptions) -> str:
 
 
 def refuse_options_kept_from_earlier_runs(options: _KeptOptions) -> None:
-    """Raise Refusal if there are options kept from earlier runs. This is for runs with C(strict=true)."""
+    """Raise Refusal if there are options kept from earlier runs. This is for runs with `strict=true`."""
     if options:
         explanation = _explain_kept_options(options)
         remedy = f"{user_option_name('strict')}=true only allows values of the inventory."

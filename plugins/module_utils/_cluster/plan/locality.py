@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the ConfigMap that tells each pod the zone of its volume. Pure. PRIVATE to the collection."""
+"""Plans the ConfigMap that tells each pod the zone of its volume. Pure."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def plan_topology_configmap(
 ) -> list[Step]:
     """Return the step that creates or updates the ConfigMap with each pod's zone. No pod restarts for it.
 
-    C(volume_rows) says on which Kubernetes node each pod's volume is (see C(placement.build_volume_table)).
+    `volume_rows` says on which Kubernetes node each pod's volume is (see `placement.build_volume_table`).
     """
     if spec.scheduler_chooses_zones:
         return _plan_places_of_running_pods(spec, observed, kube_nodes, changes)

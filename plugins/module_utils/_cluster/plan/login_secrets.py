@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the Secrets with the logins and generated passwords of declared users. Pure. PRIVATE to the collection.
+"""Plans the Secrets with the logins and generated passwords of declared users. Pure.
 
 A Secret ends when its user is declared absent or gets another one. If the user is only left out, the Secret stays, and
 follows the cluster's address and CA.
@@ -32,7 +32,7 @@ GRANT_RIGHTS = "An administrator can grant the right with playbook kaiwudb.kuber
 def plan_login_secrets(spec: Spec, observed: Observed, found: LoginSecrets, users: t.Sequence[User]) -> list[LoginStep]:
     """Return the steps that create, change or delete Secrets. Raise TaskError if a Secret cannot be this cluster's.
 
-    C(users) are the declared users, with their passwords if the database answers. If it does not, their Secrets are
+    `users` are the declared users, with their passwords if the database answers. If it does not, their Secrets are
     planned in any case, and compared when their turn comes.
     """
     declared = {user.secret_address(spec.namespace): user for user in users if user.present and user.secret}
@@ -95,7 +95,7 @@ def _refuse_unusable_secret(spec: Spec, observed: Observed, found: LoginSecrets,
 
 
 def refuse_ca_switch_with_outdated_logins(observed: Observed, found: LoginSecrets, steps: t.Sequence[Step]) -> None:
-    """Raise Refusal if the operation C(finalize) would lock out programs whose Secret may lack the new CA."""
+    """Raise Refusal if the operation `finalize` would lock out programs whose Secret may lack the new CA."""
     phase = next((step for step in steps if isinstance(step, CertificateStep)), None)
     if phase is None or (phase.subject, phase.operation) != (REPLACE.name, "finalize"):
         return

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans with Kubernetes nodes that an autoscaler has yet to add. Pure. PRIVATE to the collection."""
+"""Plans with Kubernetes nodes that an autoscaler has yet to add. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the maintenance of a Kubernetes node: evict the cluster's pods from it, and later take it back into service. Pure. PRIVATE.
+"""Plans the maintenance of a Kubernetes node: evict the cluster's pods from it, and later take it back into service. Pure.
 
 While the node is away, the database must not replace the replicas on it. So the time after which it counts a node as dead is
 raised. The journal keeps the former value, so that any later run can restore it.
@@ -61,7 +61,7 @@ def is_cordoned_by_collection(kube_node: Object) -> bool:
 
 
 def _is_dead_node_timeout_extended(window: Object, kube_node: str, needed_seconds: int) -> bool:
-    """Return whether an earlier drain of this Kubernetes node has set the timeout to at least C(needed_seconds)."""
+    """Return whether an earlier drain of this Kubernetes node has set the timeout to at least `needed_seconds`."""
     raised = parse_duration(str(window.get("raised") or "")) or 0.0
     return bool(window.get("node") == kube_node and window.get("set")) and raised >= needed_seconds
 
@@ -77,7 +77,7 @@ def plan_kube_node_drain(
 ) -> Plan:
     """Return the plan that cordons a Kubernetes node and evicts the cluster's pods from it.
 
-    C(dead_after_seconds) is how long the database should wait for an evicted pod before it counts its node as dead.
+    `dead_after_seconds` is how long the database should wait for an evicted pod before it counts its node as dead.
     """
     if kube_node is None:
         remedy = "Check its name (kubectl get nodes)."

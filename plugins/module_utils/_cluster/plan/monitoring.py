@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the objects for monitoring: which ones are possible, and which are no longer wanted. Pure. PRIVATE to the collection."""
+"""Plans the objects for monitoring: which ones are possible, and which are no longer wanted. Pure."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def list_prometheus_objects_to_delete(observed: Observed) -> list[str]:
 
 
 def plan_monitoring_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
-    """Return the steps that remove the monitoring objects that option C(monitoring) no longer wants."""
+    """Return the steps that remove the monitoring objects that option `monitoring` no longer wants."""
     names, requested = observed.names, "monitoring" in spec.requested
     unused_objects = []
     if spec.monitoring != "pod_monitor":

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Derives options that the user has not set for a new cluster from the Kubernetes cluster. Pure. PRIVATE to the collection.
+"""Derives options that the user has not set for a new cluster from the Kubernetes cluster. Pure.
 
 That is done once, and the cluster remembers the result: no pod may restart or move because somebody adds a label, a storage class
 or a node later.
@@ -62,9 +62,9 @@ _NEEDED_ALLOCATABLE = {"cpu": "4500m", "memory": "9Gi"}
 def choose_local_or_dynamic_storage(
     spec: Spec, observed: Observed, read_storage_classes: _ObjectReader, read_kube_nodes: _ObjectReader
 ) -> Spec:
-    """Return the spec with C(storage=dynamic) if a suitable storage class exists, else with C(storage=local).
+    """Return the spec with `storage=dynamic` if a suitable storage class exists, else with `storage=local`.
 
-    If C(storage) is set already, return the spec unchanged. The two functions that read are only called if needed.
+    If `storage` is set already, return the spec unchanged. The two functions that read are only called if needed.
     """
     if "storage" in spec.requested or "storage" in spec.decided:
         return spec
@@ -186,7 +186,7 @@ def warn_of_unsafe_storage_class(
 
 
 def detect_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spec:
-    """Return the spec with C(cluster_domain) taken from the configuration of CoreDNS, unless the option is set."""
+    """Return the spec with `cluster_domain` taken from the configuration of CoreDNS, unless the option is set."""
     if "cluster_domain" in spec.requested or "cluster_domain" in spec.decided:
         return spec
     domains = parse_corefile_domains(read_corefile())
@@ -196,7 +196,7 @@ def detect_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spe
 
 
 def choose_default_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
-    """Return the spec with C(locality=node) if the option is not set and the Kubernetes nodes have zones.
+    """Return the spec with `locality=node` if the option is not set and the Kubernetes nodes have zones.
 
     This is decided only once, so that pods do not restart when somebody labels the nodes later.
     """
@@ -235,7 +235,7 @@ def choose_default_resource_requests(
 ) -> Spec:
     """Return the spec with the recommended CPU and memory requests, if every usable Kubernetes node has them free.
 
-    C(read_pods) lists the pods on these nodes, and is only called if needed.
+    `read_pods` lists the pods on these nodes, and is only called if needed.
     """
     sizes = _find_sizes_of_usable_nodes(spec, kube_nodes, "allocatable")
     if not sizes or warn_of_small_nodes(spec, kube_nodes):  # then the warning says that pods request nothing
@@ -294,7 +294,7 @@ def warn_of_low_memory_limit(spec: Spec) -> tuple[str, ...]:
 def _find_sizes_of_usable_nodes(spec: Spec, kube_nodes: _ListedObjects, status_field: str) -> dict[str, Object]:
     """Return CPU and memory of each Kubernetes node that can run a pod; {} if the user has set resources for pods.
 
-    C(status_field) is C(allocatable) or C(capacity).
+    `status_field` is `allocatable` or `capacity`.
     """
     if kube_nodes is None or any(spec.values[name] is not None for name in ("cpu", "memory", "resources")):
         return {}

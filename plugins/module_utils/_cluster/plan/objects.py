@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans all objects except pods and volumes: create missing ones, and correct changed ones. Pure. PRIVATE to the collection.
+"""Plans all objects except pods and volumes: create missing ones, and correct changed ones. Pure.
 
 Also restores the labels of pods, and records the options in force on the StatefulSet.
 """
@@ -49,7 +49,7 @@ def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Chan
     earlier_objects = _build_objects_with_earlier_options(spec, observed, profile)
     for desired in desired_objects:
         if observed.secret_denied and desired["metadata"]["name"] == observed.names.app:
-            continue  # an account that may not read this Secret cannot compare it; C(warn_of_unreadable_app_secret) says so
+            continue  # an account that may not read this Secret cannot compare it; `warn_of_unreadable_app_secret` says so
         if desired["kind"] == "CronJob" and backup_schedule.saves_identity(spec, observed):
             mount_identity(desired, spec.name)
         earlier = earlier_objects.get((desired["kind"], desired["metadata"]["name"]))
@@ -126,7 +126,7 @@ def warn_of_undeletable_app_secret(spec: Spec, observed: Observed) -> tuple[str,
 
 
 def _plan_namespace_creation(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the step that creates a missing namespace. Raise Refusal if C(create_namespace) does not allow that."""
+    """Return the step that creates a missing namespace. Raise Refusal if `create_namespace` does not allow that."""
     if observed.namespace is not None:
         return []
     if not spec.create_namespace:
@@ -141,7 +141,7 @@ def _plan_creation_or_repair(
 ) -> list[Step]:
     """Return the step that creates a missing object or corrects a changed one; [] if there is nothing to do.
 
-    Fields that only the C(earlier) options have set are removed. Those that somebody else has added stay.
+    Fields that only the `earlier` options have set are removed. Those that somebody else has added stay.
     """
     kind, name = desired["kind"], desired["metadata"]["name"]
     existing = observed.objects[kind].get(name)
@@ -229,7 +229,7 @@ def warn_of_unusual_node_ports(spec: Spec, steps: t.Sequence[Step]) -> tuple[str
 
 
 def plan_wait_for_node_port(observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
-    """Return a step that waits for the node port of the UI, if one of C(steps) creates or changes its Service."""
+    """Return a step that waits for the node port of the UI, if one of `steps` creates or changes its Service."""
     name, ids = observed.names.ui, [step.id for step in steps]
     is_port_new = f"create/Service/{name}" in ids or f"repair/Service/{name}" in ids
     if not is_port_new or not (observed.initialized or "initialize" in ids):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Recognises OpenShift, which assigns the users of pods itself. Pure. PRIVATE to the collection."""
+"""Recognises OpenShift, which assigns the users of pods itself. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines the plan of a run. Check mode, diff and the real run use the same plan. Pure. PRIVATE to the collection."""
+"""Defines the plan of a run. Check mode, diff and the real run use the same plan. Pure."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Plan:
     remaining: tuple[Step, ...] = ()
     changes: Changes = field(default_factory=dict)
     gates: tuple[Gate, ...] = ()
-    held: bool = False  # whether C(pause_after) ends the plan here
+    held: bool = False  # whether `pause_after` ends the plan here
     paused: bool = False  # whether the remaining steps wait for the end of a pause
     # The Kubernetes node for each new volume, and why it was chosen.
     placement: Rows = ()
@@ -68,7 +68,7 @@ class Plan:
         }
 
     def directories_of_new_volumes(self) -> list[dict[str, str]]:
-        """Return the directories that must exist and be empty before the plan runs, if C(local_pv_prepare) is C(ssh) or C(none)."""
+        """Return the directories that must exist and be empty before the plan runs, if `local_pv_prepare` is `ssh` or `none`."""
         return [
             {"node": step.node, "directory": step.directory}
             for step in self.steps
@@ -114,10 +114,10 @@ _PLAYBOOKS = {"scale_in": "scale", "upgrade": "upgrade", "finalize": "finalize",
 
 
 def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
-    """Return the plan without the steps that option C(operations) does not allow. These are listed as remaining steps.
+    """Return the plan without the steps that option `operations` does not allow. These are listed as remaining steps.
 
     Raise Refusal if the user asked for one of them in this run, or for a step that depends on one. With the option
-    C(defer), nothing counts as asked for.
+    `defer`, nothing counts as asked for.
     """
     disallowed_steps = [step for step in plan.steps if step.operation and step.operation not in spec.operations]
     if not disallowed_steps:
@@ -164,7 +164,7 @@ def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
 
 
 def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, **facts: t.Any) -> Refusal:
-    """Return the refusal of an allowed step that depends on a step which option C(operations) does not allow."""
+    """Return the refusal of an allowed step that depends on a step which option `operations` does not allow."""
     step_id, operations = step.id, ", ".join(spec.operations)
     condition, playbook = f"{prerequisite.id} of an earlier run must be completed first", "scale"
     if prerequisite.id == "initialize":

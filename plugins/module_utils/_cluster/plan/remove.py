@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the removal of a cluster. Pure. PRIVATE to the collection."""
+"""Plans the removal of a cluster. Pure."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ if t.TYPE_CHECKING:
 
 
 def removal_keeps_claims(spec: Spec) -> bool:
-    """Return whether the claims stay. They do for C(volumes=retain) with a storage class, which would delete the data."""
+    """Return whether the claims stay. They do for `volumes=retain` with a storage class, which would delete the data."""
     return bool(spec.storage == "dynamic" and spec.volumes == "retain")
 
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the replacement of a database node whose Kubernetes node, disk or volume is lost. Pure. PRIVATE to the collection.
+"""Plans the replacement of a database node whose Kubernetes node, disk or volume is lost. Pure.
 
 The plan decommissions the lost node first, but waits for the end of that last. If enough nodes remain, the database creates new
 replicas there at once. If not, it can only do so after the pod has come back with an empty volume, as a new node.
@@ -137,7 +137,7 @@ def plan_replacement(
 
 
 def _merge_earlier_replacement(lost_node: Replacement, earlier: Replacement | None) -> Replacement:
-    """Return C(lost_node) plus the node ids and lost Kubernetes nodes of an earlier, unfinished replacement."""
+    """Return `lost_node` plus the node ids and lost Kubernetes nodes of an earlier, unfinished replacement."""
     if earlier is None:
         return lost_node
     return replace(
@@ -163,7 +163,7 @@ def _plan_new_volume(
     kube_nodes: t.Sequence[Object] | None,
     changes: Changes,
 ) -> tuple[list[Step], list[dict[str, t.Any]]]:
-    """Return the steps that create the pod's new volume, and the resulting table of all volumes. Update C(changes)."""
+    """Return the steps that create the pod's new volume, and the resulting table of all volumes. Update `changes`."""
     volume, size = observed.volume(ordinal), f"{spec.storage_size} on {choice.node}"
     previous_volume = volume if spec.volumes in ("archive", "wipe") else None
     created_step = build_volume_step(spec, ordinal, choice, kube_nodes, previous_volume, OPERATION)
@@ -198,7 +198,7 @@ def _choose_node_for_volume(
     target_kube_node: str,
     lost_nodes: t.Collection[str],
 ) -> KubeNodeChoice:
-    """Choose the Kubernetes node for the new volume: C(target_kube_node) if given, else one not in C(lost_nodes)."""
+    """Choose the Kubernetes node for the new volume: `target_kube_node` if given, else one not in `lost_nodes`."""
     other_volumes = [
         volume
         for name, volume in observed.volumes.items()

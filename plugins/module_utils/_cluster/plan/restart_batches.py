@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Chooses the pods that can restart at the same time: pods of one zone, without which every range keeps a live majority. Pure. PRIVATE.
+"""Chooses the pods that can restart at the same time: pods of one zone, without which every range keeps a live majority. Pure.
 
 The database spreads the replicas of a range over the zones, so usually all pods of a zone can restart together. This is
 not assumed: the lists of replicas decide.
@@ -21,7 +21,7 @@ if t.TYPE_CHECKING:
     from ..state.ranges import Range
     from .step import RestartStep
 
-ZONE = "zone"  # the value of option C(restart_together) for all pods of a zone
+ZONE = "zone"  # the value of option `restart_together` for all pods of a zone
 # Limits the search in zones with many nodes and many ranges that do not allow it. After it, the best set so far counts.
 _TRIES = 20_000
 
@@ -36,7 +36,7 @@ class RestartBatch:
 
 
 def cut_locality_after_zone(locality: str | None) -> str:
-    """Return the locality up to its tier C(zone), such as C(region=eu-1,zone=eu-1a); "" if it has no zone."""
+    """Return the locality up to its tier `zone`, such as `region=eu-1,zone=eu-1a`; "" if it has no zone."""
     tiers = [tier.strip() for tier in (locality or "").split(",")]
     end = next((at for at, tier in enumerate(tiers, 1) if tier.startswith("zone=")), 0)
     return ",".join(tiers[:end])
@@ -117,7 +117,7 @@ def max_pods_per_restart(spec: Spec) -> int | None:
 
 
 def may_restart_together(spec: Spec) -> bool:
-    """Return whether the options let several pods restart at the same time. With C(pause_after) they never do."""
+    """Return whether the options let several pods restart at the same time. With `pause_after` they never do."""
     return max_pods_per_restart(spec) != 1 and not spec.pause_after and not spec.single_replica
 
 
@@ -172,7 +172,7 @@ def _build_batch_step(steps: t.Sequence[RestartStep], zones: t.Mapping[int, str]
 
 
 def _merge_restart_steps(steps: t.Sequence[RestartStep], common_trait: str) -> RestartStep:
-    """Return one step that restarts the pods of all these steps. C(common_trait) says what they have in common."""
+    """Return one step that restarts the pods of all these steps. `common_trait` says what they have in common."""
     first = steps[0]
     title = first.title
     if len(steps) > 1:

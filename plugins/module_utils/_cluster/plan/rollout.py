@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the restarts of pods with a new image or new options, and the steps before and after. Pure. PRIVATE to the collection."""
+"""Plans the restarts of pods with a new image or new options, and the steps before and after. Pure."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 
 
 def changed_template_options(spec: Spec, observed: Observed) -> list[str]:
-    """Return the requested options, except C(image), that change the pod template and differ from those in force.
+    """Return the requested options, except `image`, that change the pod template and differ from those in force.
 
     This compares options, not templates. So no pod restarts because a new release of the collection renders the
     template differently.
@@ -41,7 +41,7 @@ def changed_template_options(spec: Spec, observed: Observed) -> list[str]:
     return [
         option.name
         for option in OPTIONS
-        # Before the initialisation, C(security) changes like any other option. Later it is a step of its own (plan/security.py).
+        # Before the initialisation, `security` changes like any other option. Later it is a step of its own (plan/security.py).
         if (option.scope == "template" or (option.name == "security" and not observed.initialized))
         and option.name in spec.requested
         and option.name != "image"
@@ -50,9 +50,9 @@ def changed_template_options(spec: Spec, observed: Observed) -> list[str]:
 
 
 def restart_id_to_continue(requested_options: t.Mapping[str, t.Any], observed: Observed) -> str:
-    """Return the C(restart_id) of an interrupted restart that this run continues; "" if there is none.
+    """Return the `restart_id` of an interrupted restart that this run continues; "" if there is none.
 
-    Playbook restart uses the current time as C(restart_id). After an interruption, it must continue with the former one
+    Playbook restart uses the current time as `restart_id`. After an interruption, it must continue with the former one
     instead of restarting all pods again.
     """
     journal, former_id = observed.journal, str(observed.stored_options.get("restart_id") or "")
@@ -106,7 +106,7 @@ def _find_pods_to_revert(observed: Observed, outdated: t.Sequence[str]) -> list[
     """Return the outdated pods that must return to the previous template first, because they are down with the new one.
 
     This is only needed if a pod with a higher ordinal is ready: it restarts first, which the gates refuse while others
-    are down. C(outdated) has the pods from the highest ordinal down.
+    are down. `outdated` has the pods from the highest ordinal down.
     """
     statefulset = observed.statefulset_or_raise
     status = statefulset.get("status", {})
@@ -145,9 +145,9 @@ def find_pods_down_after_image_edit(observed: Observed) -> list[str]:
 def plan_rollout(
     spec: Spec, observed: Observed, profile: Profile, changes: Changes, health: EngineHealth | None = None
 ) -> tuple[list[Step], list[Step]]:
-    """Return the steps that prepare and restart outdated pods, and those that C(pause_after) leaves for later.
+    """Return the steps that prepare and restart outdated pods, and those that `pause_after` leaves for later.
 
-    C(health) is needed to choose pods that can restart together. Without it, they restart one by one.
+    `health` is needed to choose pods that can restart together. Without it, they restart one by one.
     """
     options, pods = changed_template_options(spec, observed), list_outdated_pods(spec, observed)
     has_new_image = observed.image != spec.image
@@ -209,7 +209,7 @@ def plan_rollout(
 def _plan_restarts_one_by_one(
     spec: Spec, observed: Observed, steps: list[RestartStep]
 ) -> tuple[list[RestartStep], list[RestartStep]]:
-    """Return the steps that restart one pod after the other, and the steps that C(pause_after) leaves for a later run.
+    """Return the steps that restart one pod after the other, and the steps that `pause_after` leaves for a later run.
 
     Pods that must return to the previous template come first.
     """
@@ -277,7 +277,7 @@ def must_query_held_cluster_version(spec: Spec, observed: Observed, profile: Pro
 def update_held_version_in_journal(journal: Journal, version: str) -> Journal:
     """Return the journal, updated with the cluster version at which the database says that it is held.
 
-    C(version) is the value of the setting preserve_downgrade_option; "" if it is not set. The journal may differ from
+    `version` is the value of the setting preserve_downgrade_option; "" if it is not set. The journal may differ from
     it: somebody may have changed the setting by hand, or deleted the journal.
     """
     hold = journal.unfinalized

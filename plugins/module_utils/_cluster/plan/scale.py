@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that add and remove database nodes. Pure. PRIVATE to the collection."""
+"""Plans the steps that add and remove database nodes. Pure."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -
 def refuse_too_few_nodes_for_anti_affinity(
     spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None
 ) -> None:
-    """Raise Refusal (reason C(no_node)) if each new pod needs its own Kubernetes node and there are too few."""
+    """Raise Refusal (reason `no_node`) if each new pod needs its own Kubernetes node and there are too few."""
     if kube_nodes is None or spec.anti_affinity != "required" or spec.replicas <= observed.replicas:
         return
     if may_get_more_machines(spec, kube_nodes):
@@ -131,7 +131,7 @@ def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps
     """Check that the user has confirmed how many nodes leave, because a mistyped number must not shrink a cluster.
 
     Raise Refusal if the confirmation is wrong. If it is missing, return a warning, or raise Refusal with option
-    C(strict). From 2.0.0 on, it must never be missing. Nodes that are already leaving need no confirmation.
+    `strict`. From 2.0.0 on, it must never be missing. Nodes that are already leaving need no confirmation.
     """
     leaving = {step.pod for step in steps if step.has(Trait.REMOVES_NODE)}
     pods = [pod for pod in observed.expected_pods() if pod in leaving and pod not in observed.journal.leaving_pods]
@@ -155,7 +155,7 @@ def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps
 def plan_scale_out(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
     """Return the steps that add nodes, one after the other, because only one node can join at a time.
 
-    Pods whose claims still have data were removed by somebody else, for example with C(kubectl scale). They come back
+    Pods whose claims still have data were removed by somebody else, for example with `kubectl scale`. They come back
     together, because they may have no quorum without each other.
     """
     new_ordinals = ordinals_to_add(spec, observed)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the switch of a live cluster from insecure to secure, or back. Pure. PRIVATE to the collection.
+"""Plans the switch of a live cluster from insecure to secure, or back. Pure.
 
 Secure and insecure nodes cannot talk to each other, so all of them stop and start together.
 """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Handles clusters that keep only one copy of all data (C(start-single-replica)). Pure. PRIVATE to the collection.
+"""Handles clusters that keep only one copy of all data (`start-single-replica`). Pure.
 
 With KWDB 3.2.1, inserts fail and queries hang while any node is down, and nothing answers while the first node is down.
 A rolling restart would be one outage after the other, so all pods restart together. No node can leave, because the
@@ -35,7 +35,7 @@ def is_full_restart_interrupted(observed: Observed) -> bool:
 def plan_restart_of_all_pods_at_once(
     spec: Spec, observed: Observed, steps: t.Sequence[RestartStep], operation: str
 ) -> list[RestartStep]:
-    """Return the step that restarts all pods at once. Raise Refusal if C(pause_after) is set.
+    """Return the step that restarts all pods at once. Raise Refusal if `pause_after` is set.
 
     An upgrade that is stuck has passed its pause, and must be completed whatever that option says.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans how to stop a cluster that keeps its data, to change it meanwhile, and to start it again. Pure. PRIVATE to the collection."""
+"""Plans how to stop a cluster that keeps its data, to change it meanwhile, and to start it again. Pure."""
 
 from __future__ import annotations
 

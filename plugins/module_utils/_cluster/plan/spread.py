@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the cluster setting that lets the database replicate the ranges of small time series tables. Pure. PRIVATE to the collection."""
+"""Plans the cluster setting that lets the database replicate the ranges of small time series tables. Pure."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def plan_range_split_setting(spec: Spec, observed: Observed, changes: Changes) -
     """Return the step that lets the database split ranges of small time series tables, unless an earlier run has set that.
 
     New clusters get this setting when they are initialised. If somebody changes it later, their value stays, and
-    C(state/stuck_ranges) reports the ranges that it blocks.
+    `state/stuck_ranges` reports the ranges that it blocks.
     """
     is_needed = (
         observed.statefulset is not None and spec.is_replicated and SPLIT_INTERVAL not in observed.journal.settings

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines the steps of a plan. They are data: C(step_kinds.py) says what each kind means. Pure. PRIVATE to the collection.
+"""Defines the steps of a plan. They are data: `step_kinds.py` says what each kind means. Pure.
 
-A step's id is C(KIND/SUBJECT), such as C(scale_out/kw-3), and stays the same in every run. If a run is interrupted, the next
+A step's id is `KIND/SUBJECT`, such as `scale_out/kw-3`, and stays the same in every run. If a run is interrupted, the next
 one looks at the cluster, plans again, and so finds the steps that are left.
 """
 
@@ -25,14 +25,14 @@ Changes = dict[str, tuple[t.Any, t.Any]]
 
 @dataclass(frozen=True)
 class Step:
-    """One step of a plan. C(kind_properties) has the properties that all steps of its kind share."""
+    """One step of a plan. `kind_properties` has the properties that all steps of its kind share."""
 
     id: str
     title: str
-    operation: str = ""  # the entry of option C(operations) that allows it; "": always allowed
+    operation: str = ""  # the entry of option `operations` that allows it; "": always allowed
     requested: bool = False  # whether the user asked for it in this run: if it is not allowed, the run is refused
     pod: str = ""  # the pod that it changes
-    policy: str = field(default="", kw_only=True)  # the value of option C(volumes), if it gives up a claim or volume
+    policy: str = field(default="", kw_only=True)  # the value of option `volumes`, if it gives up a claim or volume
     local: bool = field(default=False, kw_only=True)  # whether it touches a local volume
 
     @property
@@ -41,7 +41,7 @@ class Step:
 
     @property
     def subject(self) -> str:
-        """The part of the id after the slash: what the step acts on, such as C(kw-3) in C(scale_out/kw-3)."""
+        """The part of the id after the slash: what the step acts on, such as `kw-3` in `scale_out/kw-3`."""
         return self.id.partition("/")[2]
 
     @property
@@ -60,7 +60,7 @@ class Step:
         return trait in self.kind_properties.traits
 
     def creates_object(self, object_kind: str) -> bool:
-        """Return whether the step creates an object of this kind, such as C(StatefulSet)."""
+        """Return whether the step creates an object of this kind, such as `StatefulSet`."""
         return self.id.startswith(f"create/{object_kind}/")
 
     def to_module_result(self) -> dict[str, t.Any]:
@@ -79,9 +79,9 @@ class ObjectStep(Step):
 def plan_deletions(
     objects: t.Iterable[str], title: str, operation: str, *, requested: bool = False, changes: Changes | None = None
 ) -> list[Step]:
-    """Return steps that delete objects. Each object is given as kind and name, such as C(Service/kw).
+    """Return steps that delete objects. Each object is given as kind and name, such as `Service/kw`.
 
-    If C(changes) is given, add the deletions to it.
+    If `changes` is given, add the deletions to it.
     """
     steps: list[Step] = [ObjectStep(f"delete/{name}", title, operation, requested=requested) for name in objects]
     if changes is not None:
@@ -143,7 +143,7 @@ class VolumeStep(Step):
     node: str
     directory: str
     choice: KubeNodeChoice
-    hostname: str | None = None  # the node's label C(kubernetes.io/hostname), if known
+    hostname: str | None = None  # the node's label `kubernetes.io/hostname`, if known
     created_by_pod: bool = True  # whether a helper pod creates the directory
     directory_exists: bool = False  # whether the directory exists already, because the previous volume had the same one
 
@@ -220,7 +220,7 @@ class RestartStep(Step):
     options: tuple[str, ...] = ()  # names of the options that changed
     later_pods: tuple[str, ...] = field(default=(), compare=False)  # the pods that the same run restarts after it
     pre_pull: tuple[str, ...] = ()  # Kubernetes nodes on which the image must have run
-    # With the option C(restart_together): the pods that restart at the same time, C(pod) first. They do not go from the highest
+    # With the option `restart_together`: the pods that restart at the same time, `pod` first. They do not go from the highest
     # ordinal down.
     batch: tuple[str, ...] = ()
 

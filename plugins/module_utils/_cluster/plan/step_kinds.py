@@ -148,7 +148,7 @@ class Trait(Enum):
     KEEPS_NODE = auto()  # cancels the decommissioning of a node
     DISCARDS_VOLUME = auto()  # gives an existing pod a new, empty volume
     REPLACES_CLAIM = auto()  # gives the pod's volume another claim
-    ENLARGES_CLAIMS = auto()  # gives claims the size of option C(storage_size)
+    ENLARGES_CLAIMS = auto()  # gives claims the size of option `storage_size`
     UNBLOCKS_RANGES = auto()  # corrects what may prevent ranges from moving
     CHANGES_PLAN = auto()  # only its result shows which steps have to follow
     ONLY_RECORDS = auto()  # only ends an earlier operation in the journal
@@ -415,12 +415,12 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
 
 
 def kind_of_step(step_id: str) -> str:
-    """Return the part of a step's id before the slash, such as C(upgrade) for C(upgrade/kw-2)."""
+    """Return the part of a step's id before the slash, such as `upgrade` for `upgrade/kw-2`."""
     return step_id.partition("/")[0]
 
 
 def format_step_summary(step_ids: t.Sequence[str]) -> str:
-    """Return step ids in one line, such as C(create ×5, initialize, upgrade ×3)."""
+    """Return step ids in one line, such as `create ×5, initialize, upgrade ×3`."""
     kinds = [kind_of_step(step) for step in step_ids]
     return ", ".join(
         kind if kinds.count(kind) == 1 else f"{kind} ×{kinds.count(kind)}" for kind in dict.fromkeys(kinds)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Foresees in which zones the pods will run, and whether that survives the loss of one. Pure. PRIVATE to the collection."""
+"""Foresees in which zones the pods will run, and whether that survives the loss of one. Pure."""
 
 from __future__ import annotations
 

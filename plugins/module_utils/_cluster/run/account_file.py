@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""A kubeconfig with Ansible's accounts for several Kubernetes clusters, each in its own context. Pure. PRIVATE to the collection.
+"""A kubeconfig with Ansible's accounts for several Kubernetes clusters, each in its own context. Pure.
 
 It needs no other file and no login program. So it can be stored as it is, for example as a credential of AWX.
 """
@@ -78,9 +78,9 @@ def refuse_context_of_other_server(kubeconfig: Kubeconfig, context: str, server:
 
 
 def refuse_other_current_context(kubeconfig: Kubeconfig, context: str) -> None:
-    """Raise InputError if the file has a current context that is not C(context).
+    """Raise InputError if the file has a current context that is not `context`.
 
-    A cluster without C(kaiwudb_context) uses the current context, so it would reach the wrong Kubernetes cluster.
+    A cluster without `kaiwudb_context` uses the current context, so it would reach the wrong Kubernetes cluster.
     """
     if kubeconfig.current not in ("", context):
         raise InputError(
@@ -100,7 +100,7 @@ def add_context_to_kubeconfig(
 ) -> Object:
     """Return the content of the kubeconfig with this context, its cluster and its token added.
 
-    The new context becomes the current one, unless C(keeps_current_context) is set. That prevents that a user who
+    The new context becomes the current one, unless `keeps_current_context` is set. That prevents that a user who
     forgets to name a context reaches the wrong Kubernetes cluster.
     """
     known = kubeconfig or Kubeconfig(source="", current="", contexts={}, clusters={}, users={})

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""All rights that Ansible's account needs, each with its reason. Pure. PRIVATE to the collection.
+"""All rights that Ansible's account needs, each with its reason. Pure.
 
-The rights to write come from the steps (C(permissions)). This file adds the rights to read and to wait. Both are used
+The rights to write come from the steps (`permissions`). This file adds the rights to read and to wait. Both are used
 for examples/rbac and by the module M(kaiwudb.kubernetes.kaiwudb_account).
 """
 
@@ -25,7 +25,7 @@ class RequiredRights:
     """Rights of the account, and what they are for."""
 
     why: str  # one sentence
-    resources: str  # plural names, if necessary with C(/subresource), separated by spaces
+    resources: str  # plural names, if necessary with `/subresource`, separated by spaces
     verbs: str  # separated by spaces; those that steps need are added
 
 
@@ -129,7 +129,7 @@ def build_account_with_roles(
     """Return two lists: the ServiceAccount with its Role and RoleBinding, and its ClusterRole with its binding.
 
     The names of the cluster-wide objects contain the namespace, because accounts in two namespaces may have different
-    rights. If the ServiceAccount is in another namespace (C(account_namespace)), it is left out.
+    rights. If the ServiceAccount is in another namespace (`account_namespace`), it is left out.
     """
     subject = {"kind": "ServiceAccount", "name": name, "namespace": account_namespace or namespace}
     metadata = {"name": name, "namespace": namespace}

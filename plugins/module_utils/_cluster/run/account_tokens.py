@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Permanent tokens for Ansible's account. Each is stored in a Secret, and is valid until the Secret or the account is deleted. PRIVATE to the collection.
+"""Permanent tokens for Ansible's account. Each is stored in a Secret, and is valid until the Secret or the account is deleted.
 
 Other tokens expire when the API server decides it. On managed Kubernetes this is after a day or two, whatever lifetime
 was requested.

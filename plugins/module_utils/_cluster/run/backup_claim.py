@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks that the claim exists in which scheduled backups are stored. PRIVATE to the collection."""
+"""Checks that the claim exists in which scheduled backups are stored."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks before the first write that claims can grow to the planned size. PRIVATE to the collection."""
+"""Checks before the first write that claims can grow to the planned size."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The one verdict on a cluster's health, for the status, the table of all clusters, the live page, waves and soaking. Pure. PRIVATE to the collection."""
+"""The one verdict on a cluster's health, for the status, the table of all clusters, the live page, waves and soaking. Pure."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from ..._common.types import StrEnum
 
-ClusterInfo = t.Mapping[str, t.Any]  # the result of C(kaiwudb_cluster_info)
+ClusterInfo = t.Mapping[str, t.Any]  # the result of `kaiwudb_cluster_info`
 
 
 class State(StrEnum):
@@ -41,7 +41,7 @@ _STATES = {
 
 @dataclass(frozen=True)
 class Condition:
-    """The health of a cluster. C(code) names its worst problem; C(_STATES) has all codes."""
+    """The health of a cluster. `code` names its worst problem; `_STATES` has all codes."""
 
     code: str
     live: int | None = None  # live nodes that are not leaving; None if no node answers
@@ -74,7 +74,7 @@ class Condition:
 
 
 def judge_cluster_health(cluster_info: ClusterInfo) -> Condition:
-    """Judge the health of a cluster by its nodes and ranges in the result of C(kaiwudb_cluster_info)."""
+    """Judge the health of a cluster by its nodes and ranges in the result of `kaiwudb_cluster_info`."""
     if not cluster_info["exists"]:
         return Condition("absent")
     cluster, ranges = cluster_info["cluster"], cluster_info.get("ranges") or {}

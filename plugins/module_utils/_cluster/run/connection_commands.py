@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Commands and addresses with which a user reaches a cluster. Each can be copied and used as it is. Pure. PRIVATE to the collection."""
+"""Commands and addresses with which a user reaches a cluster. Each can be copied and used as it is. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lists what a plan would change, and who has changed it last. Pure. PRIVATE to the collection."""
+"""Lists what a plan would change, and who has changed it last. Pure."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def list_planned_changes_and_manual_edits(
     """Return a row for each change that the plan would make, and for each field of the pod template that others edited.
 
     A row has the keys "what" (an object, or something inside the database), "field", "live" and "wanted". If somebody
-    else changed it last, it also has "by" and "at". C(build_statefulset) returns the wanted StatefulSet.
+    else changed it last, it also has "by" and "at". `build_statefulset` returns the wanted StatefulSet.
     """
     changes, last_editors = dict(plan.changes), {}
     if observed.statefulset is not None and _list_other_template_owners(observed.statefulset):
@@ -71,7 +71,7 @@ def _find_fields_edited_by_others(
 def _compare_owned_fields(fields: Object, desired: t.Any, live: t.Any, path: str) -> dict[str, tuple[t.Any, t.Any]]:
     """Return the live and wanted value of each field that differs, by path.
 
-    C(fields) are the fields that somebody owns below this path, in the format of C(fieldsV1).
+    `fields` are the fields that somebody owns below this path, in the format of `fieldsV1`.
     """
     changes: dict[str, tuple[t.Any, t.Any]] = {}
     for key, nested_fields in fields.items():
@@ -102,13 +102,13 @@ def _mask_secrets_in_value(added: t.Any) -> t.Any:
 
 
 def _find_list_item(items: t.Any, identity: t.Mapping[str, t.Any]) -> t.Any:
-    """Return the first item that has all fields of C(identity); None if there is none."""
+    """Return the first item that has all fields of `identity`; None if there is none."""
     objects = (item for item in items or () if isinstance(item, dict))
     return next((item for item in objects if identity.items() <= item.items()), None)
 
 
 def _list_other_template_owners(statefulset: Object) -> list[Object]:
-    """Return the C(managedFields) entries of the pod template that are not from the collection or from Kubernetes."""
+    """Return the `managedFields` entries of the pod template that are not from the collection or from Kubernetes."""
     entries = statefulset["metadata"].get("managedFields") or ()
     others = (entry for entry in entries if entry.get("manager") not in (MANAGER, *_CONTROLLERS))
     return [entry for entry in others if _extract_owned_template_fields(entry)]
@@ -121,7 +121,7 @@ def _extract_owned_template_fields(entry: Object) -> Object:
 def _find_last_other_editor(obj: Object | None, field: str) -> dict[str, str]:
     """Return who changed the object last ("by") and when ("at"); {} if it was the collection or is unknown.
 
-    If somebody owns a field with the name C(field), only its owners count.
+    If somebody owns a field with the name `field`, only its owners count.
     """
     entries = [
         entry

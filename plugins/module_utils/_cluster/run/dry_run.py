@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets the API server check what a plan creates and changes, before the first write. A dry run stores nothing. PRIVATE to the collection.
+"""Lets the API server check what a plan creates and changes, before the first write. A dry run stores nothing.
 
 Only the range of node ports is checked later, when the Service is really created.
 """
@@ -209,7 +209,7 @@ def _rename_for_dry_run(pod: Object) -> Object:
 def _refuse_object_if_dry_run_fails(ctx: Context, build: ObjectBuilder, patch: Object | None = None) -> None:
     """Send an object as a dry run. Raise Refusal if the API server rejects it, KubeError if it cannot check it.
 
-    C(build) returns the object for the given options. With C(patch), only this change of an existing object is sent.
+    `build` returns the object for the given options. With `patch`, only this change of an existing object is sent.
     """
     desired = build(ctx.spec)
     if desired is None:
@@ -228,7 +228,7 @@ def _refuse_object_if_dry_run_fails(ctx: Context, build: ObjectBuilder, patch: O
 
 
 def _needs_fallback_namespace(ctx: Context, desired: Object) -> bool:
-    """Return whether to check the object in C(FALLBACK_NAMESPACE), because its own namespace does not exist yet."""
+    """Return whether to check the object in `FALLBACK_NAMESPACE`, because its own namespace does not exist yet."""
     return ctx.observed.namespace is None and "namespace" in desired["metadata"]
 
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Figures for the status and the live page: what devices write, which statements fail, and how long the disks last. PRIVATE to the collection."""
+"""Figures for the status and the live page: what devices write, which statements fail, and how long the disks last."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def forecast_disks_of_live_nodes(
 
 
 def build_statistics_result(figures: Figures, disks: growth.DiskForecast | None, now: float) -> dict[str, t.Any]:
-    """Return the keys C(disks), C(time_series) and C(errors) of the result of C(kaiwudb_cluster_info)."""
+    """Return the keys `disks`, `time_series` and `errors` of the result of `kaiwudb_cluster_info`."""
     silent = {item.name for item in figures.tables_without_new_rows}
     return {
         "disks": None if disks is None else disks.to_dict(now),
@@ -92,7 +92,7 @@ def build_statistics_result(figures: Figures, disks: growth.DiskForecast | None,
 
 
 def build_stream_entries(figures: Figures, observed: Observed) -> list[dict[str, t.Any]]:
-    """Return the key C(streams) of the result of C(kaiwudb_cluster_info)."""
+    """Return the key `streams` of the result of `kaiwudb_cluster_info`."""
     return [
         {"name": item.name, "enabled": item.should_run(observed), "trouble": item.describe_trouble(observed) or None}
         for item in figures.streams

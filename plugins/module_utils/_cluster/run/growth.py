@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets volumes grow before they are full (option C(storage_limit)). PRIVATE to the collection."""
+"""Lets volumes grow before they are full (option `storage_limit`)."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ _MAX_QUERY_SECONDS = 5.0  # time limit of queries for the growth of time series
 
 
 def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
-    """Return the spec, with a larger C(storage_size) if a volume is nearly full, and a warning if it cannot grow.
+    """Return the spec, with a larger `storage_size` if a volume is nearly full, and a warning if it cannot grow.
 
-    Without option C(storage_limit), volumes never grow by themselves. With larger volumes, the plan has the same steps
-    as if the user had given a larger C(storage_size).
+    Without option `storage_limit`, volumes never grow by themselves. With larger volumes, the plan has the same steps
+    as if the user had given a larger `storage_size`.
     """
     spec, observed = ctx.spec, ctx.observed
     size = volumes.claim_template_size(observed.statefulset)
@@ -72,7 +72,7 @@ def _read_database_stores(ctx: Context) -> tuple[Store, ...]:
 
 
 def _measure_volume_use(ctx: Context, requested_size: str, stores: t.Iterable[Store]) -> t.Iterator[VolumeUsage]:
-    """Yield how full each volume is, if that is known. C(requested_size) is what their claims request."""
+    """Yield how full each volume is, if that is known. `requested_size` is what their claims request."""
     by_node = {store.node: store for store in stores if store.capacity}
     for ordinal, name in enumerate(ctx.observed.expected_pods()):
         claim = ctx.observed.claim(ordinal)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What a run writes into the cluster's journal: each step before it is done, and how the operation ended. PRIVATE to the collection."""
+"""What a run writes into the cluster's journal: each step before it is done, and how the operation ended."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
 
 
 def _suspends_current_operation(name: str, current: Operation) -> bool:
-    """Return whether the operation C(name) suspends the current operation, instead of ending it.
+    """Return whether the operation `name` suspends the current operation, instead of ending it.
 
     Only operations on single nodes do so, and a decommission and a recommission do not suspend each other.
     """
@@ -73,7 +73,7 @@ def _suspends_current_operation(name: str, current: Operation) -> bool:
 def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause: t.Mapping[str, t.Any]) -> None:
     """Write into the journal how the operation has ended.
 
-    C(rollback_cause) says why it was rolled back; {} if it was not.
+    `rollback_cause` says why it was rolled back; {} if it was not.
     """
     recommissions = any(step.has(Trait.KEEPS_NODE) for step in plan.steps)
     is_undone = recommissions and operation != "recommission"  # otherwise the user has asked for it

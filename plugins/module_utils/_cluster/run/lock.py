@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The lock that allows only one run at a time for each cluster: a Lease, taken by compare-and-swap and renewed by a thread. PRIVATE to the collection."""
+"""The lock that allows only one run at a time for each cluster: a Lease, taken by compare-and-swap and renewed by a thread."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def may_have_active_run(client: Client, names: Names) -> bool:
 def is_operation_running_or_finished(client: Client, names: Names, lease: Object | None) -> bool:
     """Return whether a run is working on the operation in the journal, or the operation has ended.
 
-    C(lease) is the cluster's Lease as it was last read.
+    `lease` is the cluster's Lease as it was last read.
     """
     spec = (lease or {}).get("spec", {})
     renewed_at = to_unix_time(spec.get("renewTime"))
@@ -58,11 +58,11 @@ def is_operation_running_or_finished(client: Client, names: Names, lease: Object
 class Lock:
     """The lock of one run on one cluster.
 
-    Another run's lock is taken over if its renew time does not change for C(LEASE_SECONDS) seconds. That is observed,
+    Another run's lock is taken over if its renew time does not change for `LEASE_SECONDS` seconds. That is observed,
     and not calculated from this machine's clock, which may be wrong by minutes.
 
-    C(holder) has the form C(who/run id). When the same run comes back with its next call, it still holds the lock.
-    C(is_already_held) says whether an earlier call has kept the lock for this one. C(describe_progress) returns what
+    `holder` has the form `who/run id`. When the same run comes back with its next call, it still holds the lock.
+    `is_already_held` says whether an earlier call has kept the lock for this one. `describe_progress` returns what
     the run is doing. This is written into the Lease with each renewal, and sooner if it has changed.
     """
 
@@ -87,8 +87,8 @@ class Lock:
     def take(self, describe_operation: t.Callable[[], str], show_message: t.Callable[[str], None]) -> None:
         """Take the lock, or raise TaskError (locked), which names the run that holds it.
 
-        C(describe_operation) returns what that run is doing, for the error message. The lock of a dead run is taken
-        over, and C(show_message) reports it.
+        `describe_operation` returns what that run is doing, for the error message. The lock of a dead run is taken
+        over, and `show_message` reports it.
         """
         self._describe_operation = describe_operation
         lease = self._read_lease() or self._create_lease()
@@ -165,7 +165,7 @@ class Lock:
             return self._read_lease() or self._create_lease()
 
     def _write_holder(self, lease: Object, holder: str, *, attempts: int = 3) -> None:
-        """Write C(holder) into the Lease, if it is unchanged since it was read.
+        """Write `holder` into the Lease, if it is unchanged since it was read.
 
         Raise TaskError (locked) if another run was faster.
         """

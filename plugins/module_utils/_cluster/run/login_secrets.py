@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks before the first write that the login Secrets of a plan can be written and deleted. PRIVATE to the collection."""
+"""Checks before the first write that the login Secrets of a plan can be written and deleted."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def refuse_unwritable_login_secrets(ctx: Context, plan: Plan, found: LoginSecret
 
 
 def mark_undeletable_as_denied(ctx: Context, found: LoginSecrets, addresses: t.Iterable[str]) -> LoginSecrets:
-    """Return the Secrets, with those of C(addresses) as denied that this account may not delete. They stop no run."""
+    """Return the Secrets, with those of `addresses` as denied that this account may not delete. They stop no run."""
     denied = _list_without_right(ctx, "delete", addresses)
     own = {address: secret for address, secret in found.own.items() if address not in denied}
     return replace(found, own=own, denied=(*found.denied, *denied))

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Warns when a database node comes near the number of memory maps that its Kubernetes node allows. PRIVATE to the collection.
+"""Warns when a database node comes near the number of memory maps that its Kubernetes node allows.
 
 Each time series table needs eight of them (measured with KWDB 3.2.1), and no pod can change the limit.
 """

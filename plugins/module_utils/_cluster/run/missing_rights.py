@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks before the first write that the account has all rights for a plan, so that no run stops half-way. PRIVATE to the collection."""
+"""Checks before the first write that the account has all rights for a plan, so that no run stops half-way."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _ERASE_RIGHTS: tuple[Permission, ...] = (
 )
 # Needed to remove a cluster that has Secrets, or may have some that this account cannot see.
 SECRET_REMOVAL_RIGHTS: tuple[Permission, ...] = (("get", "secrets", "", True), ("delete", "secrets", "", True))
-# By the value of option C(volumes), and whether the volume is local.
+# By the value of option `volumes`, and whether the volume is local.
 _RIGHTS_BY_POLICY: dict[tuple[t.Any, bool], tuple[Permission, ...]] = {
     ("wipe", True): _ERASE_RIGHTS,
     ("wipe", False): _ERASE_RIGHTS,

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans how to create, change or remove a cluster, and refuses what cannot be done. PRIVATE to the collection."""
+"""Plans how to create, change or remove a cluster, and refuses what cannot be done."""
 
 from __future__ import annotations
 
@@ -117,7 +117,7 @@ def _assume_namespace_of_earlier_role(ctx: Context) -> list[str]:
 def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool = False) -> Plan:
     """Return the plan that creates or changes the cluster, with the evaluated gates of the first step that has any.
 
-    Raise TaskError if it is not allowed. C(is_first) says that this is the first plan of the run. C(volumes_only)
+    Raise TaskError if it is not allowed. `is_first` says that this is the first plan of the run. `volumes_only`
     limits the plan to volumes.
     """
     client = ctx.client
@@ -212,7 +212,7 @@ def plan_while_stopped(ctx: Context, *, is_first: bool) -> Plan:
 def plan_follow_up(ctx: Context, plan: Plan, *, repairs_streams: bool = False) -> Plan:
     """Return the plan with the steps that start streams and restore settings afterwards.
 
-    With C(repairs_streams), streams that have failed start again even if no node changes.
+    With `repairs_streams`, streams that have failed start again even if no node changes.
     """
     stops_streams = any(step.has(Trait.STOPS_STREAMS) for step in plan.steps)
     streams = read_streams_if_possible(ctx.engine, ctx.observed) if stops_streams or repairs_streams else []

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Builds the result of a run. Pure. PRIVATE to the collection."""
+"""Builds the result of a run. Pure."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def build_run_result(
 ) -> Result:
     """Return the module's result.
 
-    C(plan) is the newest plan. C(current_step) is the step at which the time ran out; None if the run is complete.
+    `plan` is the newest plan. `current_step` is the step at which the time ran out; None if the run is complete.
     """
     handover, is_check_mode = ctx.handover, ctx.call.check
     steps = [step.id for step in plan.steps] if is_check_mode else handover.steps
@@ -90,9 +90,9 @@ def build_run_result(
 
 
 def classify_replication_state(health: EngineHealth | None, observed: Observed) -> str | None:
-    """Return the state of the ranges: C(whole), C(spreading), C(under-replicated) or C(unavailable).
+    """Return the state of the ranges: `whole`, `spreading`, `under-replicated` or `unavailable`.
 
-    None if it is unknown. C(spreading) means that all nodes are up and the database is still creating replicas, as in
+    None if it is unknown. `spreading` means that all nodes are up and the database is still creating replicas, as in
     the first minute of a cluster.
     """
     if health is None or observed.nodes is None:
@@ -121,7 +121,7 @@ def summarize_ranges(health: EngineHealth | None, observed: Observed) -> Result 
 
 
 def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
-    """Return the key C(cluster) of a module's result: size, version, security and health, without secrets."""
+    """Return the key `cluster` of a module's result: size, version, security and health, without secrets."""
     observed = ctx.observed
     live = observed.live_nodes() if observed.nodes is not None else None
     ui = observed.objects["Service"].get(observed.names.ui)

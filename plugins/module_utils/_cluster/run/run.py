@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The sequence of every run. PRIVATE to the collection.
+"""The sequence of every run.
 
 1. Read the cluster, and combine the given options with those in force. Only a rollback changes them later.
 2. Make a plan. Refuse what must not be done, while nothing is changed. Check mode ends here.
@@ -62,7 +62,7 @@ MAX_TEMPORARY_ERRORS = 2
 def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
     """Run the task and return the module's result. Raise TaskError if the module fails.
 
-    If another call is to continue the run, the result has C(handover), which that call needs.
+    If another call is to continue the run, the result has `handover`, which that call needs.
     """
     handover, result = call.handover, {}
     if call.only_releases_lock:
@@ -318,7 +318,7 @@ def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> 
 def _is_outdated_pod_unplanned(ctx: Context, later_steps: t.Sequence[Step]) -> bool:
     """Return whether the run has no step for a pod that serves with another template.
 
-    After a change by C(kubectl), the StatefulSet controller goes on replacing pods until the run stops it.
+    After a change by `kubectl`, the StatefulSet controller goes on replacing pods until the run stops it.
     """
     observed = ctx.observed
     if ctx.spec.pause_after or any(step.has(Trait.RESTARTS_PODS) for step in later_steps):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Collects everything that C(kaiwudb_cluster_info) returns about a cluster. PRIVATE to the collection."""
+"""Collects everything that `kaiwudb_cluster_info` returns about a cluster."""
 
 from __future__ import annotations
 
@@ -48,9 +48,9 @@ NO_PLAN: Result = {"steps": [], "remaining": [], "gates": [], "kept": []}
 def read_cluster_info(
     client: Client, requested: Options, call: ModuleCall, limits: SilenceLimits | None = None
 ) -> Result:
-    """Read a cluster and return the result of C(kaiwudb_cluster_info), also if the cluster does not exist.
+    """Read a cluster and return the result of `kaiwudb_cluster_info`, also if the cluster does not exist.
 
-    C(limits) says for how long tables of time series may receive no rows. If it is None, time series and failed
+    `limits` says for how long tables of time series may receive no rows. If it is None, time series and failed
     statements are not queried.
     """
     names = Names(requested["name"], requested["namespace"])
@@ -145,7 +145,7 @@ def build_cluster_info(
     database_figures: figures.Figures,
     pod_problems: t.Mapping[str, str] = MappingProxyType({}),
 ) -> Result:
-    """Build the result of C(kaiwudb_cluster_info) from what was last read, without any further request.
+    """Build the result of `kaiwudb_cluster_info` from what was last read, without any further request.
 
     Args:
         zones: the zone of each Kubernetes node.
@@ -202,9 +202,9 @@ def build_cluster_info(
 
 
 def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
-    """Return what a run with the inventory's options would do, as the C(plan) of a module's result.
+    """Return what a run with the inventory's options would do, as the `plan` of a module's result.
 
-    If no plan is possible, the result has no steps, and its C(headline) says why.
+    If no plan is possible, the result has no steps, and its `headline` says why.
     """
     if ctx.observed.stopped_since:
         return {"headline": sleep.build_stopped_refusal(ctx.observed).msg, **NO_PLAN}
@@ -253,9 +253,9 @@ def build_node_entries(
     health: EngineHealth | None = None,
     pod_problems: t.Mapping[str, str] = MappingProxyType({}),
 ) -> list[Result]:
-    """Return the C(nodes) of the module's result: each expected pod, then each database node that has no pod.
+    """Return the `nodes` of the module's result: each expected pod, then each database node that has no pod.
 
-    C(zones) has the zone of each Kubernetes node, C(pod_problems) for each pod why it does not start.
+    `zones` has the zone of each Kubernetes node, `pod_problems` for each pod why it does not start.
     """
     entries: list[Result] = []
     for ordinal, name in enumerate(observed.expected_pods()):

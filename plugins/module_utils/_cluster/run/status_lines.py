@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The status of a cluster as lines of text, which a user can read in ten seconds. Pure. PRIVATE to the collection."""
+"""The status of a cluster as lines of text, which a user can read in ten seconds. Pure."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ if t.TYPE_CHECKING:
     from ..state.journal import Operation
     from ..state.observed import Observed
 
-NodeEntry = t.Mapping[str, t.Any]  # a node in the result of C(kaiwudb_cluster_info)
+NodeEntry = t.Mapping[str, t.Any]  # a node in the result of `kaiwudb_cluster_info`
 _NODE_COLUMNS = ("pod", "id", "kubernetes_node", "zone", "volume", "size", "build", "live", "replicas", "started_at")
 _NODE_TITLES = ("pod", "node", "kubernetes node", "zone", "volume", "size", "build", "live", "replicas", "started", "")
 
@@ -45,9 +45,9 @@ def format_status_lines(
 ) -> list[str]:
     """Return the status of a cluster as lines of text.
 
-    C(nodes) are those of the module's result. C(drift) has the ids of the steps that a run would do now, or the reason
-    why they are not known. C(has_active_run) says whether a run is working on the operation in the journal.
-    C(data_lines) are lines about disks and time series.
+    `nodes` are those of the module's result. `drift` has the ids of the steps that a run would do now, or the reason
+    why they are not known. `has_active_run` says whether a run is working on the operation in the journal.
+    `data_lines` are lines about disks and time series.
     """
     observed = ctx.observed
     remedies = {pod: describe_kube_node_remedy(observed, pod) for pod in observed.expected_pods()}
@@ -198,14 +198,14 @@ def _format_ca_replacement(ctx: Context) -> list[str]:
 
 
 def _format_past_operation(operation: Operation) -> str:
-    """Return a past operation as text: C(upgrade 3.2.1 → 3.2.2 done, 41 s, 2026-11-23T09:12:00Z, ann)."""
+    """Return a past operation as text: `upgrade 3.2.1 → 3.2.2 done, 41 s, 2026-11-23T09:12:00Z, ann`."""
     what = " ".join(filter(None, (operation.name, format_operation_change(operation), operation.outcome)))
     took = "" if operation.took is None else format_duration(operation.took)
     return ", ".join(filter(None, (what, took, operation.until, operation.who)))
 
 
 def format_operation_change(operation: Operation) -> str:
-    """Return the image or number of nodes before and after an operation, such as C(3.2.1 → 3.2.2); "" if equal."""
+    """Return the image or number of nodes before and after an operation, such as `3.2.1 → 3.2.2`; "" if equal."""
     field = {"upgrade": "image", "scale_in": "replicas", "scale_out": "replicas"}.get(operation.name, "")
     before, after = str(operation.was.get(field) or ""), str(getattr(operation, field, None) or "")
     if not before or not after or before == after:

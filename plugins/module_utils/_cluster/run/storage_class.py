@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks that the storage class for new volumes exists, and whether it can expand volumes. PRIVATE to the collection."""
+"""Checks that the storage class for new volumes exists, and whether it can expand volumes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if t.TYPE_CHECKING:
 
 
 def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
-    """Raise Refusal (reason C(storage_class_missing)) if the plan needs volumes of a class that does not exist.
+    """Raise Refusal (reason `storage_class_missing`) if the plan needs volumes of a class that does not exist.
 
     A missing class is accepted if it has available volumes, and for a new cluster that uses the default class.
     """

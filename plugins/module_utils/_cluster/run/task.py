@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The base class for what a module does with one cluster. PRIVATE to the collection."""
+"""The base class for what a module does with one cluster."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class Task:
     accepts_stopped = False  # whether it can work on a stopped cluster
     continues_rollback = False  # whether it continues a rollback for which an earlier run had no time
     grows_volumes = False  # whether it enlarges volumes that are nearly full
-    returns_differences = False  # whether check mode returns C(differences)
+    returns_differences = False  # whether check mode returns `differences`
 
     def __init__(self, requested: Options) -> None:
         self.requested = requested
@@ -57,7 +57,7 @@ class Task:
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         """Return the plan for the cluster as it was last read.
 
-        Raise TaskError if the change is not allowed. C(is_first) says that this is the first plan of the run. Only then
+        Raise TaskError if the change is not allowed. `is_first` says that this is the first plan of the run. Only then
         check for missing rights, and for objects of the same name that belong to somebody else.
         """
         raise NotImplementedError

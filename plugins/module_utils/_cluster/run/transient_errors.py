@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Converts client errors into failures of a run, and tells which of them are temporary. PRIVATE to the collection."""
+"""Converts client errors into failures of a run, and tells which of them are temporary."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ TEMPORARY_API_REASONS = (
     "api_timeout",
     "api_toomanyrequests",
 )
-# Errors of a database that is busy, or has just lost a pod. The run tries again for up to C(wait_timeout).
+# Errors of a database that is busy, or has just lost a pod. The run tries again for up to `wait_timeout`.
 BUSY_DATABASE_REASONS = ("engine_cut", "engine_draining", "engine_pod_gone", "engine_timeout", "engine_unreachable")
 
 
 def convert_to_task_error(error: TaskError | EngineError | KubeError, step: str = "", pod: str = "") -> TaskError:
     """Return the error as the TaskError with which the run fails.
 
-    C(step) and C(pod) say where the error occurred; "" if it occurred outside a step, or concerns no pod.
+    `step` and `pod` say where the error occurred; "" if it occurred outside a step, or concerns no pod.
     """
     if isinstance(error, TaskError):
         error.facts["step"] = error.facts.get("step") or step or None
@@ -41,7 +41,7 @@ def convert_to_task_error(error: TaskError | EngineError | KubeError, step: str 
 def convert_client_errors(step: str = "", pod: str = "") -> t.Iterator[None]:
     """Convert errors of the Kubernetes and database clients that are raised in the block into a TaskError.
 
-    If a TaskError without a step is raised in the block, add C(step) to it.
+    If a TaskError without a step is raised in the block, add `step` to it.
     """
     try:
         yield

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks for a while that a cluster stays healthy. PRIVATE to the collection."""
+"""Checks for a while that a cluster stays healthy."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ MESSAGE_INTERVAL = 60.0  # seconds between two progress messages
 def ensure_stays_healthy(
     read_cluster_info: t.Callable[[], ClusterInfo], seconds: int, show_message: t.Callable[[str], None]
 ) -> ClusterInfo:
-    """Check the cluster repeatedly until C(seconds) have passed since its last operation ended. Return the last result.
+    """Check the cluster repeatedly until `seconds` have passed since its last operation ended. Return the last result.
 
     Raise TaskError as soon as something is wrong. If the operation ended long enough ago, check only once.
     """
@@ -51,7 +51,7 @@ def ensure_stays_healthy(
 
 
 def _describe_health_problem(cluster: ClusterInfo, earlier: ClusterInfo) -> str:
-    """Return what is wrong with a cluster; "" if nothing is. A restart since the C(earlier) result is a problem."""
+    """Return what is wrong with a cluster; "" if nothing is. A restart since the `earlier` result is a problem."""
     if problem := judge_cluster_health(cluster).explanation:
         return problem
     before, now = ({node["pod"]: node["started_at"] for node in info["nodes"]} for info in (earlier, cluster))

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the options of a cluster that somebody else created, and finds what prevents its adoption. Pure.
-
-PRIVATE to the collection.
-"""
+"""Reads the options of a cluster that somebody else created, and finds what prevents its adoption. Pure."""
 
 from __future__ import annotations
 
@@ -43,7 +40,7 @@ _OWN_FLAGS = (
 class Adoption(t.NamedTuple):
     """The options of a StatefulSet that somebody else created, and what is in the way of its adoption."""
 
-    options: dict[str, t.Any]  # in the form that C(spec.resolve_spec) expects
+    options: dict[str, t.Any]  # in the form that `spec.resolve_spec` expects
     unsupported: list[str]  # settings that no option covers, one sentence each
     obstacles: list[str]  # why the cluster cannot be adopted, and what to do
 
@@ -69,7 +66,7 @@ def find_services_that_would_lose_pods(found_cluster: ForeignCluster) -> dict[st
 def derive_options_from_cluster(found_cluster: ForeignCluster, requested: Options) -> Adoption:
     """Derive the options from the objects of a cluster to adopt, and find what prevents the adoption.
 
-    The options in C(requested) take precedence.
+    The options in `requested` take precedence.
     """
     container, spec = found_cluster.find_database_container, found_cluster.statefulset["spec"]
     command = start_command.parse_start_command(container)
@@ -106,7 +103,7 @@ def build_inventory_variables(spec: Spec) -> Options:
 
 
 def _find_port_in_flags(flags: t.Mapping[str, str], address_flag: str, *port_flags: str) -> int | None:
-    """Return the port in C(address_flag), which has the form HOST:PORT, or else in one of the C(port_flags)."""
+    """Return the port in `address_flag`, which has the form HOST:PORT, or else in one of the `port_flags`."""
     candidates = [flags.get(address_flag, "").rpartition(":")[2], *(flags.get(name, "") for name in port_flags)]
     return next((int(text) for text in candidates if text.isdigit()), None)
 
@@ -218,7 +215,7 @@ def _find_extra_mounts(container: Object) -> list[Object]:
 
 
 def _derive_pod_overrides(found_cluster: ForeignCluster, container: Object) -> Options:
-    """Return the parts of the pod template that no other option covers, for option C(pod_overrides)."""
+    """Return the parts of the pod template that no other option covers, for option `pod_overrides`."""
     pod = found_cluster.pod_template["spec"]
     account, mounts = pod.get("serviceAccountName"), _find_extra_mounts(container)
     subdirectory = _find_store_subdirectory(container)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks and converts the options that the user has given, before any request is sent. PRIVATE to the collection."""
+"""Checks and converts the options that the user has given, before any request is sent."""
 
 from __future__ import annotations
 
@@ -144,7 +144,7 @@ def _parse_replicas(_option: Option, value: t.Any) -> int:
 
 
 def _parse_restart_together(option: Option, value: t.Any) -> int | str:
-    """Parse a number of pods, or C(zone) for all pods of a zone."""
+    """Parse a number of pods, or `zone` for all pods of a zone."""
     if str(value).strip().lower() == "zone":
         return "zone"
     number = values.parse_integer(value)
@@ -225,7 +225,7 @@ def _parse_choices(allowed: tuple[str, ...], words: t.Iterable[str]) -> tuple[st
 
 
 def _parse_list_of_dictionaries(option: Option, value: t.Any) -> t.Any:
-    """Parse a list of dictionaries. For options of kind C(named), the text C(x) is short for C({name: x})."""
+    """Parse a list of dictionaries. For options of kind `named`, the text `x` is short for `{name: x}`."""
     entries = values.parse_list_or_dict(option.name, value, list)
     if option.kind == "named":
         entries = [{"name": entry} if isinstance(entry, str) else entry for entry in entries]
@@ -319,7 +319,7 @@ def parse_optional_boolean(name: str, value: t.Any) -> bool:
 
 
 def parse_kubernetes_name(name: str, value: t.Any) -> str:
-    """Parse the name of a Kubernetes object. C(name) is the option that an error names."""
+    """Parse the name of a Kubernetes object. `name` is the option that an error names."""
     return str(parse_option(Option(name, "dns_name", ()), value))
 
 
@@ -331,9 +331,9 @@ def refuse_empty_name_or_namespace(params: Options) -> None:
 
 
 def escape_environment_variables(requested: Options, existing: Options) -> dict[str, t.Any]:
-    """Return the user's environment variables, escaped so that Kubernetes does not expand C($(NAME)) and C($$).
+    """Return the user's environment variables, escaped so that Kubernetes does not expand `$(NAME)` and `$$`.
 
-    A variable that has the same text in C(existing) stays exactly as it is there, so that pods do not restart.
+    A variable that has the same text in `existing` stays exactly as it is there, so that pods do not restart.
     """
     texts: dict[str, t.Any] = {}
     for name, value in requested.items():

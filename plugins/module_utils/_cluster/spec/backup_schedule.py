@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Renders the CronJob for scheduled backups, and the objects that its pods need. Pure. PRIVATE to the collection.
+"""Renders the CronJob for scheduled backups, and the objects that its pods need. Pure.
 
 The pods have no access to the Kubernetes API. They only connect to the database, with a mounted certificate, and to the
-bucket. Their result is in the pod's status, where C(status) reads it.
+bucket. Their result is in the pod's status, where `status` reads it.
 """
 
 from __future__ import annotations
@@ -98,7 +98,7 @@ def build_backup_objects(spec: Spec) -> list[Manifest]:
 def build_cronjob_annotations(spec: Spec, version: str, identity: str) -> dict[str, str | None]:
     """Return the CronJob's annotations: the program's version, the identity's fingerprint, the size of a partial backup.
 
-    None removes an annotation. If this run does not set C(backup_options), the size is left out.
+    None removes an annotation. If this run does not set `backup_options`, the size is left out.
     """
     annotations = {PROGRAM: version, IDENTITY: identity or None}
     if spec.backup_options is None:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines the objects for cert-manager, and reads the certificates that it issues. Pure. PRIVATE to the collection.
+"""Defines the objects for cert-manager, and reads the certificates that it issues. Pure.
 
 cert-manager writes each certificate into a Secret of its own. The collection checks these certificates and copies them,
 like those that the user provides.

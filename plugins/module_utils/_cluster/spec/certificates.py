@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Defines the certificates of a secure cluster: their names, and the phases in which they are replaced. Pure.
 
-PRIVATE to the collection. A secure cluster has one Secret with all certificate files of the database, whoever has
+A secure cluster has one Secret with all certificate files of the database, whoever has
 issued them. The pods copy these files, and the collection connects with them.
 """
 
@@ -95,7 +95,7 @@ class Phase:
 
     name: str
     title: str
-    # Whether it waits for the operation C(finalize), because all applications must trust the new CA by then.
+    # Whether it waits for the operation `finalize`, because all applications must trust the new CA by then.
     needs_finalize: bool = False
 
 
@@ -107,7 +107,7 @@ DISTRUST = Phase("distrust", "pods no longer trust the old CA; this cannot be un
 
 
 def plan_ca_replacement(files: Files, ca: str, now: datetime) -> list[Phase]:
-    """Return the phases that move the pods from their present certificates to certificates of C(ca).
+    """Return the phases that move the pods from their present certificates to certificates of `ca`.
 
     Return [] if this CA has issued the present certificates, and pods trust no other CA.
     """
@@ -138,5 +138,5 @@ def hash_certificate_files(files: Files) -> str:
 
 
 def is_issued_before(certificate: str, since: str) -> bool:
-    """Return whether the collection issued a certificate before the time C(since); False if C(since) is ""."""
+    """Return whether the collection issued a certificate before the time `since`; False if `since` is ""."""
     return (parse_certificates(certificate)[0].not_before + BACKDATED_BY).strftime(UTC_FORMAT) < since

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Builds the content of the Secret with which applications connect to the database. Pure. PRIVATE to the collection."""
+"""Builds the content of the Secret with which applications connect to the database. Pure."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class AppConnection:
         return f"postgresql://{login}@{self.host}:{self.port}/{self.dbname}?sslmode={self.sslmode}"
 
     def jdbc_uri(self, driver: str = "postgresql") -> str:
-        """Return the URI for a Java driver: C(postgresql), or C(kaiwudb) for KaiwuDB's own."""
+        """Return the URI for a Java driver: `postgresql`, or `kaiwudb` for KaiwuDB's own."""
         login = {"user": self.user, **drop_empty_fields(password=self.password)}
         query = urlencode({**login, "sslmode": self.sslmode}, quote_via=quote)
         return f"jdbc:{driver}://{self.host}:{self.port}/{self.dbname}?{query}"

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Parses backup schedules: the five fields of cron, or words such as C(daily 02:30 Asia/Shanghai). Pure.
-
-PRIVATE to the collection.
-"""
+"""Parses backup schedules: the five fields of cron, or words such as `daily 02:30 Asia/Shanghai`. Pure."""
 
 from __future__ import annotations
 
@@ -43,7 +40,7 @@ class Schedule(t.NamedTuple):
 def parse_schedule(schedule: str, cluster_name: str) -> Schedule:
     """Parse a schedule in words or in the format of cron. Raise ValueError if it is neither.
 
-    If it has no time, derive the minute from C(cluster_name), so that the backups of many clusters do not begin
+    If it has no time, derive the minute from `cluster_name`, so that the backups of many clusters do not begin
     at the same time.
     """
     normalized = " ".join(re.sub(r"^(?:CRON_)?TZ=(\S+) (.*)$", r"\2 \1", schedule.strip()).split())
@@ -103,12 +100,12 @@ def _expand_cron_field(text: str, field: tuple[int, int, t.Sequence[str]]) -> se
 
 
 def _parse_number_or_name(text: str, low: int, names: t.Sequence[str]) -> int:
-    """Parse a number or a name such as C(mon). Return -1 if the text is neither."""
+    """Parse a number or a name such as `mon`. Return -1 if the text is neither."""
     return names.index(text) + low if text in names else int(text) if text.isdecimal() else -1
 
 
 def _convert_words_to_cron(text: str, default_minute: int) -> str | None:
-    """Convert a schedule such as C(daily 02:30) to the five fields of cron; None if the text is no such schedule."""
+    """Convert a schedule such as `daily 02:30` to the five fields of cron; None if the text is no such schedule."""
     if text in ("hourly", "every hour"):
         return f"{default_minute} * * * *"
     if interval := re.fullmatch(r"every (\d+) ?(m|min|minutes|h|hours?)", text):
@@ -133,9 +130,9 @@ def _normalize_cron_fields(text: str) -> str | None:
 
 
 def _convert_to_time_zone_name(zone: str, schedule: str) -> str:
-    """Convert a time zone or an offset to a name that Kubernetes accepts. C(schedule) is for the error message.
+    """Convert a time zone or an offset to a name that Kubernetes accepts. `schedule` is for the error message.
 
-    In the names of offsets the sign is reversed: C(+08:00) becomes C(Etc/GMT-8).
+    In the names of offsets the sign is reversed: `+08:00` becomes `Etc/GMT-8`.
     """
     if zone[0] not in "+-":
         return "UTC" if zone in ("UTC", "GMT", "Z") else zone

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Compares manifests with existing objects, and merges them. Pure. PRIVATE to the collection.
+"""Compares manifests with existing objects, and merges them. Pure.
 
 Only fields in the manifest are compared, because the API server adds defaults and other programs add annotations. Some
 maps are compared completely, such as selectors, because an additional key changes their meaning.
@@ -19,9 +19,9 @@ _QUANTITIES = ("requests", "limits", "capacity")  # maps whose values are quanti
 
 
 def find_differences(desired: t.Any, live: t.Any, path: str = "") -> dict[str, tuple[t.Any, t.Any]]:
-    """Return the fields of C(desired) that have another value in C(live), as path: (live value, desired value).
+    """Return the fields of `desired` that have another value in `live`, as path: (live value, desired value).
 
-    Fields that only C(live) has are ignored, except in selectors and in C(data).
+    Fields that only `live` has are ignored, except in selectors and in `data`.
     """
     key = path.rsplit(".", 1)[-1]
     if isinstance(desired, dict):
@@ -52,7 +52,7 @@ def find_differing_paths(first: t.Any, second: t.Any) -> set[str]:
 
 
 def mark_removed_fields(desired: t.Any, earlier: t.Any) -> t.Any:
-    """Return C(desired) with the value None for each field that only C(earlier) has, so that it counts as a difference."""
+    """Return `desired` with the value None for each field that only `earlier` has, so that it counts as a difference."""
     if isinstance(desired, dict) and isinstance(earlier, dict):
         kept = {name: mark_removed_fields(value, earlier.get(name)) for name, value in desired.items()}
         return dict.fromkeys(earlier) | kept
@@ -70,7 +70,7 @@ def _drop_removed_fields(value: t.Any) -> t.Any:
 def build_merge_patch(desired: Object, live: Object) -> dict[str, t.Any]:
     """Return the merge patch that changes the existing object to the desired one.
 
-    The patch also removes extra keys from selectors and C(data), which server-side apply would keep.
+    The patch also removes extra keys from selectors and `data`, which server-side apply would keep.
     """
     fields = {name: value for name, value in desired.items() if name not in ("apiVersion", "kind")}
     return _build_patch_recursively(fields, live)
@@ -90,7 +90,7 @@ def _build_patch_recursively(desired: Object, live: Object) -> dict[str, t.Any]:
 
 
 def merge_overrides(base: t.Any, overrides: t.Any) -> t.Any:
-    """Return C(base) with the changes in C(overrides).
+    """Return `base` with the changes in `overrides`.
 
     Dictionaries are merged, and so are lists whose items have names. None removes a key. All other values are replaced.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lists the gates, for plans, refusals, the option C(waive) and docs/en/gates.md. PRIVATE to the collection.
+"""Lists the gates, for plans, refusals, the option `waive` and docs/en/gates.md.
 
 The functions that check them are in the folder gates. Those for the restart of a pod are in
 steps/rollout/restart_gates.py.

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Renders the template of helper pods, which do one task and then end. Pure. PRIVATE to the collection."""
+"""Renders the template of helper pods, which do one task and then end. Pure."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def build_helper_pod_template(
     service meshes and admission policies that accept those pods accept this one, too.
 
     Args:
-        main_container: the pod's container. Its name becomes the pod's label C(app.kubernetes.io/component).
+        main_container: the pod's container. Its name becomes the pod's label `app.kubernetes.io/component`.
         as_root: whether the pod must run as root, because it changes directories of the Kubernetes node.
         foreign_image: whether the container has another image than the database. Then it never runs as root.
     """
@@ -108,7 +108,7 @@ def list_proxy_env_variables(spec: Spec) -> list[Manifest]:
 
 
 def cap_resources_at_database_values(spec: Spec, maximum: t.Mapping[str, t.Mapping[str, str]]) -> Manifest:
-    """Return the requests and limits in C(maximum), each lowered to that of the database's container.
+    """Return the requests and limits in `maximum`, each lowered to that of the database's container.
 
     Resources for which the database's container has no value are left out.
     """

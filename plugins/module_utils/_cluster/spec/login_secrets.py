@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Renders the Secrets with which programs log in as declared users. Pure. PRIVATE to the collection."""
+"""Renders the Secrets with which programs log in as declared users. Pure."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ def split_address(address: str) -> tuple[str, str]:
 
 
 def list_declared_secrets(spec: Spec) -> list[str]:
-    """Return the addresses of the Secrets in the option C(users), also those of users that are declared absent."""
+    """Return the addresses of the Secrets in the option `users`, also those of users that are declared absent."""
     users = parse_declared_objects({"users": spec.users}).users
     return [user.secret_address(spec.namespace) for user in users if user.secret]
 
 
 def build_login_secret(spec: Spec, address: str, user: User, ca: str) -> Manifest:
-    """Return the Secret with the user's connection data. Only a secure cluster uses the password and C(ca)."""
+    """Return the Secret with the user's connection data. Only a secure cluster uses the password and `ca`."""
     namespace, name = split_address(address)
     password = (user.password or "") if spec.is_secure else ""
     connection = replace(manifests.build_app_connection(spec), user=user.name, password=password, dbname=user.database)

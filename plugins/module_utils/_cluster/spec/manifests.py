@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Renders the Kubernetes objects of a cluster from its Spec. Pod template and volumes have files of their own. Pure.
-
-PRIVATE to the collection.
-"""
+"""Renders the Kubernetes objects of a cluster from its Spec. Pod template and volumes have files of their own. Pure."""
 
 from __future__ import annotations
 
@@ -189,16 +186,16 @@ def _build_monitoring_objects(spec: Spec) -> list[Manifest]:
 
 
 def build_app_connection(spec: Spec, password: str = "") -> AppConnection:
-    """Return the address and login for applications inside Kubernetes. Only a secure cluster uses C(password)."""
+    """Return the address and login for applications inside Kubernetes. Only a secure cluster uses `password`."""
     address = AppConnection(spec.names.service_dns_name(spec.names.public), spec.sql_port)
     if not spec.is_secure:
         return address
-    # C(verify-full) would need the path of the CA's file, and each application mounts the Secret at another place.
+    # `verify-full` would need the path of the CA's file, and each application mounts the Secret at another place.
     return replace(address, user=certificates.APP_USER, password=password, sslmode="require")
 
 
 def build_connection_secret(spec: Spec, password: str = "", ca: str = "") -> Manifest:
-    """Return the Secret with which applications connect. C(ca) has the CA's certificates in a secure cluster."""
+    """Return the Secret with which applications connect. `ca` has the CA's certificates in a secure cluster."""
     entries = build_app_connection(spec, password).secret_entries()
     return build_secret(spec, spec.names.app, entries | drop_empty_fields(**{"ca.crt": ca}))
 
@@ -256,8 +253,8 @@ def build_backup_lease(
 ) -> Manifest:
     """Return the Lease that records the newest backup, from which Prometheus can tell when a backup is overdue.
 
-    C(data_time) is the time of the data in the backup, and C(next_due) when the next backup is expected, both in
-    seconds since 1970. For a partial backup, C(excerpt) has the number of its databases or tables. The identity is the
+    `data_time` is the time of the data in the backup, and `next_due` when the next backup is expected, both in
+    seconds since 1970. For a partial backup, `excerpt` has the number of its databases or tables. The identity is the
     fingerprint of the certificates and passwords that the backup has.
     """
     times = {"acquireTime": data_time, **drop_empty_fields(renewTime=next_due)}

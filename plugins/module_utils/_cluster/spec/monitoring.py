@@ -1,11 +1,11 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines alerts and a dashboard, and renders them for Prometheus and Grafana. Pure. PRIVATE to the collection.
+"""Defines alerts and a dashboard, and renders them for Prometheus and Grafana. Pure.
 
 The metrics are those of the database (KWDB/KWDB, kwbase/pkg), with the same names from 2.2 to 3.2. Queries contain
-placeholders, which C(fill_query_placeholders) replaces. C(SERIES) selects the database's own series. C(SET), C(BACKUP) and
-C(CRON) select series of kube-state-metrics: those of the StatefulSet, of the newest backup's Lease, and of the CronJob
-for backups. C(CLUSTER) stands for the labels that identify a cluster. A PodMonitor and scraping by annotations both set
+placeholders, which `fill_query_placeholders` replaces. `SERIES` selects the database's own series. `SET`, `BACKUP` and
+`CRON` select series of kube-state-metrics: those of the StatefulSet, of the newest backup's Lease, and of the CronJob
+for backups. `CLUSTER` stands for the labels that identify a cluster. A PodMonitor and scraping by annotations both set
 these labels.
 """
 
@@ -64,9 +64,9 @@ _RECENT_WRITES = "sum by (CLUSTER) (increase(sql_insert_count{SERIES}[30m]))"
 
 
 def fill_query_placeholders(query: str, namespace: str = "", name: str = "", kubernetes: str = "") -> str:
-    """Replace the placeholders in a Prometheus query with label selectors for one cluster, or all if C(name) is "".
+    """Replace the placeholders in a Prometheus query with label selectors for one cluster, or all if `name` is "".
 
-    C(kubernetes) limits the query to the Kubernetes cluster with this value of the label C(cluster).
+    `kubernetes` limits the query to the Kubernetes cluster with this value of the label `cluster`.
     """
     series, owner, backup = 'app_kubernetes_io_name="kaiwudb"', "", 'lease=~".+-kaiwudb-backup"'
     cron = 'cronjob=~".+-backups"'
@@ -92,7 +92,7 @@ class Alert:
 
     name: str
     severity: str
-    expr: str  # the alert fires for each result that lasts as long as C(wait)
+    expr: str  # the alert fires for each result that lasts as long as `wait`
     wait: str
     summary: str  # one line, a template of Prometheus
     means: str  # what it means for the database
@@ -240,9 +240,9 @@ ALERTS: tuple[Alert, ...] = (
 
 
 def build_alert_rules(namespace: str = "", name: str = "", *, replicated: bool = True) -> dict[str, t.Any]:
-    """Return the alert rules for Prometheus, for one cluster, or for all if C(name) is "".
+    """Return the alert rules for Prometheus, for one cluster, or for all if `name` is "".
 
-    Unless the cluster is C(replicated), leave out the alerts about missing replicas, because they would always fire.
+    Unless the cluster is `replicated`, leave out the alerts about missing replicas, because they would always fire.
     """
     rules = [
         {
@@ -403,7 +403,7 @@ def _build_dashboard_variable(name: str, label: str, selector: str) -> dict[str,
 
 
 def build_dashboard(namespace: str = "", name: str = "") -> dict[str, t.Any]:
-    """Return the Grafana dashboard for one cluster. If C(name) is "", the user chooses the cluster in the dashboard."""
+    """Return the Grafana dashboard for one cluster. If `name` is "", the user chooses the cluster in the dashboard."""
     labels = 'app_kubernetes_io_name="kaiwudb"'
     selector = f'{labels},namespace="{namespace}",app_kubernetes_io_instance="{name}"' if name else labels
     choices = [_build_dashboard_variable("kubernetes", "cluster", selector)]

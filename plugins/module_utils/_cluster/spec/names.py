@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines the names, labels and annotations of all objects that the collection creates. PRIVATE to the collection."""
+"""Defines the names, labels and annotations of all objects that the collection creates."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ NAMESPACE = f"{MANAGER}/namespace"  # on cluster-scoped objects: clusters in two
 OPTIONS = f"{MANAGER}/options"
 PAUSED = f"{MANAGER}/paused"  # on the StatefulSet of a paused cluster: since when and by whom
 STOPPED = f"{MANAGER}/stopped"  # on the StatefulSet of a stopped cluster: its number of nodes, since when and by whom; on its suspended CronJob
-RESTART = f"{MANAGER}/restart-id"  # on pods: the value of option C(restart_id)
+RESTART = f"{MANAGER}/restart-id"  # on pods: the value of option `restart_id`
 REMINDER = f"{MANAGER}/reminder"  # on the StatefulSet, for a moment: makes its controller look at it again
 ADOPTED = f"{MANAGER}/adopted"  # on adopted pods: selected by Services whose former label got another value
 FORMER = f"{MANAGER}/former-revision"  # on the StatefulSet of adopted pods: their former revision, whose template only has other labels
@@ -129,7 +129,7 @@ class Names:
     def build_manifest(
         self, kind: str, name: str, *, annotations: t.Mapping[str, t.Any] | None = None, **body: t.Any
     ) -> Manifest:
-        """Return the manifest of an object of the cluster. C(body) has its other fields, such as C(spec) or C(data)."""
+        """Return the manifest of an object of the cluster. `body` has its other fields, such as `spec` or `data`."""
         all_annotations = {**KEPT_BY_ARGO, **(annotations or {})}
         metadata = {"name": name, "namespace": self.namespace, "labels": self.labels, "annotations": all_annotations}
         return {"apiVersion": KINDS[kind].api_version, "kind": kind, "metadata": metadata, **body}

@@ -1,11 +1,11 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lists all options of a cluster in one table. PRIVATE to the collection.
+"""Lists all options of a cluster in one table.
 
-Modules build their argument specs from it at run time. C(make generate) creates the doc fragment and the roles'
+Modules build their argument specs from it at run time. `make generate` creates the doc fragment and the roles'
 argument_specs, defaults, tasks and README tables from it, and a unit test checks that these files are up to date.
 
-An option that the user does not give keeps its value in an existing cluster. C(default) is its value in a new one.
+An option that the user does not give keeps its value in an existing cluster. `default` is its value in a new one.
 """
 
 from __future__ import annotations
@@ -25,16 +25,16 @@ ArgumentSpec = dict[str, dict[str, t.Any]]  # the arguments of a module, in Ansi
 
 @dataclass(frozen=True)
 class Option:
-    """An option of C(kaiwudb_cluster), and the variable C(kaiwudb_NAME) of the roles."""
+    """An option of `kaiwudb_cluster`, and the variable `kaiwudb_NAME` of the roles."""
 
     name: str
-    kind: str  # the kind of its value: a key of C(allowed_values.OPTION_PARSERS)
+    kind: str  # the kind of its value: a key of `allowed_values.OPTION_PARSERS`
     text: tuple[str, ...]  # documentation, one sentence per entry
     default: t.Any = None  # the value in a new cluster; None: it has none
-    trial: t.Any = None  # the same with C(profile=trial); None: no difference
+    trial: t.Any = None  # the same with `profile=trial`; None: no difference
     choices: tuple[str, ...] = ()  # the allowed values
-    # C(identity): says which cluster is meant. C(template): shapes the pods, so a change restarts them. C(object):
-    # shapes other objects. C(volume): shapes volumes. C(run): only concerns this run, and is not remembered.
+    # `identity`: says which cluster is meant. `template`: shapes the pods, so a change restarts them. `object`:
+    # shapes other objects. `volume`: shapes volumes. `run`: only concerns this run, and is not remembered.
     scope: str = "run"
     required: bool = False  # must be given for a new cluster
     fixed: bool = False  # cannot change after the cluster is created
@@ -717,7 +717,7 @@ BY_NAME: dict[str, Option] = {option.name: option for option in OPTIONS}
 # Options that describe a cluster, and not what a run should do.
 DESCRIBING = tuple(option.name for option in OPTIONS if option.scope != "run" or option.name == "profile")
 
-# Options that can return to their defaults (option C(forget)).
+# Options that can return to their defaults (option `forget`).
 FORGETTABLE = tuple(
     option.name
     for option in OPTIONS
@@ -746,7 +746,7 @@ _RAW = ("dict", "texts", "named", "list")
 def argument_spec(*names: str) -> ArgumentSpec:
     """Return the module argument spec of the named options, or of all options if none is named.
 
-    Numbers and booleans are texts here, because AWX surveys send C("4"), C("true"), and C("") for "not given". C(Spec)
+    Numbers and booleans are texts here, because AWX surveys send `"4"`, `"true"`, and `""` for "not given". `Spec`
     converts them.
     """
     chosen = [BY_NAME[name] for name in names] if names else OPTIONS

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Renders the template of the database pods from a cluster's Spec. Pure. PRIVATE to the collection."""
+"""Renders the template of the database pods from a cluster's Spec. Pure."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _EARLIER_VALUES = {
 def find_differences_due_to_earlier_release(differences: t.Mapping[str, tuple[t.Any, t.Any]]) -> set[str]:
     """Return the paths that differ only because an earlier release of the collection wrote the template differently.
 
-    C(differences) has the existing and the desired value for each path.
+    `differences` has the existing and the desired value for each path.
     """
     return {
         path for path, sides in differences.items() if _was_written_by_earlier_release(path.rpartition("].")[2], *sides)
@@ -128,7 +128,7 @@ REQUIRED_SCC = "openshift.io/required-scc"
 
 
 def _uses_restricted_pod_security(spec: Spec, profile: Profile) -> bool:
-    """Return whether pods comply with the Pod Security Standard C(restricted)."""
+    """Return whether pods comply with the Pod Security Standard `restricted`."""
     return spec.run_as == "restricted" or (spec.run_as is None and spec.is_secure and not profile.privileged)
 
 
@@ -160,7 +160,7 @@ def _build_container_security_context(spec: Spec, profile: Profile) -> Manifest:
 
 
 def _has_tmp_mount_in_overrides(spec: Spec) -> bool:
-    """Return whether C(pod_overrides) mounts a volume at /tmp."""
+    """Return whether `pod_overrides` mounts a volume at /tmp."""
     containers = ((spec.pod_overrides or {}).get("spec") or {}).get("containers") or ()
     return any(mount.get("mountPath") == _TMP for item in containers for mount in item.get("volumeMounts") or ())
 
@@ -188,7 +188,7 @@ def _build_volumes(spec: Spec, profile: Profile) -> dict[str, tuple[Manifest, Ma
 def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:
     """Return the template of the database pods.
 
-    C(supports_sleep_action) says whether the API server knows C(preStop.sleep), which it does from Kubernetes 1.30 on.
+    `supports_sleep_action` says whether the API server knows `preStop.sleep`, which it does from Kubernetes 1.30 on.
     """
     pod: Manifest = {
         "serviceAccountName": spec.names.name,

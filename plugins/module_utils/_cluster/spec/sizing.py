@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Calculates how large a cluster must be for devices that write measurements. Pure. PRIVATE to the collection.
+"""Calculates how large a cluster must be for devices that write measurements. Pure.
 
 docs/en/sizing.md says how the constants were measured.
 """

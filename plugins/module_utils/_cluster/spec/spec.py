@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Defines the requested state of a cluster. PRIVATE to the collection.
+"""Defines the requested state of a cluster.
 
 An option has the value that the user gives, or else the one that the cluster remembers, or else its default.
 """
@@ -40,7 +40,7 @@ class Spec(OptionTypes):
     values: Options = field(hash=False)  # every option's value in force
     # Options of a new cluster that were derived from the Kubernetes cluster, with the reasons.
     decided: t.Mapping[str, str] = field(default_factory=dict, hash=False)
-    # Operations that the option C(defer) leaves to another run, each with the change that the user has asked for.
+    # Operations that the option `defer` leaves to another run, each with the change that the user has asked for.
     deferred: t.Mapping[str, str] = field(default_factory=dict, hash=False)
 
     if not t.TYPE_CHECKING:
@@ -107,7 +107,7 @@ class Spec(OptionTypes):
 def resolve_spec(requested: Options, remembered: Options | None, required: t.Collection[str] | None = None) -> Spec:
     """Combine the requested options, those that the cluster remembers, and the defaults into a Spec.
 
-    C(remembered) is None for a new cluster. C(required) overrides which options a new cluster needs. Raise InputError
+    `remembered` is None for a new cluster. `required` overrides which options a new cluster needs. Raise InputError
     if a required option is missing, or if an option that cannot change has another value.
     """
     values = default_options(requested.get("profile", "production") if remembered is None else "production")
@@ -173,7 +173,7 @@ def _refuse_change_of_fixed_options(requested: Options, values: Options) -> None
 
 
 def _refuse_invalid_sizes(requested: Options, changed: Options, limit: str | None) -> None:
-    """Raise InputError if a changed volume or memory size is too small, or if the volume size exceeds C(limit).
+    """Raise InputError if a changed volume or memory size is too small, or if the volume size exceeds `limit`.
 
     An unchanged size may be below the minimum, because earlier releases had none.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Renders local PersistentVolumes and their claims from a cluster's Spec. Pure. PRIVATE to the collection."""
+"""Renders local PersistentVolumes and their claims from a cluster's Spec. Pure."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def build_local_volume(
 ) -> Manifest:
     """Return the local PersistentVolume for an ordinal's claim on a Kubernetes node.
 
-    C(hostname) is the node's label C(kubernetes.io/hostname). In some clouds it is not the node's name.
+    `hostname` is the node's label `kubernetes.io/hostname`. In some clouds it is not the node's name.
     """
     names = spec.names
     own_annotations = drop_empty_fields(**{CLUSTER_ID: cluster_id, NODE: node if hostname not in (None, node) else ""})

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads a KaiwuDB cluster that was created without this collection, by hand or with Helm. PRIVATE to the collection."""
+"""Reads a KaiwuDB cluster that was created without this collection, by hand or with Helm."""
 
 from __future__ import annotations
 

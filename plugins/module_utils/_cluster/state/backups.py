@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The state of a cluster's backups, as far as Kubernetes knows it. Only C(read_backup_state) sends requests. PRIVATE to the collection.
+"""The state of a cluster's backups, as far as Kubernetes knows it. Only `read_backup_state` sends requests.
 
 The backups themselves are not read. A backup by an Ansible task leaves a Lease. Scheduled backups leave the final
 messages of their pods, and times in their CronJob.
@@ -64,7 +64,7 @@ class BackupState:
 def find_schedule_cronjob(observed: Observed, spec: Spec) -> Object | None:
     """Return the CronJob of the backup schedule; None if there is none.
 
-    If this account may not read CronJobs, return the one that the collection would create for C(spec).
+    If this account may not read CronJobs, return the one that the collection would create for `spec`.
     """
     if observed.schedule_denied:
         return next((item for item in backup_schedule.build_backup_objects(spec) if item["kind"] == "CronJob"), None)
@@ -108,7 +108,7 @@ def build_backup_state(
 ) -> BackupState:
     """Derive the state of the backups from the objects that they leave in Kubernetes.
 
-    Manual backups leave the C(lease), scheduled ones the C(cronjob) and its C(pods). C(refused_job) says since when
+    Manual backups leave the `lease`, scheduled ones the `cronjob` and its `pods`. `refused_job` says since when
     the API server refuses to create such a pod, and why.
     """
     notes = annotations_of(lease)
@@ -165,7 +165,7 @@ def has_current_full_backup(lease: Object | None, now: float) -> bool:
 
 
 def describe_newest_backup(backups: BackupState, now: float) -> str:
-    """Return a clause such as C(the newest is 3 h old, only 1 table)."""
+    """Return a clause such as `the newest is 3 h old, only 1 table`."""
     last = backups.last
     if last is None:
         return "there is none yet"
@@ -227,7 +227,7 @@ def is_making_backup(pod: Object) -> bool:
 def _find_end_time_and_report(pod: Object) -> tuple[str, dict[str, t.Any]] | None:
     """Return when the pod's backup ended, and its report; None if it has not ended.
 
-    The report of a failed backup has the key C(failed).
+    The report of a failed backup has the key `failed`.
     """
     statuses = pod.get("status", {}).get("containerStatuses") or ()
     own = [item for item in statuses if item.get("name") == CONTAINER] or statuses[:1]

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lists the clusters on an API server and their state, with two requests for any number of clusters. PRIVATE to the collection."""
+"""Lists the clusters on an API server and their state, with two requests for any number of clusters."""
 
 from __future__ import annotations
 
@@ -26,9 +26,9 @@ HEALTH_STATES = ("ready", "degraded", "down", "stopped", "new")
 
 
 def list_clusters(client: Client, namespaces: t.Sequence[str] = (), own_namespace: str = "") -> list[dict[str, t.Any]]:
-    """Return C(uid), C(name), C(namespace) and the state (C(live)) of each cluster, ordered by namespace and name.
+    """Return `uid`, `name`, `namespace` and the state (`live`) of each cluster, ordered by namespace and name.
 
-    By default all namespaces are searched. If this account may not do that, only C(own_namespace) is.
+    By default all namespaces are searched. If this account may not do that, only `own_namespace` is.
     """
 
     def list_statefulsets_and_configmaps(scopes: t.Sequence[str | None]) -> list[list[Object]]:
@@ -102,7 +102,7 @@ def _build_cluster_state(statefulset: Object, journal: Journal, now: datetime) -
 
 
 def _judge_health_by_ready_pods(ready: int, observed: Observed) -> str:
-    """Return one of C(HEALTH_STATES), judged only by the number of ready pods."""
+    """Return one of `HEALTH_STATES`, judged only by the number of ready pods."""
     if ready and ready >= observed.replicas:
         return "ready"
     if ready:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The DNS domain of the Kubernetes cluster, which is part of the database nodes' addresses. Pure. PRIVATE to the collection."""
+"""The DNS domain of the Kubernetes cluster, which is part of the database nodes' addresses. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Queries each database node separately, for data that a node has only about itself. PRIVATE to the collection."""
+"""Queries each database node separately, for data that a node has only about itself."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _RETRY_AFTER = 60.0  # seconds after which a node that did not answer is queried
 class NodeSessions:
     """SQL sessions to the database nodes. Each is opened by the first query and then stays open.
 
-    C(get_certificate_files) is a function that returns the certificate files of a secure cluster.
+    `get_certificate_files` is a function that returns the certificate files of a secure cluster.
     """
 
     def __init__(self, client: Client, namespace: str, certificate_files: t.Callable[[], t.Mapping[str, str]]) -> None:
@@ -40,7 +40,7 @@ class NodeSessions:
     ) -> dict[str, list[Row]]:
         """Run a query on each database node, and return the rows by pod. Nodes that do not answer are left out.
 
-        They are not queried again for a minute. After C(time_limit) seconds, no further node is queried.
+        They are not queried again for a minute. After `time_limit` seconds, no further node is queried.
         """
         self._pods, deadline, self.last_error = pods, time.monotonic() + time_limit, ""
         for name in self._sessions.keys() - pods.keys():

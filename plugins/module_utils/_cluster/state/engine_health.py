@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The state of ranges, jobs and stores, which gates need beside the list of database nodes. Pure. PRIVATE to the collection."""
+"""The state of ranges, jobs and stores, which gates need beside the list of database nodes. Pure."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if t.TYPE_CHECKING:
 
 
 MAX_FILL_PERCENT = 85  # per cent: a disk may be filled so far with the data of a leaving node
-# Per cent: a disk that is already fuller than C(MAX_FILL_PERCENT) may still receive 1 % of its size, up to this limit. The database
+# Per cent: a disk that is already fuller than `MAX_FILL_PERCENT` may still receive 1 % of its size, up to this limit. The database
 # stops at 92.5 %.
 _HARD_MAX_PERCENT = 92
 _ALLOCATOR_MAX_PERCENT = 95  # per cent of a store's space; the allocator gives a fuller store no more replicas
@@ -31,7 +31,7 @@ class Job:
 
     id: str
     kind: str
-    user: str = ""  # who started it; C(node) is the database itself
+    user: str = ""  # who started it; `node` is the database itself
 
     @property
     def blocks_restarts(self) -> bool:
@@ -73,20 +73,20 @@ class EngineHealth:
     jobs: tuple[Job, ...]
     stores: tuple[Store, ...]
     constraints: tuple[Constraint, ...] = ()  # what zones require of the nodes with their replicas
-    # Database settings that can keep ranges from being copied (C(stuck_ranges)).
+    # Database settings that can keep ranges from being copied (`stuck_ranges`).
     settings: t.Mapping[str, str] = field(default_factory=dict)
-    # The largest size that a range may have, in bytes: the maximum of C(range_max_bytes) over all zones.
+    # The largest size that a range may have, in bytes: the maximum of `range_max_bytes` over all zones.
     max_range_size: int = 0
     whole_for: float = 0.0  # seconds for which all ranges have had all their replicas
     kept_for: float = 0.0  # seconds for which every range has had a live majority
-    apart: float = 0.0  # seconds that C(whole_for) or C(kept_for) must reach before a gate holds
+    apart: float = 0.0  # seconds that `whole_for` or `kept_for` must reach before a gate holds
 
     def assess_replication(
         self, observed: Observed, assumed_live: int | None = None, assumed_dead: int | None = None
     ) -> Replication:
         """Return which ranges are unavailable or lack replicas. In a cluster with a single copy, none lacks replicas.
 
-        C(assumed_live) is the id of a dead node that counts as live here, and C(assumed_dead) the id of a live node
+        `assumed_live` is the id of a dead node that counts as live here, and `assumed_dead` the id of a live node
         that counts as dead.
         """
         members = observed.member_nodes()
@@ -100,7 +100,7 @@ class EngineHealth:
     def bytes_to_move_and_free_bytes(self, observed: Observed, leaving: t.Collection[int]) -> tuple[int, int] | None:
         """Return the bytes that would have to move, and the bytes for which the remaining live nodes have room.
 
-        C(leaving) are the ids of the leaving nodes. Return None until all live nodes, leaving or not, have reported
+        `leaving` are the ids of the leaving nodes. Return None until all live nodes, leaving or not, have reported
         their stores. The database still lists stores of nodes that are dead or have left, but their room cannot be
         used.
         """

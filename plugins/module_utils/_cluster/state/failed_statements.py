@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Counts the statements that ended with an error, by cause. Pure. PRIVATE to the collection.
+"""Counts the statements that ended with an error, by cause. Pure.
 
-The metric C(sql_failure_count) leaves out writes of time series. But each node counts all errors that it sends to
+The metric `sql_failure_count` leaves out writes of time series. But each node counts all errors that it sends to
 clients, by SQLSTATE (KWDB/KWDB, kwbase/pkg/server/telemetry/features.go). Its view contains only its own counts, so
 each node must be asked. The counts return to 0 when the node starts, and with each report of its diagnostics: every
 hour, whether or not the report arrives (kwbase/pkg/server/updates.go).
@@ -39,7 +39,7 @@ ERROR_LABELS = {
 
 
 def parse_error_counts(rows: t.Iterable[t.Mapping[str, str | None]]) -> ErrorCounts:
-    """Return one node's error counts by SQLSTATE, from the rows of C(ERROR_COUNTS_QUERY)."""
+    """Return one node's error counts by SQLSTATE, from the rows of `ERROR_COUNTS_QUERY`."""
     counts = {
         (row.get("feature_name") or "").partition(".")[2]: int(float(row.get("usage_count") or 0)) for row in rows
     }

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""How full the disks are, and when they will be full at the present growth of time series. Pure. PRIVATE to the collection.
+"""How full the disks are, and when they will be full at the present growth of time series. Pure.
 
 A table that keeps its rows for a month grows for a month. After that, as many rows are deleted as are added.
 """
@@ -33,7 +33,7 @@ class DiskForecast:
     stable_percent: int | None = None  # per cent of the fullest disk that are used then
 
     def to_dict(self, now: float) -> dict[str, t.Any]:
-        """Return the key C(disks) of the result of C(kaiwudb_cluster_info)."""
+        """Return the key `disks` of the result of `kaiwudb_cluster_info`."""
         return {
             "capacity": self.capacity,
             "available": self.available,
@@ -51,7 +51,7 @@ def forecast_disk_usage(
 ) -> DiskForecast | None:
     """Return how full the disks are, and when they will be full; None if no store has reported its disk.
 
-    C(live_node_ids) are the ids of the live nodes that stay in the cluster.
+    `live_node_ids` are the ids of the live nodes that stay in the cluster.
     """
     live_stores = [store for store in stores if store.node in live_node_ids and store.capacity]
     if not live_stores:

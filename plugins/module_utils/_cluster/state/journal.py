@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The journal: what the cluster remembers of its runs, in a ConfigMap.
 
-Observations count more. The journal decides only where the database's answer is ambiguous. PRIVATE to the collection.
+Observations count more. The journal decides only where the database's answer is ambiguous.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from ..._common.types import StrEnum
 from ..._kube.masking import mask_env_secrets
 from ..spec.names import ordinal_in_name
 
-# Format 1 had the key C(from) instead of C(origin). The first journals in format 2 have no format number.
+# Format 1 had the key `from` instead of `origin`. The first journals in format 2 have no format number.
 FORMAT = 2
 MAX_HISTORY = 20  # number of finished operations in the history
 MAX_STEPS = 60  # number of completed steps that each operation keeps
@@ -37,7 +37,7 @@ UNFINISHED_OUTCOMES = (Outcome.HELD, Outcome.INTERRUPTED)  # outcomes of operati
 
 
 def convert_earlier_journal(stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Convert the journal of an earlier release to today's format. Raise TaskError (reason C(format)) for a newer format."""
+    """Convert the journal of an earlier release to today's format. Raise TaskError (reason `format`) for a newer format."""
     if stored_format.get_supported_format_number(stored, FORMAT, "the cluster's journal") == FORMAT:
         return dict(stored)
     history = [_convert_earlier_operation(item) for item in _list_or_empty(stored.get("history"))]
@@ -54,7 +54,7 @@ def _convert_earlier_operation(stored: t.Any) -> t.Any:
     operation = {"origin" if key == "from" else key: value for key, value in stored.items()}
     if "within" in operation:
         operation["within"] = _convert_earlier_operation(operation["within"])
-    # An earlier release, which could not read C(from), noted the failed image as the one to go back to. Only C(was) has
+    # An earlier release, which could not read `from`, noted the failed image as the one to go back to. Only `was` has
     # the right image.
     before, origin = operation.get("was"), operation.get("origin")
     if isinstance(origin, dict) and isinstance(before, dict) and origin.get("image") == operation.get("image"):
@@ -145,9 +145,9 @@ INTERRUPTING_OPERATIONS = (*NODE_OPERATIONS, "maintain_node")
 class Journal:
     """The notes about all runs on a cluster. A journal is immutable: methods that note something return a new one."""
 
-    cluster_id: str | None = None  # the database's cluster id; known after C(init)
-    initializing: t.Mapping[str, t.Any] = field(default_factory=dict)  # who began C(init), and when
-    initialized: t.Mapping[str, t.Any] = field(default_factory=dict)  # who completed C(init), and when
+    cluster_id: str | None = None  # the database's cluster id; known after `init`
+    initializing: t.Mapping[str, t.Any] = field(default_factory=dict)  # who began `init`, and when
+    initialized: t.Mapping[str, t.Any] = field(default_factory=dict)  # who completed `init`, and when
     operation: Operation = field(default_factory=Operation)  # the current operation
     history: tuple[Operation, ...] = ()  # the last finished operations, oldest first
     # The options in force, without secrets, in case the StatefulSet's annotation is lost.
@@ -169,7 +169,7 @@ class Journal:
     # During a change between insecure and secure: template and options before, and why it failed.
     switching: t.Mapping[str, t.Any] = field(default_factory=dict)
     # For each pod that is being replaced: what is given up, who began this and when, and whether its claim
-    # (C(detaching)) or directory (C(clearing)) is being deleted.
+    # (`detaching`) or directory (`clearing`) is being deleted.
     replacing: t.Mapping[str, t.Mapping[str, t.Any]] = field(default_factory=dict)
     # Image that an admission policy wrote into the cluster's objects -> the requested image.
     rewritten: t.Mapping[str, str] = field(default_factory=dict)
@@ -186,7 +186,7 @@ class Journal:
     def from_configmap(cls, configmap: t.Mapping[str, t.Any] | None) -> Journal:
         """Read the journal from its ConfigMap. Without a ConfigMap it is empty.
 
-        Entries of the wrong type are ignored. Raise TaskError (reason C(format)) for a newer format.
+        Entries of the wrong type are ignored. Raise TaskError (reason `format`) for a newer format.
         """
         text = ((configmap or {}).get("data") or {}).get("journal")
         stored = convert_earlier_journal(stored_format.parse_json_dict(text))
@@ -215,7 +215,7 @@ class Journal:
     def begin_operation(self, name: str, who: str, now: str, **details: t.Any) -> Journal:
         """Return the journal with this operation as the current one. If it is current already, update its details.
 
-        An operation in C(INTERRUPTING_OPERATIONS) suspends the current one until it ends. Any other one replaces it.
+        An operation in `INTERRUPTING_OPERATIONS` suspends the current one until it ends. Any other one replaces it.
         """
         current = self.operation
         if current.name == name:
@@ -224,7 +224,7 @@ class Journal:
         return replace(self, operation=Operation(name, who, now, within=outer, **details))
 
     def record_image_rewritten_by_policy(self, requested: str, image: str) -> Journal:
-        """Note that an admission policy replaced the image C(requested) by C(image). If they are equal, remove such a note."""
+        """Note that an admission policy replaced the image `requested` by `image`. If they are equal, remove such a note."""
         others = {name: original for name, original in self.rewritten.items() if name != image}
         return replace(self, rewritten=others if image == requested else {**others, image: requested})
 
@@ -258,7 +258,7 @@ class Journal:
     def begin_pod_replacement(self, replacement: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
         """Note that a pod is being replaced.
 
-        C(replacement) has the fields of C(lost_node.Replacement). If an earlier run has noted the same, its note stays.
+        `replacement` has the fields of `lost_node.Replacement`. If an earlier run has noted the same, its note stays.
         """
         pod = str(replacement["pod"])
         if replacement.items() <= self.replacing.get(pod, {}).items():
@@ -270,9 +270,9 @@ class Journal:
         return replace(self, replacing={name: lost for name, lost in self.replacing.items() if name != pod})
 
     def add_completed_steps(self, steps: t.Sequence[t.Mapping[str, t.Any]]) -> Journal:
-        """Add completed steps to the current operation, which keeps only the last C(MAX_STEPS).
+        """Add completed steps to the current operation, which keeps only the last `MAX_STEPS`.
 
-        Each has the keys C(step), C(at) and C(seconds). Without a current operation, nothing is noted.
+        Each has the keys `step`, `at` and `seconds`. Without a current operation, nothing is noted.
         """
         if not self.operation or not steps:
             return self

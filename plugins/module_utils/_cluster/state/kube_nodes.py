@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Kubernetes nodes: whether a database pod could run there, and their zones. Pure. PRIVATE to the collection."""
+"""Kubernetes nodes: whether a database pod could run there, and their zones. Pure."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def find_hostname_label(node: str, nodes: t.Iterable[Object] | None) -> str | No
 
 
 def os_and_architecture(node: Object) -> tuple[str, str]:
-    """Return the operating system and CPU architecture of a Kubernetes node, such as C(linux) and C(amd64)."""
+    """Return the operating system and CPU architecture of a Kubernetes node, such as `linux` and `amd64`."""
     info = node.get("status", {}).get("nodeInfo") or {}
     return str(info.get("operatingSystem", "")).lower(), str(info.get("architecture", ""))  # virtual nodes write Linux
 
@@ -37,7 +37,7 @@ def runs_linux(node: Object) -> bool:
 
 
 def build_database_pod_template(spec: Spec) -> Object:
-    """Return the template of the database's pods, as the scheduler will see it: with option C(pod_overrides) applied."""
+    """Return the template of the database's pods, as the scheduler will see it: with option `pod_overrides` applied."""
     return pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
 
 
@@ -53,8 +53,8 @@ def find_new_pod_obstacle(node: Object, pod: Object) -> str | None:
 def obstacles_by_kube_node(spec: Spec, nodes: t.Iterable[Object] | None) -> dict[str, str | None]:
     """Return for each Kubernetes node why no new database pod can run there; None for a suitable node.
 
-    With local volumes and option C(local_nodes), the result has only the nodes in that option. They all count as
-    suitable if C(nodes) is None, which means that nodes may not be listed.
+    With local volumes and option `local_nodes`, the result has only the nodes in that option. They all count as
+    suitable if `nodes` is None, which means that nodes may not be listed.
     """
     allowed_names = set(spec.local_nodes) if spec.storage == "local" else set()
     if nodes is None:
@@ -76,7 +76,7 @@ def zones_by_kube_node(nodes: t.Iterable[Object] | None) -> dict[str, str]:
 
 
 def localities_by_kube_node(nodes: t.Iterable[Object] | None) -> dict[str, str]:
-    """Return the database's locality for each Kubernetes node that has a zone, such as C(region=eu-1,zone=eu-1a)."""
+    """Return the database's locality for each Kubernetes node that has a zone, such as `region=eu-1,zone=eu-1a`."""
     by_node = {}
     for node in nodes or ():
         labels = node["metadata"].get("labels") or {}

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the Secrets with which programs log in as declared users. PRIVATE to the collection.
+"""Reads the Secrets with which programs log in as declared users.
 
-They may be in any namespace, and are read by name. The journal lists them, so that runs without the option C(users)
+They may be in any namespace, and are read by name. The journal lists them, so that runs without the option `users`
 find them, too.
 """
 

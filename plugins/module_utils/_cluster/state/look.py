@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the cluster's objects, with one request for each kind, and asks the database for its state. PRIVATE to the collection."""
+"""Reads the cluster's objects, with one request for each kind, and asks the database for its state."""
 
 from __future__ import annotations
 
@@ -112,7 +112,7 @@ def read_cluster_objects(
     observed = replace(observed, strays=strays)
     # A removal that keeps the data also keeps the Secret with the users' passwords.
     if not options and (observed.volumes or observed.claims):
-        # In a namespace that does not exist yet, a refusal says nothing about later rights. C(missing_rights) checks
+        # In a namespace that does not exist yet, a refusal says nothing about later rights. `missing_rights` checks
         # these.
         observed = replace(_read_and_add_secrets(client, observed, names.users), secret_denied=observed.secret_denied)
     # If the requested options name no Secret, the one in the options in force is read.
@@ -139,13 +139,13 @@ def list_objects_if_allowed(
 ) -> t.Sequence[Object] | None:
     """Return the objects of a kind; None if this account may not list them.
 
-    C(selectors) can be C(labels) and C(fields).
+    `selectors` can be `labels` and `fields`.
     """
     return fallback_if_forbidden(lambda: client.list(kind, namespace, **selectors)[0], None)
 
 
 def _read_and_add_secrets(client: Client, observed: Observed, *secret_names: str) -> Observed:
-    """Return the observed state with these Secrets of the cluster, or with C(secret_denied) if they may not be read."""
+    """Return the observed state with these Secrets of the cluster, or with `secret_denied` if they may not be read."""
     names = observed.names
     secrets = fallback_if_forbidden(
         lambda: [client.get("Secret", name, names.namespace) for name in secret_names], None
@@ -160,7 +160,7 @@ def _read_and_add_secrets(client: Client, observed: Observed, *secret_names: str
 def _read_and_add_security_objects(client: Client, observed: Observed, provided: str) -> Observed:
     """Return the observed state with the Secrets and the NetworkPolicy of a secure cluster.
 
-    C(provided) is the name of the Secret with the user's own certificates; "" for none.
+    `provided` is the name of the Secret with the user's own certificates; "" for none.
     """
     names = observed.names
     observed = _read_and_add_secrets(client, observed, names.certificates, names.ca, names.users)
@@ -173,7 +173,7 @@ def _read_and_add_security_objects(client: Client, observed: Observed, provided:
 def _read_and_add_backup_schedule(client: Client, observed: Observed) -> Observed:
     """Return the observed state with the CronJob that makes backups, and the Secret that its pods read.
 
-    If CronJobs may not be read, only C(schedule_denied) is set.
+    If CronJobs may not be read, only `schedule_denied` is set.
     """
     names = observed.names
     jobs = fallback_if_forbidden(lambda: [client.get("CronJob", names.scheduled_backups, names.namespace)], None)
@@ -184,7 +184,7 @@ def _read_and_add_backup_schedule(client: Client, observed: Observed) -> Observe
 
 
 def read_and_add_cert_manager_objects(client: Client, observed: Observed) -> Observed:
-    """Return the observed state with cert-manager's objects and certificates, or with C(cert_manager_missing)."""
+    """Return the observed state with cert-manager's objects and certificates, or with `cert_manager_missing`."""
     objects = _list_custom_resources_if_installed(client, observed.names, cert_manager.KINDS)
     if objects is None:
         return replace(observed, cert_manager_missing=True)
@@ -239,8 +239,8 @@ def index_volumes_by_generated_name(volumes: t.Iterable[Object], names: Names) -
 def read_database_nodes(engine: Engine, observed: Observed) -> Observed:
     """Read the list of database nodes, and return the observed state with it.
 
-    If no node answers, C(nodes) is None in it, and C(engine_silence) says why. Only ready pods are queried, because
-    before C(init) the database accepts SQL connections but never answers.
+    If no node answers, `nodes` is None in it, and `engine_silence` says why. Only ready pods are queried, because
+    before `init` the database accepts SQL connections but never answers.
     """
     if not observed.ready_pods:
         return replace(observed, nodes=None, engine_silence="no pod is ready")
@@ -251,7 +251,7 @@ def read_database_nodes(engine: Engine, observed: Observed) -> Observed:
     ids = {}
     for pod in observed.ready_pods:
         if len(answered.all_database_nodes_of(pod)) > 1:
-            # If the pod does not answer, C(Observed.database_node_of) chooses one of the rows.
+            # If the pod does not answer, `Observed.database_node_of` chooses one of the rows.
             with contextlib.suppress(EngineError):
                 ids[pod] = engine.read_node_id(pod)
     return replace(answered, ids=ids)

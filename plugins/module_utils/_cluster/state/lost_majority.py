@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Whether enough database nodes are left for a majority. Pure. PRIVATE to the collection."""
+"""Whether enough database nodes are left for a majority. Pure."""
 
 from __future__ import annotations
 
@@ -26,9 +26,9 @@ def check_majority(observed: Observed, *, causes_known: bool = False) -> Verdict
     """Return the verdict on whether more than half of the database pods run. With fewer, the database cannot answer.
 
     A pod that runs but is not ready counts as running, because it may only be waiting for the others. If too many
-    pods have lost their data, the verdict has the reason C(majority_lost): waiting cannot help.
+    pods have lost their data, the verdict has the reason `majority_lost`: waiting cannot help.
 
-    With C(causes_known), the verdict only names the pods that are down, because the caller shows why they are.
+    With `causes_known`, the verdict only names the pods that are down, because the caller shows why they are.
     """
     expected = observed.expected_pods()
     if observed.nodes is not None or not observed.initialized or observed.stopped_since or len(expected) < 2:

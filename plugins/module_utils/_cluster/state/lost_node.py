@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Why a database node does not serve, and what is given up if it is replaced. Pure. PRIVATE to the collection."""
+"""Why a database node does not serve, and what is given up if it is replaced. Pure."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ _UNREACHABLE = ("node_gone", "out_of_service", "node_silent", "unknown")
 class PodDiagnosis:
     """The diagnosis of one pod: whether it serves, and if not, why."""
 
-    # C(node_gone): its Kubernetes node does not exist any more. C(out_of_service): the node has the taint of this name.
-    # C(node_silent): the node is not ready. C(unknown): nodes may not be read. C(cordoned): the node is cordoned.
-    # C(kept_off): a taint, a label or its size keeps the pod off the node. C(unschedulable): the scheduler has another
-    # reason. C(unplaced): neither pod nor volume has a node. C(unstarted): image or configuration prevents the start.
-    # C(store): the node answers, but the database does not run there. C(left): the database node was decommissioned.
-    # C(emptied): the pod serves with a new store, and the old one is still listed. C(none): the pod serves.
+    # `node_gone`: its Kubernetes node does not exist any more. `out_of_service`: the node has the taint of this name.
+    # `node_silent`: the node is not ready. `unknown`: nodes may not be read. `cordoned`: the node is cordoned.
+    # `kept_off`: a taint, a label or its size keeps the pod off the node. `unschedulable`: the scheduler has another
+    # reason. `unplaced`: neither pod nor volume has a node. `unstarted`: image or configuration prevents the start.
+    # `store`: the node answers, but the database does not run there. `left`: the database node was decommissioned.
+    # `emptied`: the pod serves with a new store, and the old one is still listed. `none`: the pod serves.
     kind: str
     explanation: str
     kube_node: str = ""  # its Kubernetes node; "" when none is known
@@ -67,7 +67,7 @@ class Replacement:
     claim: str = ""  # uid of the claim to delete; "" for none
     volume: str = ""  # uid of the volume to delete; "" for none
     away: tuple[str, ...] = ()  # Kubernetes nodes where it was lost, which are not chosen again
-    kind: str = ""  # as in C(PodDiagnosis), at the first diagnosis
+    kind: str = ""  # as in `PodDiagnosis`, at the first diagnosis
     why: str = ""  # the reason as text, at the first diagnosis
     on: str = ""  # its Kubernetes node at that time
 
@@ -93,7 +93,7 @@ class Replacement:
 
 
 def diagnose_pod(observed: Observed, ordinal: int, kube_nodes: t.Sequence[Object] | None) -> PodDiagnosis:
-    """Return whether the pod with this ordinal serves, and if not, why. C(kube_nodes) is None if they may not be read."""
+    """Return whether the pod with this ordinal serves, and if not, why. `kube_nodes` is None if they may not be read."""
     name = observed.names.pod_name(ordinal)
     pod, row = observed.pods.get(name), observed.database_node_of(name)
     node_name = observed.kube_node_of(name) or _kube_node_of_volume_or_claim(observed, ordinal)
@@ -156,7 +156,7 @@ def _kube_node_of_volume_or_claim(observed: Observed, ordinal: int) -> str:
 
 
 def _list_former_database_nodes(observed: Observed, ordinal: int, current_node: NodeRow | None) -> list[NodeRow]:
-    """Return the database nodes that have run in this pod, except C(current_node).
+    """Return the database nodes that have run in this pod, except `current_node`.
 
     After a restart of the whole cluster, the database does not know the address of a node that was down. Such a node
     is found by the id in the store identity on its volume.
@@ -210,7 +210,7 @@ def find_replacement_in_journal(observed: Observed, pod: str) -> Replacement | N
 
 
 def build_directory_cleanup_entry(node: str, path: str, *, done: bool = False) -> dict[str, t.Any]:
-    """Return the journal entry which says that old data in a directory is being removed, or has been (C(done))."""
+    """Return the journal entry which says that old data in a directory is being removed, or has been (`done`)."""
     return {"node": node, "path": path, "done": done}
 
 
@@ -219,8 +219,8 @@ def find_replacement_to_continue(
 ) -> Replacement | None:
     """Return the interrupted replacement of this pod; None if there is none, or if its new store was lost as well.
 
-    C(target_kube_node) is the Kubernetes node that the user has chosen for the pod; "" for none.
-    Raise Refusal (reason C(replace_interrupted)) if the replacement of another pod must be completed first.
+    `target_kube_node` is the Kubernetes node that the user has chosen for the pod; "" for none.
+    Raise Refusal (reason `replace_interrupted`) if the replacement of another pod must be completed first.
     """
     name = observed.names.pod_name(ordinal)
     for pod in observed.journal.replacing:

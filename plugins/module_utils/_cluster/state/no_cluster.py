@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The error for a cluster that does not exist. It lists those that do, in case the context or namespace is wrong.
-
-PRIVATE to the collection.
-"""
+"""The error for a cluster that does not exist. It lists those that do, in case the context or namespace is wrong."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Why a pod does not serve, and what is wrong with its Kubernetes node. Pure. PRIVATE to the collection."""
+"""Why a pod does not serve, and what is wrong with its Kubernetes node. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
 
 
 def describe_kube_node_problem(observed: Observed, pod: str) -> str:
-    """Return what is wrong with a pod's Kubernetes node, such as C(w2 is cordoned); "" if nothing is, or if it is not known."""
+    """Return what is wrong with a pod's Kubernetes node, such as `w2 is cordoned`; "" if nothing is, or if it is not known."""
     return " ".join(find_kube_node_and_problem(observed, pod))
 
 
@@ -59,7 +59,7 @@ def explain_pod_outage(observed: Observed, pod: str) -> str:
 
 
 def _describe_unbound_claim(observed: Observed, pod: str) -> str:
-    """Return a clause such as C(claim datadir-kw-0 is Pending) if the pod's claim has no volume; "" otherwise."""
+    """Return a clause such as `claim datadir-kw-0 is Pending` if the pod's claim has no volume; "" otherwise."""
     claim = observed.claim(ordinal_in_name(pod) or 0) or {}
     phase = claim.get("status", {}).get("phase", "Bound")
     return "" if phase == "Bound" else f"claim {claim['metadata']['name']} is {phase}"
@@ -68,7 +68,7 @@ def _describe_unbound_claim(observed: Observed, pod: str) -> str:
 def describe_start_failure_and_restarts(observed: Observed, pod: str, other_findings: str = "") -> str:
     """Return why a pod does not start, and how often it was restarted; "" if nothing is known.
 
-    Problems of its Kubernetes node are left out, because C(describe_kube_node_problem) returns them. C(other_findings)
+    Problems of its Kubernetes node are left out, because `describe_kube_node_problem` returns them. `other_findings`
     is appended: a text from the pod's log or from the StatefulSet's events.
     """
     live_pod, claim = observed.pods.get(pod), _describe_unbound_claim(observed, pod)
@@ -89,7 +89,7 @@ def describe_start_failure_and_restarts(observed: Observed, pod: str, other_find
 
 
 def format_node_with_pod(observed: Observed, node: NodeRow) -> str:
-    """Return the id of a database node with the name of its pod, such as C(2 (kw-1))."""
+    """Return the id of a database node with the name of its pod, such as `2 (kw-1)`."""
     pod = observed.pod_of_database_node(node)
     return f"{node.id} ({pod})" if pod else str(node.id)
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The observed state of the cluster: its Kubernetes objects, and its database nodes, which belong to pods by their addresses.
 
-Pure. PRIVATE to the collection.
+Pure.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class Observed:
     objects: t.Mapping[str, t.Mapping[str, Object]]
     journal: Journal
     sql_port: int = 26257
-    nodes: tuple[NodeRow, ...] | None = None  # the rows of C(node status --decommission); None if no node answered
+    nodes: tuple[NodeRow, ...] | None = None  # the rows of `node status --decommission`; None if no node answered
     engine_silence: str = ""  # why no node answered
     emptied: frozenset[str] = frozenset()  # pods that run without their data; only looked for while no node answers
     # Pod -> node id that it reports itself, if several rows have its address.
@@ -169,7 +169,7 @@ class Observed:
 
     @property
     def options_in_force(self) -> dict[str, t.Any] | None:
-        """The cluster's current options; None if unknown. During a scale in, C(replicas) is its target."""
+        """The cluster's current options; None if unknown. During a scale in, `replicas` is its target."""
         if self.statefulset is None:
             return self._options_from_pods_and_journal
         return {**self.stored_options, "image": self.image, "replicas": self._replicas_after_scale_in or self.replicas}
@@ -233,7 +233,7 @@ class Observed:
 
     @property
     def options_from_claims(self) -> dict[str, t.Any]:
-        """The option C(storage=dynamic) if the claims of a removed cluster have volumes of a storage class; else {}."""
+        """The option `storage=dynamic` if the claims of a removed cluster have volumes of a storage class; else {}."""
         bound_volumes = {claim["spec"].get("volumeName") for claim in self.claims.values()} - {None, ""}
         local_volumes = set(map(self.volume_name, ordinals_of(self.claims)))
         return {"storage": "dynamic"} if bound_volumes - local_volumes else {}
@@ -318,7 +318,7 @@ class Observed:
 
         A ready pod serves. For one that is not ready, the database must also count the node as dead, or not know it:
         its kubelet may be silent, or a probe may fail, while the database serves. If no database node answers, only a
-        stopped container is proof. Before the first C(init), not being ready is enough.
+        stopped container is proof. Before the first `init`, not being ready is enough.
         """
         live_pod = self.pods.get(pod)
         if live_pod is None or is_pod_ready(live_pod):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The state of one pod: whether it runs, is ready, is being deleted, or can never start. Pure. PRIVATE to the collection.
+"""The state of one pod: whether it runs, is ready, is being deleted, or can never start. Pure.
 
 Service meshes, admission policies and users add containers to pods. So every function judges a certain container: that
 of the database, or the one that does the work of a helper pod.
@@ -76,7 +76,7 @@ def _container_status(pod: Object, container_name: str = "") -> Object:
 
 
 def _container_state(pod: Object, kind: str, container_name: str = "") -> Object:
-    """Return the details of a container's state if it is C(kind) (waiting, running or terminated); else {}."""
+    """Return the details of a container's state if it is `kind` (waiting, running or terminated); else {}."""
     return (_container_status(pod, container_name).get("state") or {}).get(kind) or {}
 
 
@@ -123,7 +123,7 @@ def _last_termination_state(pod: Object) -> Object:
 
 
 def describe_last_termination(pod: Object) -> str:
-    """Return how the database container last ended, such as C(OOMKilled, exit code 137); "" if it never did."""
+    """Return how the database container last ended, such as `OOMKilled, exit code 137`; "" if it never did."""
     ended = _last_termination_state(pod)
     reason = ended.get("reason") if ended.get("reason") != "Error" else ""
     code = f"exit code {ended['exitCode']}" if "exitCode" in ended else ""
@@ -149,7 +149,7 @@ def claim_names_of(pod: Object) -> list[str]:
 def find_start_failure(pod: Object, container_name: str = "") -> Verdict | None:
     """Return a verdict that says why the database container cannot start; None if waiting may help.
 
-    C(container_name) is the name of another container to judge. An init container may prevent its start, but the pod's
+    `container_name` is the name of another container to judge. An init container may prevent its start, but the pod's
     other containers cannot.
     """
     name = pod["metadata"]["name"]
@@ -174,7 +174,7 @@ _INTERNAL_CALLS = re.compile(
 
 
 def extract_cause_from_kubelet_message(message: str) -> str:
-    """Return the part of a kubelet's message that tells the cause, such as C(not found); "" for none."""
+    """Return the part of a kubelet's message that tells the cause, such as `not found`; "" for none."""
     return ": ".join(part for part in message.split(": ") if not _INTERNAL_CALLS.fullmatch(part))
 
 
@@ -220,7 +220,7 @@ def check_database_container_running(pod: Object | None, name: str) -> Verdict:
 
 
 def check_pod_ready(pod: Object | None, name: str, revision: str | None = None) -> Verdict:
-    """Check whether the pod is ready and, if C(revision) is given, was created from this revision of the template."""
+    """Check whether the pod is ready and, if `revision` is given, was created from this revision of the template."""
     verdict = check_database_container_running(pod, name)
     if not verdict.done or pod is None:
         return verdict
@@ -241,7 +241,7 @@ OVERDUE_AFTER = 30.0
 def _is_stuck_terminating(pod: Object, now: float) -> bool | None:
     """Return whether a deleted pod still exists after its grace period; None if it is not being deleted.
 
-    C(now) is a Unix time. C(deletionTimestamp) is the time by which the pod should be gone
+    `now` is a Unix time. `deletionTimestamp` is the time by which the pod should be gone
     (https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/object-meta/).
     """
     due = to_unix_time(pod["metadata"].get("deletionTimestamp"))
@@ -277,7 +277,7 @@ def _check_helper_pod_result(
 ) -> tuple[Verdict | None, int | None, str]:
     """Return a verdict for a helper pod that is pending or has succeeded; else None, its exit code and its message.
 
-    Only the container C(container_name) counts. The pod's phase follows a second later, and never if a sidecar runs.
+    Only the container `container_name` counts. The pod's phase follows a second later, and never if a sidecar runs.
     """
     if pod is None:
         return Verdict(False, f"pod {name} does not exist yet", pod=name), None, ""
@@ -310,7 +310,7 @@ def check_volume_pod_succeeded(pod: Object | None, name: str) -> Verdict:
 
 
 def check_pre_pull_pod_succeeded(pod: Object | None, name: str) -> Verdict:
-    """Check whether the helper pod that tries a new image with the command C(version) has succeeded."""
+    """Check whether the helper pod that tries a new image with the command `version` has succeeded."""
     verdict, code, text = _check_helper_pod_result(pod, name, PULL_CONTAINER)
     why = f"the image does not run: {text or f'exit code {code}'}"
     return verdict or Verdict(

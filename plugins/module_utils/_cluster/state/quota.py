@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Whether a ResourceQuota has room for pods. Pure. PRIVATE to the collection."""
+"""Whether a ResourceQuota has room for pods. Pure."""
 
 from __future__ import annotations
 
@@ -85,12 +85,12 @@ def describe_exceeded_quota(quotas: t.Iterable[Object], needed: t.Mapping[str, D
 
 
 def _parse_resource_amounts(text: str) -> dict[str, Decimal]:
-    """Parse the amounts in the API server's message, such as C(pods=1,requests.cpu=500m)."""
+    """Parse the amounts in the API server's message, such as `pods=1,requests.cpu=500m`."""
     return {name: parse_quantity(amount) for name, _equals, amount in (item.partition("=") for item in text.split(","))}
 
 
 def _quota_used_by(pod: Object, name: str) -> Decimal:
-    """Return how much a pod uses of the quota for a resource, such as C(limits.memory), C(requests.cpu) or C(pods)."""
+    """Return how much a pod uses of the quota for a resource, such as `limits.memory`, `requests.cpu` or `pods`."""
     if name in _POD_COUNTS:
         return Decimal(1)
     if name.startswith("limits."):

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds ranges that lack replicas, from their replica lists and the live nodes. PRIVATE to the collection.
+"""Finds ranges that lack replicas, from their replica lists and the live nodes.
 
-The database's own figures are not reliable enough: C(ranges.underreplicated) is refreshed every 10 s and was seen at 0
+The database's own figures are not reliable enough: `ranges.underreplicated` is refreshed every 10 s and was seen at 0
 while 16 ranges lacked replicas. Replica lists alone do not suffice, because they still contain nodes that are down.
 """
 
@@ -21,7 +21,7 @@ class Range:
     """A range of the database."""
 
     id: int
-    name: str  # C(DATABASE.TABLE), or C(system)
+    name: str  # `DATABASE.TABLE`, or `system`
     replicas: frozenset[int]  # ids of the nodes that hold it
     desired_replicas: int  # how many replicas its zone wants
     is_series: bool = False  # whether it holds time series; only known if a setting can keep it from being copied
@@ -44,9 +44,9 @@ class Replication:
 def needed_replicas(desired_replicas: int, node_count: int) -> int:
     """Return how many replicas of a range the database keeps in a cluster with this number of nodes.
 
-    C(desired_replicas) is the number in the range's zone, and C(node_count) the number of nodes that are not leaving.
-    With fewer nodes than C(desired_replicas), the allocator keeps one replica on each, but an odd number, and at least
-    3 if C(desired_replicas) allows (GetNeededReplicas, kvserver/allocator.go). A zone with one replica keeps one.
+    `desired_replicas` is the number in the range's zone, and `node_count` the number of nodes that are not leaving.
+    With fewer nodes than `desired_replicas`, the allocator keeps one replica on each, but an odd number, and at least
+    3 if `desired_replicas` allows (GetNeededReplicas, kvserver/allocator.go). A zone with one replica keeps one.
     """
     if node_count >= desired_replicas:
         return desired_replicas
@@ -58,7 +58,7 @@ def find_ranges_lacking_replicas(
 ) -> Replication:
     """Return which ranges are unavailable, and which lack replicas.
 
-    C(live_node_ids) are the ids of the live nodes. C(node_count) is the number of nodes that are neither leaving nor
+    `live_node_ids` are the ids of the live nodes. `node_count` is the number of nodes that are neither leaving nor
     gone.
     """
     ranges = tuple(ranges)
@@ -71,13 +71,13 @@ def find_ranges_lacking_replicas(
 
 
 def format_ranges(ranges: t.Sequence[Range], limit: int = 5) -> str:
-    """Format the ids of ranges, with their tables, for a sentence, such as C(12 (bank.accounts), 14 (system) and 3 more)."""
+    """Format the ids of ranges, with their tables, for a sentence, such as `12 (bank.accounts), 14 (system) and 3 more`."""
     text = ", ".join(f"{item.id} ({item.name or 'system'})" for item in ranges[:limit])
     return text + (f" and {len(ranges) - limit} more" if len(ranges) > limit else "")
 
 
 def format_ranges_by_table(ranges: t.Iterable[Range]) -> str:
-    """Format the ids of ranges by table for a sentence, such as C(bank.accounts: 12, 15; system: 4)."""
+    """Format the ids of ranges by table for a sentence, such as `bank.accounts: 12, 15; system: 4`."""
     tables: dict[str, list[int]] = {}
     for item in ranges:
         tables.setdefault(item.name or "system", []).append(item.id)
@@ -90,14 +90,14 @@ class Constraint:
     """A condition in a zone configuration: which localities the nodes with the replicas must or must not have."""
 
     target: str  # the zone's name in the database
-    required_tiers: tuple[str, ...]  # C(key=value) that the node's locality must have
+    required_tiers: tuple[str, ...]  # `key=value` that the node's locality must have
     count: int  # number of replicas to which it applies
-    forbidden_tiers: tuple[str, ...] = ()  # C(key=value) that the node's locality must not have
+    forbidden_tiers: tuple[str, ...] = ()  # `key=value` that the node's locality must not have
     is_for_all_replicas: bool = False  # whether it applies to all replicas of the zone
 
     @property
     def zone_config_text(self) -> str:
-        """The condition as the database writes it, such as C(+region=NODE1,-rack=2)."""
+        """The condition as the database writes it, such as `+region=NODE1,-rack=2`."""
         return ",".join([*(f"+{tier}" for tier in self.required_tiers), *(f"-{tier}" for tier in self.forbidden_tiers)])
 
     def is_met_by(self, locality: str | None) -> bool:
@@ -111,10 +111,10 @@ _CONSTRAINTS = re.compile(r"^\s*constraints = e?'((?:[^'\\]|\\.)*)'", re.MULTILI
 
 
 def parse_constraints(zone_name: str, raw_config_sql: str, desired_replicas: int) -> list[Constraint]:
-    """Parse the constraints of a zone configuration from its C(raw_config_sql).
+    """Parse the constraints of a zone configuration from its `raw_config_sql`.
 
-    The database has two forms: C([+region=NODE1]) applies to every replica, and C({"+region=NODE1": 2}) to this number
-    of replicas. C(desired_replicas) is the number of replicas that the zone keeps.
+    The database has two forms: `[+region=NODE1]` applies to every replica, and `{"+region=NODE1": 2}` to this number
+    of replicas. `desired_replicas` is the number of replicas that the zone keeps.
     """
     match = _CONSTRAINTS.search(raw_config_sql)
     text = match.group(1).replace("\\'", "'").strip() if match else ""
@@ -139,8 +139,8 @@ def calculate_stall_timeout(largest_range: int, snapshot_rates: t.Iterable[str])
     """Return after how many seconds without progress the copying of replicas counts as stalled.
 
     That is three times as long as the largest range needs at the slower of the database's two snapshot rates
-    (C(kv.snapshot_rebalance.max_rate) and C(kv.snapshot_recovery.max_rate)), but at least C(MIN_STALL_SECONDS).
-    C(largest_range) is in bytes. A rate is a text, such as C(16 MiB) for 16 MiB per second.
+    (`kv.snapshot_rebalance.max_rate` and `kv.snapshot_recovery.max_rate`), but at least `MIN_STALL_SECONDS`.
+    `largest_range` is in bytes. A rate is a text, such as `16 MiB` for 16 MiB per second.
     """
     speeds = []
     for rate in snapshot_rates:

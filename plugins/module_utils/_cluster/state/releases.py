@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Which releases of the database the pods run, and whether an upgrade is stuck between two. Pure. PRIVATE to the collection."""
+"""Which releases of the database the pods run, and whether an upgrade is stuck between two. Pure."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def find_release_of_image(observed: Observed, image: str) -> Version | None:
 
 
 def find_other_releases(observed: Observed, image: str) -> dict[str, Version | None]:
-    """Return the pods that have started with another release than that in C(image), each with its release if it is known."""
+    """Return the pods that have started with another release than that in `image`, each with its release if it is known."""
     target, others = find_release_of_image(observed, image), {}
     for pod, used in images_by_pod(observed).items():
         release = _reported_release_of(observed, pod) or find_release_of_image(observed, used)

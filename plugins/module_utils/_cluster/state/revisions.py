@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""From which revision of the StatefulSet's template a pod was created. Pure. PRIVATE to the collection."""
+"""From which revision of the StatefulSet's template a pod was created. Pure."""
 
 from __future__ import annotations
 
@@ -39,8 +39,8 @@ def template_revision_of(observed: Observed, pod: Object) -> str | None:
 def has_edited_image(pod: Object) -> bool:
     """Return whether somebody changed the image of an existing pod. If this cannot be known, return True.
 
-    This reads C(managedFields). An image that an admission webhook has set belongs to the entry of the pod's creator,
-    which has the key C(.).
+    This reads `managedFields`. An image that an admission webhook has set belongs to the entry of the pod's creator,
+    which has the key `.`.
     """
     entries = pod["metadata"].get("managedFields")
     name = "k:" + json.dumps({"name": find_database_container(pod)["name"]}, separators=(",", ":"))

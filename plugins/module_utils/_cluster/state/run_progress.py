@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The progress of a run, which it writes into the cluster's Lease so that others can see it. Pure. PRIVATE to the collection."""
+"""The progress of a run, which it writes into the cluster's Lease so that others can see it. Pure."""
 
 from __future__ import annotations
 

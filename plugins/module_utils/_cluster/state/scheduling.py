@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Kubernetes' rules for which node can run a pod, applied to pods that do not exist yet. Pure. PRIVATE to the collection.
+"""Kubernetes' rules for which node can run a pod, applied to pods that do not exist yet. Pure.
 
-In this module, C(pod) is a pod or the pod template of a StatefulSet, with all options applied. Source:
+In this module, `pod` is a pod or the pod template of a StatefulSet, with all options applied. Source:
 https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/ and related pages
 """
 
@@ -36,7 +36,7 @@ TAINTED = "has the taint "  # followed by the taint
 def find_scheduling_obstacle(node: Object, pod: Object, used_resources: ResourceAmounts | None = None) -> str | None:
     """Return why the scheduler would not put a pod on this Kubernetes node now; None if it would.
 
-    C(used_resources) is what other pods on this node request. For anti-affinity and spread see C(SpreadRules).
+    `used_resources` is what other pods on this node request. For anti-affinity and spread see `SpreadRules`.
     """
     labels = node["metadata"].get("labels") or {}
     if node["spec"].get("unschedulable") and not tolerates_cordon(pod):
@@ -88,7 +88,7 @@ def resource_limits(pod: Object) -> dict[str, Decimal]:
 def _combine_resource_amounts(
     combine: t.Callable[[t.Iterable[Decimal]], t.Any], *amounts: ResourceAmounts
 ) -> dict[str, Decimal]:
-    """Combine the amounts of each resource with C(combine), which is the function C(sum) or C(max)."""
+    """Combine the amounts of each resource with `combine`, which is the function `sum` or `max`."""
     names = dict.fromkeys(name for each in amounts for name in each)
     return {name: combine(each.get(name, Decimal(0)) for each in amounts) for name in names}
 
@@ -96,7 +96,7 @@ def _combine_resource_amounts(
 def _total_container_resources(pod: Object, *sections: str) -> dict[str, Decimal]:
     """Return the sum of the containers' resources, or the largest amount of an init container if it is higher.
 
-    C(sections) are C(limits), C(requests) or both. A later section overrides an earlier one.
+    `sections` are `limits`, `requests` or both. A later section overrides an earlier one.
     """
 
     def resources_of(container: Object) -> ResourceAmounts:
@@ -127,9 +127,9 @@ def requests_by_kube_node(pods: t.Iterable[Object]) -> dict[str, dict[str, Decim
 
 
 def copy_injected_tolerations(template: Object, pod: Object, former_template: Object) -> Object:
-    """Return C(template) plus the tolerations that admission webhooks added to C(pod), which they will add again.
+    """Return `template` plus the tolerations that admission webhooks added to `pod`, which they will add again.
 
-    C(former_template) is the template from which C(pod) was created.
+    `former_template` is the template from which `pod` was created.
     """
     own = former_template["spec"].get("tolerations") or ()
     injected = [item for item in _spec_of(pod).get("tolerations") or () if item not in own]
@@ -138,7 +138,7 @@ def copy_injected_tolerations(template: Object, pod: Object, former_template: Ob
 
 
 def _parse_quantities(quantities: t.Mapping[str, t.Any]) -> ResourceAmounts:
-    """Parse the quantity of each resource, such as C(2Gi). Leave out invalid ones."""
+    """Parse the quantity of each resource, such as `2Gi`. Leave out invalid ones."""
     amounts = {}
     for name, quantity in quantities.items():
         with suppress(ValueError):
@@ -163,12 +163,12 @@ def _format_resource_amount(name: str, amount: Decimal) -> str:
 
 
 def _spec_of(pod: Object) -> Object:
-    """Return the spec of a pod; {} if option C(pod_overrides) has removed it."""
+    """Return the spec of a pod; {} if option `pod_overrides` has removed it."""
     return pod.get("spec") or {}
 
 
 def _required_affinity_rules(pod: Object, kind: str) -> t.Any:
-    """Return the required rules of the pod's affinity of this kind, such as C(podAntiAffinity); None if it has none."""
+    """Return the required rules of the pod's affinity of this kind, such as `podAntiAffinity`; None if it has none."""
     return ((_spec_of(pod).get("affinity") or {}).get(kind) or {}).get("requiredDuringSchedulingIgnoredDuringExecution")
 
 
@@ -199,7 +199,7 @@ def _matches_any_term(node: Object, terms: t.Iterable[Object]) -> bool:
 
 
 def _matches_expression(expression: Object, values: t.Mapping[str, str]) -> bool:
-    """Return whether labels or fields (C(values)) match one expression of a selector, such as C(pool In db)."""
+    """Return whether labels or fields (`values`) match one expression of a selector, such as `pool In db`."""
     value, wanted = values.get(expression["key"]), list(expression.get("values") or ())
     operator = expression["operator"]
     if operator in ("In", "NotIn"):
@@ -259,9 +259,9 @@ class SpreadRules:
     def find_unusable_nodes(
         self, nodes_with_pods: t.Sequence[str], candidates: t.Sequence[str], nodes: t.Mapping[str, Object]
     ) -> dict[str, str]:
-        """Return the C(candidates) on which these rules allow no further pod, each with the reason.
+        """Return the `candidates` on which these rules allow no further pod, each with the reason.
 
-        C(nodes_with_pods) has the Kubernetes node of each existing pod. C(nodes) has all Kubernetes nodes by name.
+        `nodes_with_pods` has the Kubernetes node of each existing pod. `nodes` has all Kubernetes nodes by name.
         It is empty if they may not be listed; then only the rules about host names are applied.
         """
 

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Tables of time series: their newest values, rows per second and sizes. PRIVATE to the collection.
+"""Tables of time series: their newest values, rows per second and sizes.
 
 Each query takes the database a few milliseconds, however large the table is (KWDB 3.2.1: 1,500,000 rows of 3,000
-devices): C(last_row) has a cache, and the database knows how many rows a block has. All queries together have a time
+devices): `last_row` has a cache, and the database knows how many rows a block has. All queries together have a time
 limit. What was not queried in time is None.
 """
 
@@ -58,7 +58,7 @@ class SeriesTable:
         return f"{self.database}.{self.table}"
 
     def to_dict(self) -> dict[str, t.Any]:
-        """Return the table in the format of C(kaiwudb_cluster_info)."""
+        """Return the table in the format of `kaiwudb_cluster_info`."""
         return {
             "database": self.database,
             "table": self.table,
@@ -85,15 +85,15 @@ class SeriesReport(t.NamedTuple):
 
 _NOTHING_MEASURED = SeriesReport()
 # pylint: disable-next=unsupported-binary-operation
-QueryNumbers = t.Callable[[str, str, float], list[float] | None]  # C(query_numbers) in C(query_series_tables)
+QueryNumbers = t.Callable[[str, str, float], list[float] | None]  # `query_numbers` in `query_series_tables`
 
 
 def query_series_tables(
     engine: Engine, time_limit: float = QUERY_TIME_LIMIT, previous: SeriesReport = _NOTHING_MEASURED
 ) -> SeriesReport:
-    """Query the newest values, rows per second and sizes of all time series tables, within C(time_limit) seconds.
+    """Query the newest values, rows per second and sizes of all time series tables, within `time_limit` seconds.
 
-    Figures that change slowly, or that the database does not return in time, are taken from the C(previous) report.
+    Figures that change slowly, or that the database does not return in time, are taken from the `previous` report.
     """
     now = time.time()
     try:
@@ -196,10 +196,10 @@ SilenceLimits = t.Mapping[str, float]
 
 
 def parse_silence_limits(value: t.Any) -> dict[str, float]:
-    """Parse the option C(max_silence) into the seconds that tables may be without new rows, by pattern of names.
+    """Parse the option `max_silence` into the seconds that tables may be without new rows, by pattern of names.
 
-    The option is one duration for all tables, such as C(10m), or a dictionary such as C({"lab.*": never}).
-    C(never) becomes 0.
+    The option is one duration for all tables, such as `10m`, or a dictionary such as `{"lab.*": never}`.
+    `never` becomes 0.
     """
     given = value if isinstance(value, dict) else {"*": value} if value not in (None, "") else {}
     limits = {}
@@ -214,7 +214,7 @@ def parse_silence_limits(value: t.Any) -> dict[str, float]:
 def find_silent_tables(series: t.Iterable[SeriesTable], silence_limits: SilenceLimits, now: float) -> list[SeriesTable]:
     """Return the tables that have received no rows for too long, the longest silence first.
 
-    C(silence_limits) has seconds by pattern of table names; 0 means no limit, and the longest matching pattern counts.
+    `silence_limits` has seconds by pattern of table names; 0 means no limit, and the longest matching pattern counts.
     A table that no pattern matches is silent if it received rows steadily and then none for one to 24 hours.
     """
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What is known about a cluster that playbook stop has stopped. Pure. PRIVATE to the collection."""
+"""What is known about a cluster that playbook stop has stopped. Pure."""
 
 from __future__ import annotations
 

@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The identity of the store on a volume. It is recorded on claim and volume, and in a small file beside the store. Pure.
-
-PRIVATE to the collection.
-"""
+"""The identity of the store on a volume. It is recorded on claim and volume, and in a small file beside the store. Pure."""
 
 from __future__ import annotations
 
@@ -44,16 +41,16 @@ class StoreIdentity:
         return other is not None and (self.cluster_id, self.node_id) == (other.cluster_id, other.node_id)
 
     def merge_with_recorded(self, recorded: StoreIdentity | None, now: str) -> StoreIdentity:
-        """Return this identity with C(since) and a missing store id taken from the identity that was recorded before.
+        """Return this identity with `since` and a missing store id taken from the identity that was recorded before.
 
-        If nothing is recorded for the same store, C(since) is C(now).
+        If nothing is recorded for the same store, `since` is `now`.
         """
         if recorded is None or not self.is_same_store(recorded):
             return replace(self, since=now)
         return replace(self, since=recorded.since or now, store_id=self.store_id or recorded.store_id)
 
     def __str__(self) -> str:
-        """Return a text for messages, such as C(the data of node 4 of cluster 0d8b… (db/kw-3, since 2026-11-23…))."""
+        """Return a text for messages, such as `the data of node 4 of cluster 0d8b… (db/kw-3, since 2026-11-23…)`."""
         what = f"the data of node {self.node_id} of" if self.node_id is not None else "a volume of"
         place = f"{self.cluster}-{self.ordinal}" if self.cluster and self.ordinal is not None else self.cluster
         more = ", ".join(filter(None, (place, f"since {self.since}" if self.since else "")))
@@ -63,7 +60,7 @@ class StoreIdentity:
 def parse_identity(text: str | None) -> StoreIdentity | None:
     """Parse the identity of a store from the text of an annotation or file; return None if it is invalid.
 
-    Raise TaskError (reason C(format)) if a newer release wrote it.
+    Raise TaskError (reason `format`) if a newer release wrote it.
     """
     stored = stored_format.parse_json_dict(text)
     if not isinstance(stored.get("cluster_id"), str):
@@ -80,7 +77,7 @@ def identity_from_annotations(obj: Object | None) -> StoreIdentity | None:
     identity = parse_identity(annotations.get(STORE_IDENTITY))
     if identity or not annotations.get(CLUSTER_ID):
         return identity
-    # Earlier releases recorded the cluster id and C(node N) in annotations of their own.
+    # Earlier releases recorded the cluster id and `node N` in annotations of their own.
     node = re.fullmatch(r"node (\d+)", annotations.get(STORE) or "")
     return StoreIdentity(annotations[CLUSTER_ID], int(node[1]) if node else None)
 

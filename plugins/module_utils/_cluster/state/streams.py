@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The state of the database's streams. Only C(read_streams) sends queries. PRIVATE to the collection.
+"""The state of the database's streams. Only `read_streams` sends queries.
 
 A stream connects to the nodes that are live when it starts. It fails for good if one of them goes, and it misses all
 rows that arrive through a node that comes later (KWDB/KWDB, sql/streamreader.go and sql/stream_job.go).
@@ -35,7 +35,7 @@ class StreamState:
     """A stream as the database reports it."""
 
     name: str
-    is_wanted: bool = True  # its option C(enable), which stays on if it fails
+    is_wanted: bool = True  # its option `enable`, which stays on if it fails
     is_started: bool = True  # its status, which says so for minutes after one of its nodes has gone
     has_job: bool = True  # whether its job has not ended; only then can it be started again
     nodes: frozenset[int] = frozenset()  # whose rows it receives

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Ranges that cannot get the replicas they lack, and the causes. Pure. PRIVATE to the collection.
+"""Ranges that cannot get the replicas they lack, and the causes. Pure.
 
 The database does not report this: such a range looks like one that is still being copied. The causes come from the
 source of KWDB 3.2.1 (kwbase/pkg, kv/kvserver): split_queue.go, queue.go (a range that must be split is not copied),
@@ -36,15 +36,15 @@ SETTINGS = tuple(_BAD_VALUES)
 
 
 def find_settings_that_block_copying(settings: t.Mapping[str, str]) -> dict[str, str]:
-    """Return those of the cluster settings in C(SETTINGS) whose values can keep a range from being copied."""
+    """Return those of the cluster settings in `SETTINGS` whose values can keep a range from being copied."""
     return {name: value for name, value in settings.items() if _BAD_VALUES[name](value)}
 
 
 def list_tables_sharing_range(start: str, end: str, names: t.Mapping[int, str]) -> tuple[str, ...]:
     """Return the tables that share a range, which the database should therefore split; () if it has only one table.
 
-    C(start) and C(end) are the bounds of the range as the database writes them: /Table/84, /Table/86/400, /Max.
-    C(names) has the names of all tables by id.
+    `start` and `end` are the bounds of the range as the database writes them: /Table/84, /Table/86/400, /Max.
+    `names` has the names of all tables by id.
     """
     first, last = (re.match(r"/Table/(\d+)(/?)", key) for key in (start, end))
     if not first:
@@ -101,7 +101,7 @@ class StuckRanges:
 def find_stuck_ranges(health: EngineHealth, observed: Observed, waiting_ranges: t.Iterable[Range]) -> list[StuckRanges]:
     """Return those ranges that the database cannot copy to another node, grouped by cause. Others are left out.
 
-    C(waiting_ranges) are ranges that lack a replica, or that must leave a node.
+    `waiting_ranges` are ranges that lack a replica, or that must leave a node.
     """
     harmful_settings, keeps_single_copy = find_settings_that_block_copying(health.settings), observed.keeps_single_copy
     usable_ids = {node.id for node in observed.live_nodes()}

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The result of a check during a wait: done, not yet, or never without help; and why. Pure. PRIVATE to the collection."""
+"""The result of a check during a wait: done, not yet, or never without help; and why. Pure."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ class Verdict:
     done: bool
     why: str = ""
     never: str = ""  # reason code if waiting cannot help; else ""
-    # Seconds after which the wait ends if C(never) is set: each such cause also occurs for a moment in healthy clusters.
+    # Seconds after which the wait ends if `never` is set: each such cause also occurs for a moment in healthy clusters.
     patience: float = 0.0
     pod: str = ""
     container: str = ""
     progress: str = ""  # how far it has come, for a person
-    kind: str = ""  # an identifier of the cause, if C(why) contains text that varies
+    kind: str = ""  # an identifier of the cause, if `why` contains text that varies
 
     @property
     def cause_id(self) -> str:
@@ -35,16 +35,16 @@ DONE = Verdict(True)
 
 
 def worst_verdict(verdicts: t.Iterable[Verdict]) -> Verdict:
-    """Return the first verdict that is a permanent failure, else the first that is not done, else C(DONE)."""
+    """Return the first verdict that is a permanent failure, else the first that is not done, else `DONE`."""
     return max(verdicts, key=lambda verdict: (not verdict.done, bool(verdict.never)), default=DONE)
 
 
 def check_each_pod(
     pods: t.Mapping[str, Object], names: t.Iterable[str], check: t.Callable[..., Verdict], state: str
 ) -> Verdict:
-    """Check each of these pods, and return the worst verdict, with a progress text such as C(2 of 3 pods ready).
+    """Check each of these pods, and return the worst verdict, with a progress text such as `2 of 3 pods ready`.
 
-    C(check) gets each pod, or None if it does not exist, and its name. C(state) is the last word of the progress text.
+    `check` gets each pod, or None if it does not exist, and its name. `state` is the last word of the progress text.
     """
     verdicts = [check(pods.get(name), name) for name in names]
     worst = worst_verdict(verdicts)

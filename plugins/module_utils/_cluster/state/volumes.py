@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Claims and volumes: their Kubernetes node, their size, and whether their store may be used again. Pure. PRIVATE to the collection."""
+"""Claims and volumes: their Kubernetes node, their size, and whether their store may be used again. Pure."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def last_change_time(claim: Object | None) -> float:
 
 
 def is_smaller(size: str | None, desired: str) -> bool:
-    """Return whether a size such as C(10Gi) is smaller than the desired one; False if the size is None."""
+    """Return whether a size such as `10Gi` is smaller than the desired one; False if the size is None."""
     return size is not None and quantities.parse_quantity(size) < quantities.parse_quantity(desired)
 
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What to do if a database node is down because of its Kubernetes node. Pure. PRIVATE to the collection."""
+"""What to do if a database node is down because of its Kubernetes node. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Says whether a cluster survives the loss of a zone, and why not. Pure. PRIVATE to the collection.
+"""Says whether a cluster survives the loss of a zone, and why not. Pure.
 
 It does if every range keeps a majority of its replicas without any one zone.
 """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""How many replicas each range should have, according to the database's zones. Pure. PRIVATE to the collection."""
+"""How many replicas each range should have, according to the database's zones. Pure."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _DEFAULT_REPLICAS = 3  # replicas if not even the default zone sets a number
 
 
 def parse_zone_field(zone: Row, field: str) -> int:
-    """Parse a number from a zone configuration, such as 3 for C(num_replicas = 3); 0 if the field is inherited."""
+    """Parse a number from a zone configuration, such as 3 for `num_replicas = 3`; 0 if the field is inherited."""
     match = re.search(rf"{field} = (\d+)", zone["raw_config_sql"] or "")
     return int(match[1]) if match else 0
 
@@ -37,7 +37,7 @@ def build_desired_replicas_lookup(zones: t.Iterable[Row], partitions: t.Iterable
     """Return a function that returns how many replicas a range should have.
 
     A zone configuration without a number inherits it from the next wider one: partition, index, table, database,
-    default. C(partitions) are the rows of C(kwdb_internal.partitions).
+    default. `partitions` are the rows of `kwdb_internal.partitions`.
     """
     zone_counts: dict[tuple[str, ...], int] = {}
     partition_counts: dict[tuple[str, ...], dict[str, int]] = {}  # by database and table

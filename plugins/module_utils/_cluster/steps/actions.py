@@ -84,7 +84,7 @@ def evaluate_step_gates(ctx: Context, step: Step) -> list[Gate]:
 def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
     """Run the parts of a step in order, each as soon as its gates hold.
 
-    C(batch) is one step, or several steps of the same kind that run together.
+    `batch` is one step, or several steps of the same kind that run together.
     """
     step, handover = batch[0], ctx.handover
     for part in PARTS[step.kind]:

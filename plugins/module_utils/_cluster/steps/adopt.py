@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Replaces a StatefulSet that somebody else made by one of the collection, while its pods keep running. PRIVATE to the collection."""
+"""Replaces a StatefulSet that somebody else made by one of the collection, while its pods keep running."""
 
 from __future__ import annotations
 

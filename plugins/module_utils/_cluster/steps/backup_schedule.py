@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Installs the program of scheduled backups, and starts a first backup that shows whether the schedule works. PRIVATE to the collection."""
+"""Installs the program of scheduled backups, and starts a first backup that shows whether the schedule works."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until cert-manager has issued the certificates of a cluster. PRIVATE to the collection."""
+"""Waits until cert-manager has issued the certificates of a cluster."""
 
 from __future__ import annotations
 

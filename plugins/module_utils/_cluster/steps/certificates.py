@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Creates certificates and waits until every pod has loaded them. Also creates the database user for applications. PRIVATE to the collection."""
+"""Creates certificates and waits until every pod has loaded them. Also creates the database user for applications."""
 
 from __future__ import annotations
 
@@ -147,7 +147,7 @@ def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerp
 
 
 def create_app_user(ctx: Context, step: Step) -> None:
-    """Create the database user C(app) with a random password, require TLS for SQL, and write the connection Secret.
+    """Create the database user `app` with a random password, require TLS for SQL, and write the connection Secret.
 
     If the Secret already has a password, only set that password in the database.
     """

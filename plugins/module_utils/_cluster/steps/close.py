@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Ends operations in the journal that no run has ended. PRIVATE to the collection."""
+"""Ends operations in the journal that no run has ended."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Decommissions a database node, whose replicas then move to other nodes, or makes it active again. PRIVATE to the collection."""
+"""Decommissions a database node, whose replicas then move to other nodes, or makes it active again."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ if t.TYPE_CHECKING:
 
 
 def recommission_node(ctx: Context, step: NodeStep) -> None:
-    """Make a leaving node active again, and remove the annotation C(retired) from its claim and volume."""
+    """Make a leaving node active again, and remove the annotation `retired` from its claim and volume."""
     ordinal = ordinal_in_name(step.pod)
     if ordinal is not None and step.pod not in ctx.observed.journal.replacing:
         old_stores.remove_retired_annotation(ctx, ordinal)
@@ -46,7 +46,7 @@ def gates_for_leaving_node(
 ) -> list[Gate]:
     """Return the gates that must hold before a node is decommissioned; [] if it is leaving already.
 
-    C(leaving_later) has the ids of the nodes that the same run removes after this one.
+    `leaving_later` has the ids of the nodes that the same run removes after this one.
     """
     if node_id in decommissioned_node_ids(ctx):
         return []
@@ -106,7 +106,7 @@ def decommission_node(ctx: Context, step: Step, node_id: int) -> None:
     """Mark the node as decommissioning, and wait until two readings in a row say that it has no replicas left.
 
     Pauses are normal. If no replica moves for too long, raise TaskError (stalled), which names the ranges that do not
-    move. The node then stays marked, so that the next run continues. With C(on_failure=rollback) it becomes active
+    move. The node then stays marked, so that the next run continues. With `on_failure=rollback` it becomes active
     again.
     """
     operation = ctx.observed.journal.operation
@@ -124,7 +124,7 @@ def decommission_node(ctx: Context, step: Step, node_id: int) -> None:
 
 
 def _wait_until_node_is_empty(ctx: Context, step: Step, node_id: int, countdown: Countdown, limit: float) -> None:
-    # C(wait_until_done) polls at a fixed rate, and its timers end with the run. Here the rate depends on the replicas
+    # `wait_until_done` polls at a fixed rate, and its timers end with the run. Here the rate depends on the replicas
     # that are left, and a stall counts over several runs.
     node_text, handover, next_stall_report = f"node {node_id} ({step.pod or 'no pod'})", ctx.handover, 40.0
     while True:
@@ -167,7 +167,7 @@ def _mark_leaving_and_count_replicas(ctx: Context, step: Step, node_id: int) -> 
 def _read_stall_timeout(ctx: Context) -> float:
     """Return after how many seconds without a moved replica the decommissioning counts as stalled.
 
-    This is option C(stall_timeout), or else follows from the speed at which the database may copy ranges.
+    This is option `stall_timeout`, or else follows from the speed at which the database may copy ranges.
     """
     if ctx.spec.stall_timeout:
         return float(ctx.spec.stall_timeout)
@@ -179,7 +179,7 @@ def _read_stall_timeout(ctx: Context) -> float:
 
 
 def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining: int, limit: float) -> t.NoReturn:
-    """Raise TaskError for a node whose replicas do not move. With C(on_failure=rollback), recommission it first."""
+    """Raise TaskError for a node whose replicas do not move. With `on_failure=rollback`, recommission it first."""
     health = ctx.read_health()
     unmoved_ranges = [item for item in health.ranges if node_id in item.replicas] if health else []
     known_causes = [item.message for item in find_stuck_ranges(health, ctx.observed, unmoved_ranges)] if health else []

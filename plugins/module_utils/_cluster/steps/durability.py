@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Makes acknowledged rows durable before all nodes stop, and restores the settings afterwards. PRIVATE to the collection.
+"""Makes acknowledged rows durable before all nodes stop, and restores the settings afterwards.
 
 The last nodes of a cluster never end by themselves, so they are killed. With some settings they have acknowledged rows
 of time series only in memory. A node that turns on its write-ahead log first writes a checkpoint, and only then shows
@@ -68,7 +68,7 @@ def _check_each_node_is_durable(ctx: Context) -> Verdict:
 
 
 def restore_settings(ctx: Context) -> None:
-    """Give the settings that C(make_rows_durable) has changed their earlier values."""
+    """Give the settings that `make_rows_durable` has changed their earlier values."""
     hardened = ctx.observed.journal.hardened
     for name in _DURABLE_VALUES:
         if name in hardened:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until every pod serves. PRIVATE to the collection."""
+"""Waits until every pod serves."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def wait_until_containers_run(ctx: Context, pods: t.Sequence[str], step_id: str)
 
 
 def check_pods_serve(ctx: Context, ignored: t.Collection[str] = ()) -> Verdict:
-    """Check whether every pod, except those in C(ignored), is ready and its database node is live."""
+    """Check whether every pod, except those in `ignored`, is ready and its database node is live."""
     pods = ctx.refresh_pods()
     expected = [pod for pod in ctx.observed.expected_pods() if pod not in ignored]
     readiness = check_each_pod(pods, expected, check_pod_ready, "ready")

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs helper pods. Each does one thing on one Kubernetes node and ends. PRIVATE to the collection."""
+"""Runs helper pods. Each does one thing on one Kubernetes node and ends."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def run_helper_pods(
     step_id: str,
     read_result: t.Callable[[str], T],
 ) -> dict[str, T]:
-    """Run helper pods until C(check_pod) says that each is done. Return the result of C(read_result) by pod name.
+    """Run helper pods until `check_pod` says that each is done. Return the result of `read_result` by pod name.
 
     As many pods run at once as the quota allows. They are deleted at the end, also after an error. They only stay if
     the module's call runs out of time, so that the next call can continue to wait for them.
@@ -68,9 +68,9 @@ def run_helper_pods(
 
 
 def _create_pods_within_quota(ctx: Context, pending: dict[str, Manifest], *, must_fit: bool) -> None:
-    """Create as many of the pods in C(pending) as the quota allows, and remove these from C(pending).
+    """Create as many of the pods in `pending` as the quota allows, and remove these from `pending`.
 
-    With C(must_fit), raise KubeError if not even one fits. Set it if no helper pod is running that could make room.
+    With `must_fit`, raise KubeError if not even one fits. Set it if no helper pod is running that could make room.
     """
     for name, manifest in list(pending.items()):
         try:
@@ -106,7 +106,7 @@ def _create_pod_unless_running(ctx: Context, name: str, manifest: Manifest) -> N
 
 
 def send_pod_within_limit_range(ctx: Context, send: t.Callable[[Manifest], Object], manifest: Manifest) -> Object:
-    """Call C(send) to create a pod or to try it in a dry run, and return the API server's answer.
+    """Call `send` to create a pod or to try it in a dry run, and return the API server's answer.
 
     If the namespace's LimitRange refuses the pod's resources, retry without any, so that the pod gets the defaults,
     and then with those of the database's pods.
@@ -169,7 +169,7 @@ def build_helper_pod(
 ) -> Manifest:
     """Return the manifest of a pod that runs one container to completion on one Kubernetes node.
 
-    C(node_name) is None if the pod's volume determines the node.
+    `node_name` is None if the pod's volume determines the node.
     """
     main_container = {"image": spec.image, "imagePullPolicy": spec.image_pull_policy, **main_container}
     template = helper_pods.build_helper_pod_template(spec, main_container, volumes=volumes, as_root=as_root)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Initialises a cluster once, at pod 0: a second C(init) on an emptied pod would make a second cluster. PRIVATE."""
+"""Initialises a cluster once, at pod 0: a second `init` on an emptied pod would make a second cluster."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ if t.TYPE_CHECKING:
 
 
 def gates_before_init(ctx: Context, step: Step) -> list[Gate]:
-    """Return the gates that must hold before C(init); [] if the cluster is initialised already."""
+    """Return the gates that must hold before `init`; [] if the cluster is initialised already."""
     return check_before_initialization(ctx.observed) if not ctx.observed.initialized else []
 
 
@@ -40,7 +40,7 @@ def wait_until_pods_run(ctx: Context, step: Step) -> None:
 
 
 def initialize_cluster(ctx: Context, step: Step) -> None:
-    """Note the intent in the journal, run C(init) at pod 0, and wait until that pod is ready.
+    """Note the intent in the journal, run `init` at pod 0, and wait until that pod is ready.
 
     Do nothing if the cluster is initialised already.
     """
@@ -79,9 +79,9 @@ def initialize_cluster(ctx: Context, step: Step) -> None:
 
 
 def _refuse_wrong_cluster_domain(ctx: Context, pod: str) -> None:
-    """Raise InputError if option C(cluster_domain) differs from the Kubernetes cluster's DNS domain.
+    """Raise InputError if option `cluster_domain` differs from the Kubernetes cluster's DNS domain.
 
-    After C(init) it could not be changed any more.
+    After `init` it could not be changed any more.
     """
     command = ["timeout", "-s", "KILL", "5", "cat", "/etc/resolv.conf"]
     try:

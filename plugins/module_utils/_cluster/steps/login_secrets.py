@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Writes and deletes the Secrets with which programs log in as declared users. PRIVATE to the collection."""
+"""Writes and deletes the Secrets with which programs log in as declared users."""
 
 from __future__ import annotations
 

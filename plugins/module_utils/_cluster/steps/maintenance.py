@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Drains a Kubernetes node for maintenance, and ends the maintenance. PRIVATE to the collection."""
+"""Drains a Kubernetes node for maintenance, and ends the maintenance."""
 
 from __future__ import annotations
 
@@ -178,7 +178,7 @@ def wait_until_ranges_available(ctx: Context, step: MaintenanceStep) -> None:
 
 
 def wait_until_pods_return(ctx: Context, step: MaintenanceStep) -> None:
-    """Wait until every pod except C(step.ignored_pods) is ready, and live in the database."""
+    """Wait until every pod except `step.ignored_pods` is ready, and live in the database."""
 
     def check_pods_serve_again() -> verdict.Verdict:
         serving = health.check_pods_serve(ctx, ignored=step.ignored_pods)

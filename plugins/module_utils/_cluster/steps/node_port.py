@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until the HTTP port can be reached through its NodePort. PRIVATE to the collection."""
+"""Waits until the HTTP port can be reached through its NodePort."""
 
 from __future__ import annotations
 

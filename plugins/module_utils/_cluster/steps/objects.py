@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Creates the namespace, Services, disruption budget, account and StatefulSet, and repairs what somebody changed. PRIVATE to the collection."""
+"""Creates the namespace, Services, disruption budget, account and StatefulSet, and repairs what somebody changed."""
 
 from __future__ import annotations
 

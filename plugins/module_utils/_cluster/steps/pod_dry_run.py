@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Pods for dry runs: the API server checks them, but stores nothing. PRIVATE to the collection."""
+"""Pods for dry runs: the API server checks them, but stores nothing."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def find_quota_error_by_dry_run(ctx: Context, pods: t.Collection[str], template:
 
 
 def _multiply_containers(pod_count: int, template: Object) -> Object:
-    """Return the template with C(pod_count) copies of each container, to test the quota for all pods in one request.
+    """Return the template with `pod_count` copies of each container, to test the quota for all pods in one request.
 
     Multiplied amounts would not do, because a LimitRange sets defaults and maximums for each container.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Removes a cluster. Its nodes are not drained: that needs a quorum, and there is none when all pods stop together. PRIVATE to the collection."""
+"""Removes a cluster. Its nodes are not drained: that needs a quorum, and there is none when all pods stop together."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ _WORKLOAD_KINDS = ("Deployment", "Job", "CronJob")
 
 
 def refuse_unconfirmed_removal(options: t.Mapping[str, t.Any]) -> None:
-    """Raise InputError unless option C(confirm) repeats the cluster's name."""
+    """Raise InputError unless option `confirm` repeats the cluster's name."""
     if options.get("confirm") != options["name"]:
         raise InputError("confirm", removal.describe_required_confirmation(options["name"]))
 
@@ -82,7 +82,7 @@ def check_no_backup_runs(ctx: Context) -> Gate:
 
 
 def _delete_cluster_objects_of_kind(ctx: Context, kind: str, kept_name: str = "") -> None:
-    """Delete the cluster's objects of one kind, except the one with C(kept_name)."""
+    """Delete the cluster's objects of one kind, except the one with `kept_name`."""
     for name in ctx.observed.objects[kind]:
         if name != kept_name:
             ctx.client.delete(kind, name, ctx.names.namespace)
@@ -155,7 +155,7 @@ def delete_remaining_objects(ctx: Context, step: Step) -> None:
 
 
 def delete_or_keep_claims(ctx: Context, step: Step) -> None:
-    """Delete the claims, and keep, archive or erase their data as option C(volumes) says.
+    """Delete the claims, and keep, archive or erase their data as option `volumes` says.
 
     To keep the data of a storage class, its claims stay.
     """
@@ -172,7 +172,7 @@ def delete_or_keep_claims(ctx: Context, step: Step) -> None:
 
 
 def _apply_policy_and_delete_volumes(ctx: Context, ordinals: t.Iterable[int], step: Step) -> None:
-    """Erase or archive the data of these ordinals, as option C(volumes) says, and delete their local volumes.
+    """Erase or archive the data of these ordinals, as option `volumes` says, and delete their local volumes.
 
     Data on a Kubernetes node that cannot be reached stays as it is.
     """
@@ -268,7 +268,7 @@ DELETE_FUNCTIONS: t.Mapping[str, t.Callable[[Context, Step], None]] = {
 
 
 def delete_cluster_part(ctx: Context, step: Step) -> None:
-    """Delete the objects that the step's subject names, such as C(pods) in step C(remove/pods)."""
+    """Delete the objects that the step's subject names, such as `pods` in step `remove/pods`."""
     DELETE_FUNCTIONS[step.subject](ctx, step)
 
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Replaces a lost database node: deletes its claim and volume, so that its pod comes back with an empty store. PRIVATE to the collection."""
+"""Replaces a lost database node: deletes its claim and volume, so that its pod comes back with an empty store."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ if t.TYPE_CHECKING:
     from ..._common.types import Object
     from ..context.context import Context
 
-# What helper pods do with the old directory, by option C(volumes). They work on the Kubernetes node itself, because the
+# What helper pods do with the old directory, by option `volumes`. They work on the Kubernetes node itself, because the
 # waiting pod already uses the claim.
 _DIRECTORY_ACTIONS = {"archive": "archive", "wipe": "erase"}
 # Seconds after the end of its grace period when a pod counts as stuck.
@@ -55,7 +55,7 @@ def gates_before_lost_volume_deletion(ctx: Context, step: ReplaceStep) -> list[G
 def gates_before_replacement(ctx: Context, step: ReplaceStep, dead_ids: tuple[int, ...] | None = None) -> list[Gate]:
     """Return the gates before the lost node is decommissioned. Fewer gates apply once its claim is being deleted.
 
-    C(dead_ids) are the nodes that must be dead; by default those that the pod had before its replacement began.
+    `dead_ids` are the nodes that must be dead; by default those that the pod had before its replacement began.
     """
     lost = step.lost_node
     has_begun = lost_node.has_begun_storage_deletion(ctx.observed, lost)
@@ -88,7 +88,7 @@ def decommission_lost_node(ctx: Context, step: ReplaceStep) -> None:
 
 
 def delete_lost_volume(ctx: Context, step: ReplaceStep) -> None:
-    """Delete the claim, the pod and the volume of the lost node. Option C(volumes) says what becomes of the data.
+    """Delete the claim, the pod and the volume of the lost node. Option `volumes` says what becomes of the data.
 
     First the journal records that the gates have held, and the volume is annotated as retired, so that no later run
     gives the old store to the new claim. Kubernetes keeps the claim until the pod is gone, and the volume until the
@@ -138,9 +138,9 @@ def _directory_for_new_volume(ctx: Context, step: ReplaceStep) -> DataDirectory:
 
 
 def _retain_provisioned_volume_by_policy(ctx: Context, step: ReplaceStep) -> None:
-    """Keep a volume of a storage class from being deleted with its claim, if option C(volumes) is C(archive) or C(retain).
+    """Keep a volume of a storage class from being deleted with its claim, if option `volumes` is `archive` or `retain`.
 
-    Without the right to do so, C(archive) fails, and C(retain) continues and loses the volume.
+    Without the right to do so, `archive` fails, and `retain` continues and loses the volume.
     """
     retain = partial(claims.retain_provisioned_volume, ctx, step.ordinal)
     if ctx.spec.volumes == "archive":
@@ -199,7 +199,7 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
 
 
 def _archive_or_erase_directory(ctx: Context, step: ReplaceStep, volume: Object) -> str:
-    """Archive or erase the old directory, as option C(volumes) says. Return what was done, as text.
+    """Archive or erase the old directory, as option `volumes` says. Return what was done, as text.
 
     Leave it as it is with other values of the option, or if no pod can run on its Kubernetes node any more.
     """
@@ -236,7 +236,7 @@ def _update_replacement_in_journal(ctx: Context, pod: str, **fields: t.Any) -> N
 def _has_old_store_or_refuse(ctx: Context, step: ReplaceStep, directory: DataDirectory) -> bool:
     """Return whether the directory holds an old store that this run may archive or erase; False if it is empty.
 
-    Raise Refusal if it holds data that must stay: option C(volumes) is neither C(archive) nor C(wipe), the data
+    Raise Refusal if it holds data that must stay: option `volumes` is neither `archive` nor `wipe`, the data
     belongs to another cluster, or it would be erased although its owner is unknown.
     """
     content = run_script_in_directories(ctx, [directory], "look", step.id)[directory]
@@ -272,7 +272,7 @@ def wait_until_joined(ctx: Context, step: ReplaceStep) -> None:
         if serving.never == Reason.UNSCHEDULABLE:
             return replace(serving, patience=30.0)
         node = ctx.observed.database_node_of(step.pod) if serving.done else None
-        # C(lost.before) may lack some old ids, because the database can forget the address of a node that is down.
+        # `lost.before` may lack some old ids, because the database can forget the address of a node that is down.
         if node is not None and (node.id in lost.before or node.is_decommissioning):
             left = "is leaving" if node.id in lost.before else "was decommissioned, so it never accepts replicas"
             cause = f"pod {step.pod} came back with the data of node {node.id}, which {left}"

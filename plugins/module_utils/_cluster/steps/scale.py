@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Adds pods to a cluster, and removes pods whose database nodes have left. PRIVATE to the collection."""
+"""Adds pods to a cluster, and removes pods whose database nodes have left."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def decommission_last_node(ctx: Context, step: Step) -> None:
 
 
 def remove_last_pod(ctx: Context, step: Step) -> None:
-    """Delete the pod with the highest ordinal, and keep, archive or erase its volume as option C(volumes) says."""
+    """Delete the pod with the highest ordinal, and keep, archive or erase its volume as option `volumes` says."""
     pod, ordinal = step.pod, step.ordinal
     ctx.refresh_objects()
     if ctx.observed.replicas > ordinal:  # otherwise the pod has been removed already

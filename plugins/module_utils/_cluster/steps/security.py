@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Restarts all pods at once with a new template, and goes back to the old one if they do not serve. PRIVATE to the collection.
+"""Restarts all pods at once with a new template, and goes back to the old one if they do not serve.
 
 This is how a cluster becomes secure or insecure. A cluster that keeps only one copy of its data always restarts like
 this.
@@ -78,7 +78,7 @@ def gates_before_full_restart(ctx: Context, step: RestartStep) -> list[Gate]:
 def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     """Restart all pods at once with the new template. If that fails, roll back to the earlier one and raise TaskError.
 
-    It has failed if the pods do not serve within C(wait_timeout).
+    It has failed if the pods do not serve within `wait_timeout`.
     """
     if not ctx.observed.journal.switching:
         live = ctx.observed.statefulset_or_raise
@@ -185,7 +185,7 @@ def _clean_up_after_full_restart(ctx: Context, *, is_secure: bool, outcome: str 
     """Remove the earlier template from the journal, because all pods serve with the requested one.
 
     If the cluster is insecure now, also delete its certificates and network policy. Passwords stay, because the
-    database keeps them, too. If C(outcome) is given, also end the operation in the journal with it.
+    database keeps them, too. If `outcome` is given, also end the operation in the journal with it.
     """
     names, journal = ctx.names, ctx.observed.journal
     if not is_secure:

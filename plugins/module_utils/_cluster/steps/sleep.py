@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Ends all pods of a cluster and keeps its data, and brings them back. PRIVATE to the collection.
+"""Ends all pods of a cluster and keeps its data, and brings them back.
 
 How all nodes end:
 
@@ -136,7 +136,7 @@ def start_cluster(ctx: Context, step: Step) -> None:
 
 
 def raise_if_pod_has_other_cluster_id(ctx: Context, ignored: t.Collection[str] = ()) -> None:
-    """Raise TaskError if a pod, except those in C(ignored), has the data of another cluster."""
+    """Raise TaskError if a pod, except those in `ignored`, has the data of another cluster."""
     noted_id = ctx.observed.cluster_id
     pods_to_check = [pod for pod in ctx.observed.expected_pods() if noted_id and pod not in ignored]
     if foreign_pods := [pod for pod in pods_to_check if ctx.engine.read_cluster_id(pod) != noted_id]:

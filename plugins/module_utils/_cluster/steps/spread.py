@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets the database copy every range, also those of small time series tables. PRIVATE to the collection."""
+"""Lets the database copy every range, also those of small time series tables."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Compares users, databases and other SQL objects with the inventory, and changes them. PRIVATE to the collection.
+"""Compares users, databases and other SQL objects with the inventory, and changes them.
 
 Their present state is always read from the database. Only passwords that the collection has generated are stored
-elsewhere: by user name, in the Secret C(NAME-users).
+elsewhere: by user name, in the Secret `NAME-users`.
 """
 
 from __future__ import annotations
@@ -194,7 +194,7 @@ def _read_or_generate_passwords(
 
 
 def _read_password_from_secret(ctx: Context, user: users.User, stored_hash: str) -> str:
-    """Return the password in the user's C(password_secret). C(stored_hash) is the hash that the database has now."""
+    """Return the password in the user's `password_secret`. `stored_hash` is the hash that the database has now."""
     namespace, (secret_name, key) = ctx.names.namespace, user.password_secret or ("", "")
     secret = ctx.client.get("Secret", secret_name, namespace)
     if decoding_problem := explain_undecodable_values(secret).get(key):

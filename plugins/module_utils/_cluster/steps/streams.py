@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Stops the database's streams before nodes change, and starts them again afterwards. PRIVATE to the collection.
+"""Stops the database's streams before nodes change, and starts them again afterwards.
 
 A stream that ran on while a node joins would pass over that node's rows for good. A stopped one remembers how far it
 has come, and catches up. The journal has the stopped streams, so that any later run can start them.

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Waits until every range has all its replicas. PRIVATE to the collection."""
+"""Waits until every range has all its replicas."""
 
 from __future__ import annotations
 
@@ -26,9 +26,9 @@ _CAUSE_PATIENCE = 30.0
 
 
 def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: Countdown, suffix: str = "") -> Verdict:
-    """Return a verdict that says how many ranges lack replicas, followed by C(suffix).
+    """Return a verdict that says how many ranges lack replicas, followed by `suffix`.
 
-    If the ranges cannot be copied at all, the verdict has the reason C(stalled) and names the cause.
+    If the ranges cannot be copied at all, the verdict has the reason `stalled` and names the cause.
     """
     ranges = health.assess_replication(observed)
     if stuck_causes := find_stuck_ranges(health, observed, ranges.underreplicated):
@@ -45,7 +45,7 @@ def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: 
 def wait_for_replicas(ctx: Context, step_id: str, *, include_down_nodes: bool = True) -> None:
     """Wait until every range has all its replicas on live nodes.
 
-    With C(include_down_nodes=False), ignore ranges that only lack replicas because another node is down.
+    With `include_down_nodes=False`, ignore ranges that only lack replicas because another node is down.
     """
     countdown = Countdown("under-replicated ranges", ctx.call.run_id)
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What users, databases, grants, settings and zones share: the type of a change, and quoting for SQL. Pure. PRIVATE to the collection."""
+"""What users, databases, grants, settings and zones share: the type of a change, and quoting for SQL. Pure."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ Diff = Mapping[str, tuple["str | None", "str | None"]]  # values before and afte
 class Change:
     """A statement that changes the database, with its description for the user."""
 
-    id: str  # unique in its plan and the same in each run, such as C(user/app)
+    id: str  # unique in its plan and the same in each run, such as `user/app`
     title: str  # what it does, in one line
     statement: str
-    # Values for C(%s) in the statement, which must then contain no other percent sign.
+    # Values for `%s` in the statement, which must then contain no other percent sign.
     arguments: tuple[str, ...] = field(default=(), repr=False)
     diff: Diff = field(default_factory=dict, hash=False)  # what it changes
     deletes_in: str = ""  # name of the database if the change deletes values, otherwise empty
@@ -32,7 +32,7 @@ class Change:
 
 
 def quote_identifier(*names: str) -> str:
-    """Quote a name for SQL. Several arguments are joined by dots: C("shop"."items")."""
+    """Quote a name for SQL. Several arguments are joined by dots: `"shop"."items"`."""
     return ".".join('"' + name.replace('"', '""') + '"' for name in names)
 
 
@@ -65,7 +65,7 @@ def format_diff(changes: Iterable[Change]) -> dict[str, str]:
 
 
 def refuse_unconfirmed_deletion(changes: Iterable[Change], confirm: str | None, cluster: str) -> None:
-    """Raise Refusal if a change would delete data, unless C(confirm) is the name of its database or of the cluster."""
+    """Raise Refusal if a change would delete data, unless `confirm` is the name of its database or of the cluster."""
     for change in changes:
         if change.deletes_in and confirm not in (change.deletes_in, cluster):
             names = " or ".join(dict.fromkeys(repr(name) for name in (change.deletes_in, cluster)))

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Databases for relational data and for time series. Pure. PRIVATE to the collection."""
+"""Databases for relational data and for time series. Pure."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Database:
     interval: int | None = None  # seconds in one partition; None keeps the current value
     comment: str | None = None
     drop_tables: bool = False
-    hint: str = ""  # explains the unit m in C(retentions), which users may mistake for months
+    hint: str = ""  # explains the unit m in `retentions`, which users may mistake for months
 
 
 def parse_database(given: Any, location: str = "", name_option: str = "name") -> Database:
@@ -62,7 +62,7 @@ def parse_database(given: Any, location: str = "", name_option: str = "name") ->
 
 
 def _parse_duration_option(entry: OptionReader, name: str, minimum: int) -> int | None:
-    """Return an option's duration in seconds, or None. Unless C(minimum) is 0, it must be a multiple of C(minimum)."""
+    """Return an option's duration in seconds, or None. Unless `minimum` is 0, it must be a multiple of `minimum`."""
     text = entry.get_text(name)
     if text is None:
         return None
@@ -129,11 +129,11 @@ def _plan_alteration(database: Database, existing: Row, run_query: RunQuery) -> 
 
 
 def _plan_retention_change(database: Database, desired: int, existing: int, run_query: RunQuery) -> list[Change]:
-    """Return the changes that set the retention of a database and its tables from C(existing) to C(desired) seconds.
+    """Return the changes that set the retention of a database and its tables from `existing` to `desired` seconds.
 
     The database comes last, so that after an interruption the next run still finds the tables with its old value.
     A table with a retention of its own keeps it. A table without one is also changed if it deletes rows earlier than
-    C(desired), which happens if somebody has changed only the database.
+    `desired`, which happens if somebody has changed only the database.
     """
     changes, exceptions = [], []
     for table in run_query(TABLE_RETENTIONS_QUERY):
@@ -180,7 +180,7 @@ def _describe_retention_change(old_seconds: int, new_seconds: int) -> str:
 
 
 def _find_duration_in_create_statement(statement: str, keyword: str) -> int:
-    """Return the duration after a keyword in seconds, as in C(partition interval 10d); 0 if it is missing."""
+    """Return the duration after a keyword in seconds, as in `partition interval 10d`; 0 if it is missing."""
     match = re.search(rf"\b{keyword} (\d+[a-z]+)", statement, re.IGNORECASE)
     return int(times.parse_duration(match[1]) or 0) if match else 0
 
@@ -191,7 +191,7 @@ def _build_unchangeable_refusal(database: Database, explanation: str) -> TaskErr
 
 
 def _plan_drop(database: Database, run_query: RunQuery) -> Change:
-    """Return the change that drops a database. Raise Refusal if it has tables and C(drop_tables) is not set."""
+    """Return the change that drops a database. Raise Refusal if it has tables and `drop_tables` is not set."""
     name, change_id = quote_identifier(database.name), f"database/{database.name}"
     tables = len(run_query(f"SHOW TABLES FROM {name}"))
     counted_tables = pluralize(tables, "table")

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The users, databases and other objects that an inventory declares, and the order of their changes. Pure. PRIVATE to the collection."""
+"""The users, databases and other objects that an inventory declares, and the order of their changes. Pure."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class DeclaredObjects:
         """Return the changes that bring the database to the declared state, in the order in which to apply them.
 
         Raise Refusal if one is not possible. Objects are dropped last; users before databases, because their privileges
-        on a database must be revoked while it exists. C(users_to_create) count as existing: the caller creates them.
+        on a database must be revoked while it exists. `users_to_create` count as existing: the caller creates them.
         Constraints of zones that begin with one of open_constraints are not tried, because later nodes may meet them.
         """
         refuse_unknown_references(self, run_query, users_to_create)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads and checks the options of a declared user, database, grant, stream or zone. Pure. PRIVATE to the collection."""
+"""Reads and checks the options of a declared user, database, grant, stream or zone. Pure."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _USER = re.compile(r"[a-z0-9_][a-z0-9_.-]*")
 
 
 def add_default_schema(name: Sequence[str]) -> tuple[str, ...]:
-    """Return a table's name as (database, schema, table), with the schema C(public) if it has none."""
+    """Return a table's name as (database, schema, table), with the schema `public` if it has none."""
     return (name[0], *(["public"] if len(name) == 2 else []), *name[1:])
 
 
@@ -25,11 +25,11 @@ class OptionReader:
     """The options of one declared object. Each method returns a checked value, or raises InputError."""
 
     def __init__(self, given: Any, location: str, options: Collection[str], name_option: str = "name") -> None:
-        """Store the C(given) options, and raise InputError if one is not among C(options).
+        """Store the `given` options, and raise InputError if one is not among `options`.
 
         Args:
-            location: place in the inventory for error messages, such as C(users[0]). Empty for the options of a module.
-            name_option: the option that holds the object's name. Modules use another word, such as C(user).
+            location: place in the inventory for error messages, such as `users[0]`. Empty for the options of a module.
+            name_option: the option that holds the object's name. Modules use another word, such as `user`.
         """
         allowed = [name_option if option == "name" else option for option in options]
         if not isinstance(given, Mapping):
@@ -40,7 +40,7 @@ class OptionReader:
             raise self.build_input_error(unknown[0], f"is not a known option; use one of {', '.join(allowed)}")
 
     def format_option_path(self, name: str) -> str:
-        """Return the option's name for error messages, such as C(users[0].password)."""
+        """Return the option's name for error messages, such as `users[0].password`."""
         return f"{self._location}.{name}" if self._location else name
 
     def build_input_error(self, name: str, problem: str) -> InputError:
@@ -52,7 +52,7 @@ class OptionReader:
         return None if value == "" else value
 
     def get_text(self, name: str) -> str | None:
-        """Return the option's value as text, or None. A number without quotes becomes a C(TextFromNumber)."""
+        """Return the option's value as text, or None. A number without quotes becomes a `TextFromNumber`."""
         value = self.get_value(name)
         return None if value is None else unquoted_texts.parse_text(self.format_option_path(name), value)
 
@@ -69,11 +69,11 @@ class OptionReader:
         return value
 
     def is_declared_present(self) -> bool:
-        """Return whether the option C(state) is C(present), which is the default, and not C(absent)."""
+        """Return whether the option `state` is `present`, which is the default, and not `absent`."""
         return self.get_choice("state", ("present", "absent")) == "present"
 
     def get_number(self, name: str, minimum: int, parse_number: Callable[[Any], int | None]) -> int | None:
-        """Return the option's value as a whole number of at least C(minimum); None if it is not given."""
+        """Return the option's value as a whole number of at least `minimum`; None if it is not given."""
         value = self.get_value(name)
         if value is None:
             return None
@@ -92,7 +92,7 @@ class OptionReader:
         )
 
     def get_table_name(self) -> tuple[str, ...]:
-        """Return the value of the option C(table), split into (database, schema, table)."""
+        """Return the value of the option `table`, split into (database, schema, table)."""
         name = self.get_required_name("table")
         parts = name.split(".")
         if len(parts) not in (2, 3) or not all(parts):

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Privileges of users and roles on databases and tables. Pure. PRIVATE to the collection.
+"""Privileges of users and roles on databases and tables. Pure.
 
 A grant on a database applies only to tables that are created after it. So grants on the database and on its existing tables are compared separately, and by
 default both are wanted.
@@ -31,7 +31,7 @@ class Grant:
 
     roles: tuple[str, ...]
     database: str
-    privileges: frozenset[str]  # all of C(PRIVILEGES) instead of ALL
+    privileges: frozenset[str]  # all of `PRIVILEGES` instead of ALL
     on_database: bool = True  # whether they are wanted for new tables
     tables: tuple[tuple[str, str], ...] | None = None  # existing tables as (schema, name); None means all
     present: bool = True
@@ -68,7 +68,7 @@ def parse_grant(given: Any, location: str = "") -> Grant:
 
 
 def _parse_schema_and_table(entry: OptionReader, text: str) -> tuple[str, str]:
-    """Split C(SCHEMA.TABLE) into its two names. The default schema is C(public)."""
+    """Split `SCHEMA.TABLE` into its two names. The default schema is `public`."""
     schema, dot, name = text.partition(".")
     return entry.validate_name("objs", schema if dot else "public"), entry.validate_name("objs", name if dot else text)
 

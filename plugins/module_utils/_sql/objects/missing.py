@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Refuses declarations that name an unknown user, role or database, before anything is changed. Pure. PRIVATE to the collection."""
+"""Refuses declarations that name an unknown user, role or database, before anything is changed. Pure."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from ..._common.errors import Reason, Refusal
 
 
 def refuse_unknown_name(kind: str, name: str, existing: Collection[object], location: str) -> None:
-    """Raise Refusal if C(name) is not among the C(existing) names, and suggest similar ones.
+    """Raise Refusal if `name` is not among the `existing` names, and suggest similar ones.
 
-    The message begins with C(location), the declaration that has the name. C(kind) is a word such as C(database).
+    The message begins with `location`, the declaration that has the name. `kind` is a word such as `database`.
     """
     if name in existing:
         return

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Compares a password with the hash that the engine stores, without a login. PRIVATE to the collection."""
+"""Compares a password with the hash that the engine stores, without a login."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ MAX_PASSWORD_BYTES = 72  # the engine ignores the rest, so a password with anoth
 
 
 def decode_password_hash(value: str | None) -> str:
-    """Decode the column C(hashedPassword) of C(system.users) from hexadecimal or Base64; "" if there is no hash."""
+    """Decode the column `hashedPassword` of `system.users` from hexadecimal or Base64; "" if there is no hash."""
     text = value or ""
     if text.startswith("\\x"):
         return bytes.fromhex(text[2:]).decode("ascii", "replace")
@@ -51,7 +51,7 @@ def is_hash_of_password(password: str, stored_hash: str) -> bool:
 def _hash_with_libcrypt(hashed_text: bytes, stored_hash: str) -> str:
     """Hash with libcrypt, which supports bcrypt on most Linux systems. Raise Refusal (library_missing) if it does not.
 
-    Python's module C(crypt) is not used, because it accepts no bytes.
+    Python's module `crypt` is not used, because it accepts no bytes.
     """
     name = ctypes.util.find_library("crypt")
     if name:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Cluster settings. They are compared with the stored values, because the engine shows rounded ones. Pure. PRIVATE to the collection."""
+"""Cluster settings. They are compared with the stored values, because the engine shows rounded ones. Pure."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def refuse_values_of_wrong_type(desired: Sequence[Setting], changes: Sequence[Ch
 
 
 def _find_expected_form(value: str, row: Row) -> str:
-    """Return what a size or a choice should look like; "" if it may be right. C(EXPLAIN) takes any text for these."""
+    """Return what a size or a choice should look like; "" if it may be right. `EXPLAIN` takes any text for these."""
     if row.get("setting_type") == "z" and not re.match(r"\s*-?[0-9.]", value):
         return "a size such as 16MiB"
     if row.get("setting_type") == "e" and (listed := re.search(r"\[([^][]+ = \d+)\]$", row["description"])):
@@ -121,7 +121,7 @@ def _build_set_or_reset(setting: Setting, stored: str | None) -> Change:
 
 
 def _is_same_value(setting: Setting, stored: str, type_letter: str, run_query: RunQuery) -> bool:
-    """Return whether the declared and the stored value mean the same, such as C(5m) and C(300s).
+    """Return whether the declared and the stored value mean the same, such as `5m` and `300s`.
 
     A declared value that cannot be parsed counts as different: the engine then refuses it.
     """
@@ -147,14 +147,14 @@ def _parse_number(text: str) -> Decimal | None:
 
 
 def _parse_seconds(text: str) -> float | None:
-    """Parse a duration such as C(45m), C(1h30m), C(45m0s) or C(00:45:00). A number without a unit means seconds."""
+    """Parse a duration such as `45m`, `1h30m`, `45m0s` or `00:45:00`. A number without a unit means seconds."""
     number = _parse_number(text)
     seconds = times.parse_duration(text) if number is None else float(number)
     return None if seconds is None else round(seconds, 9)
 
 
 def _parse_bytes(text: str) -> int | None:
-    """Parse a size such as C(16MiB), C(16 MB) or C(16777216)."""
+    """Parse a size such as `16MiB`, `16 MB` or `16777216`."""
     match = _BYTES.fullmatch(text)
     if not match:
         return None

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Streams, which write the result of a query on a time series into another table. Pure. PRIVATE to the collection.
+"""Streams, which write the result of a query on a time series into another table. Pure.
 
-Seen on KWDB 3.2.1: only with C(process_history) on does a stream catch up after a restart, and only with C(ignore_expired) off do late values count.
+Seen on KWDB 3.2.1: only with `process_history` on does a stream catch up after a restart, and only with `ignore_expired` off do late values count.
 The first can only be given to a new stream if its table is empty, but to a stopped one at any time. The windows that it computes again replace the old
 ones. A running stream cannot be changed, and takes minutes to stop, but can be dropped at once. A stopped stream can be created in a transaction
 that is rolled back; so the engine itself checks a query and its options, before anything is dropped.
@@ -55,7 +55,7 @@ class Stream:
         return quote_identifier(self.name)
 
     def find_missing_tables(self, existing: Collection[TableName]) -> list[str]:
-        """Return the missing tables that the stream reads or writes, as C(DATABASE.TABLE)."""
+        """Return the missing tables that the stream reads or writes, as `DATABASE.TABLE`."""
         needed = [self.table, *map(add_default_schema, list_table_names(self.query))] if self.present else []
         return [f"{name[0]}.{name[2]}" for name in dict.fromkeys(needed) if name not in existing]
 
@@ -196,5 +196,5 @@ def _normalize_stream_query(stream: Stream, run_query: RunQuery) -> str:
 
 
 def _remove_clauses_added_by_engine(query: str) -> str:
-    """Remove what the engine adds when it stores a query: the schema C(public), and the condition 1 = 1."""
+    """Remove what the engine adds when it stores a query: the schema `public`, and the condition 1 = 1."""
     return re.sub(r" WHERE 1 = 1(?= GROUP BY |$)", "", re.sub(r"( FROM [^ .]+)\.public\.", r"\1.", query, count=1))

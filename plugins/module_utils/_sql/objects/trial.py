@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets the database check a change without making it. Pure. PRIVATE to the collection."""
+"""Lets the database check a change without making it. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Users and roles, with their passwords, options and memberships. Pure. PRIVATE to the collection."""
+"""Users and roles, with their passwords, options and memberships. Pure."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ def parse_user(given: Any, location: str = "", name_option: str = "name") -> Use
 
 
 def _parse_password_secret(entry: OptionReader, password: str | None) -> tuple[str, str] | None:
-    """Parse the option C(password_secret) as (name of the Secret, key in it); None if it is not given."""
+    """Parse the option `password_secret` as (name of the Secret, key in it); None if it is not given."""
     text = entry.get_text("password_secret")
     if text is None:
         return None
@@ -103,7 +103,7 @@ def _parse_password_secret(entry: OptionReader, password: str | None) -> tuple[s
 
 
 def _parse_login_secret(entry: OptionReader) -> tuple[str, str] | None:
-    """Parse the option C(secret) as (namespace, name); None if it is not given. The namespace may be empty."""
+    """Parse the option `secret` as (namespace, name); None if it is not given. The namespace may be empty."""
     text = entry.get_text("secret")
     if text is None:
         return None
@@ -160,7 +160,7 @@ def plan_user_changes(desired: Sequence[User], run_query: RunQuery) -> list[Chan
 def _plan_creation_or_alteration(user: User, stored_hash: str | None, options: dict[str, str | None]) -> list[Change]:
     """Return the change that creates or alters a user, if one is needed.
 
-    C(stored_hash) is None if the user does not exist. C(options) has the user's rows of C(system.role_options).
+    `stored_hash` is None if the user does not exist. `options` has the user's rows of `system.role_options`.
     """
     is_new, change_id = stored_hash is None, f"{user.kind}/{user.name}"
     if is_new:

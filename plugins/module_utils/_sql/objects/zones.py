@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Zone configurations: number and places of replicas, and how long deleted rows are kept. Pure. PRIVATE to the collection."""
+"""Zone configurations: number and places of replicas, and how long deleted rows are kept. Pure."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _CONSTRAINT = re.compile(r"[+-][^\s,=+\-:'\"][^\s,:'\"]*")
 class Zone:
     """A declared zone configuration."""
 
-    target: tuple[str, ...]  # C(DATABASE), C(TABLE) or C(RANGE), and the parts of its name
+    target: tuple[str, ...]  # `DATABASE`, `TABLE` or `RANGE`, and the parts of its name
     present: bool = True
     numbers: Mapping[str, int] = field(default_factory=dict, hash=False)  # by the engine's names
     # A list, or numbers of replicas by constraint. None keeps the current ones.
@@ -54,7 +54,7 @@ class Zone:
 
     @property
     def engine_name(self) -> str:
-        """The zone's name as the engine lists it in C(kwdb_internal.zones), without quotes: C(DATABASE shop)."""
+        """The zone's name as the engine lists it in `kwdb_internal.zones`, without quotes: `DATABASE shop`."""
         return f"{self.target[0]} {self.target_name}".replace('"', "")
 
     def without_constraints(self, prefixes: tuple[str, ...]) -> Zone:
@@ -98,11 +98,11 @@ def parse_zone(given: Any, location: str = "") -> Zone:
 
 
 def _parse_constraints(entry: OptionReader) -> Any:
-    """Parse the option C(constraints) as a list, or as numbers of replicas by constraint; None if it is not given."""
+    """Parse the option `constraints` as a list, or as numbers of replicas by constraint; None if it is not given."""
     value = entry.get_value("constraints")
     if value is None:
         return None
-    if isinstance(value, str):  # C(-e) and surveys pass JSON as text
+    if isinstance(value, str):  # `-e` and surveys pass JSON as text
         option, is_dict = entry.format_option_path("constraints"), value.lstrip().startswith("{")
         value = values.parse_list_or_dict(option, value, dict) if is_dict else values.parse_text_list(option, value)
     counts = {key: values.parse_integer(count) for key, count in value.items()} if isinstance(value, Mapping) else None
@@ -119,7 +119,7 @@ def _parse_constraints(entry: OptionReader) -> Any:
 def plan_zone_changes(desired: Sequence[Zone], run_query: RunQuery) -> list[Change]:
     """Return the changes that these zone configurations need.
 
-    Only an object's own zone configuration counts. C(SHOW ZONE CONFIGURATION) would show the inherited one if it has none.
+    Only an object's own zone configuration counts. `SHOW ZONE CONFIGURATION` would show the inherited one if it has none.
     """
     if not desired:
         return []

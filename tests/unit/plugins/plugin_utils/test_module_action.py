@@ -125,7 +125,7 @@ def test_module_does_not_run_in_process_with_another_python_or_over_a_remote_con
     ("user", "here"), [("me", True), ("another", False), ("nobody of that name", False), (None, False)]
 )
 def test_module_does_not_run_in_process_as_another_user(local, monkeypatch, lines, user, here):
-    """Without a name, C(become) means root."""
+    """Without a name, `become` means root."""
     known = {name: SimpleNamespace(pw_uid=uid) for name, uid in (("me", 1000), ("another", 1001), ("root", 0))}
     monkeypatch.setattr(module_action.os, "geteuid", lambda: 1000)
     monkeypatch.setattr(module_action, "pwd", SimpleNamespace(getpwnam=known.__getitem__))

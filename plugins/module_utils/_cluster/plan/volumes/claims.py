@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Handles PersistentVolumes and claims that were deleted while pods still use them. Pure. PRIVATE to the collection."""
+"""Handles PersistentVolumes and claims that were deleted while pods still use them. Pure."""
 
 from __future__ import annotations
 
@@ -54,9 +54,9 @@ def refuse_loss_of_terminating_volumes(observed: Observed, steps: t.Iterable[Ste
 
 
 def refuse_terminating_volume(volume: Object | None, pod: str, untouched: str = "", remedy: str = "") -> None:
-    """Raise Refusal (reason C(volume_going)) if the pod's volume is being deleted.
+    """Raise Refusal (reason `volume_going`) if the pod's volume is being deleted.
 
-    C(untouched) replaces the sentence "Nothing was changed.", and C(remedy) the default remedy.
+    `untouched` replaces the sentence "Nothing was changed.", and `remedy` the default remedy.
     """
     if volume is None or not is_being_deleted(volume):
         return

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Decides whether volumes must grow, and to which size (option C(storage_limit)). Pure. PRIVATE to the collection."""
+"""Decides whether volumes must grow, and to which size (option `storage_limit`). Pure."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class VolumeGrowth:
 
 
 def find_nearly_full_volume(usages: t.Iterable[VolumeUsage]) -> VolumeUsage | None:
-    """Return the fullest volume; None if no volume is more than C(FULL_PERCENT) per cent full."""
+    """Return the fullest volume; None if no volume is more than `FULL_PERCENT` per cent full."""
     fullest = max(usages, key=lambda usage: usage.used_fraction, default=None)
     return fullest if fullest and fullest.used_fraction * 100 > FULL_PERCENT else None
 
@@ -74,7 +74,7 @@ def find_nearly_full_volume(usages: t.Iterable[VolumeUsage]) -> VolumeUsage | No
 def calculate_volume_growth(fullest_volume: VolumeUsage, limit: str, bytes_per_day: float | None) -> VolumeGrowth:
     """Return the new size for all volumes, given that one is nearly full; or the reason why they cannot grow.
 
-    C(limit) is option C(storage_limit). C(bytes_per_day) is the daily growth of each volume; None if it is unknown.
+    `limit` is option `storage_limit`. `bytes_per_day` is the daily growth of each volume; None if it is unknown.
     """
     max_bytes = int(quantities.parse_quantity(limit))
     if fullest_volume.is_on_shared_disk:
@@ -106,7 +106,7 @@ def explain_full_volume(spec: Spec, observed: Observed) -> str:
 
 
 def copy_spec_with_actual_volume_size(spec: Spec, observed: Observed) -> Spec:
-    """Return the spec with C(storage_size) raised to the volumes' actual size, if they have grown automatically."""
+    """Return the spec with `storage_size` raised to the volumes' actual size, if they have grown automatically."""
     size = claim_template_size(observed.statefulset)
     if not spec.storage_limit or size is None:
         return spec
@@ -120,5 +120,5 @@ def copy_spec_with_actual_volume_size(spec: Spec, observed: Observed) -> Spec:
 
 
 def copy_spec_with_volume_size(spec: Spec, size: str) -> Spec:
-    """Return a copy of the spec with this C(storage_size). The size does not count as requested by the user."""
+    """Return a copy of the spec with this `storage_size`. The size does not count as requested by the user."""
     return replace(spec, values={**spec.values, "storage_size": size}, requested=spec.requested - {"storage_size"})

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that record on volumes and claims which database node their data belongs to. Pure. PRIVATE to the collection."""
+"""Plans the steps that record on volumes and claims which database node their data belongs to. Pure."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the recovery of local PersistentVolumes that were deleted while their data is still on disk. Pure. PRIVATE to the collection."""
+"""Plans the recovery of local PersistentVolumes that were deleted while their data is still on disk. Pure."""
 
 from __future__ import annotations
 

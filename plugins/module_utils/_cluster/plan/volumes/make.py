@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the volumes of new pods: which are created, used again, or bound to a new claim. Pure. PRIVATE to the collection."""
+"""Plans the volumes of new pods: which are created, used again, or bound to a new claim. Pure."""
 
 from __future__ import annotations
 
@@ -109,7 +109,7 @@ def plan_volume_reuse(
 ) -> Step:
     """Return the step that binds a kept volume to a new claim. Raise Refusal if the volume is being deleted.
 
-    C(can_check_directory) says whether a helper pod can check the volume's directory first.
+    `can_check_directory` says whether a helper pod can check the volume's directory first.
     """
     pod = observed.names.pod_name(ordinal)
     remedy = (
@@ -132,7 +132,7 @@ def build_volume_step(
     previous_volume: Object | None,
     operation: str,
 ) -> VolumeStep:
-    """Return the step that creates a local volume. C(previous_volume) is the one that it replaces, if any."""
+    """Return the step that creates a local volume. `previous_volume` is the one that it replaces, if any."""
     path = volume_manifests.default_volume_directory(spec, ordinal)
     return VolumeStep(
         f"volume/{spec.names.pod_name(ordinal)}",

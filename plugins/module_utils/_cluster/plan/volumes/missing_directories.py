@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds directories of local volumes that do not exist on their Kubernetes nodes, and says what to do. Pure. PRIVATE to the collection."""
+"""Finds directories of local volumes that do not exist on their Kubernetes nodes, and says what to do. Pure."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if t.TYPE_CHECKING:
 
 
 def _describe_expected_data(observed: Observed, ordinal: int) -> str:
-    """Return a text such as C(the data of node 4) for the ordinal's volume; "" if the volume has never had data."""
+    """Return a text such as `the data of node 4` for the ordinal's volume; "" if the volume has never had data."""
     identity = store_identity.identity_from_annotations(observed.volume(ordinal))
     if identity is not None and identity.node_id is not None:
         return str(identity)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Handles volumes and claims that still have data of decommissioned nodes or of other clusters. Pure. PRIVATE to the collection."""
+"""Handles volumes and claims that still have data of decommissioned nodes or of other clusters. Pure."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
 def plan_old_claim_removal(spec: Spec, observed: Observed, foreign_ordinals: t.Collection[int]) -> list[Step]:
     """Return the steps that remove kept claims with old data, because new pods would otherwise use them.
 
-    This is only for claims of a storage class. For local volumes see C(make.plan_volumes_for_new_pods).
+    This is only for claims of a storage class. For local volumes see `make.plan_volumes_for_new_pods`.
     """
     operation = "create" if observed.statefulset is None else "scale_out"
     unusable_ordinals = {*foreign_ordinals, *decommissioned_owners_by_ordinal(spec, observed)}
@@ -43,8 +43,8 @@ def plan_old_data_removal(
 ) -> Step:
     """Return the step that removes old data, so that a new pod can have an empty volume.
 
-    Option C(volumes) decides whether the data is archived, erased or deleted. Raise Refusal if it says to keep it.
-    C(is_foreign) says that the data belongs to another cluster, and not to a decommissioned node of this one.
+    Option `volumes` decides whether the data is archived, erased or deleted. Raise Refusal if it says to keep it.
+    `is_foreign` says that the data belongs to another cluster, and not to a decommissioned node of this one.
     """
     pod, local = observed.names.pod_name(ordinal), spec.storage == "local"
     former_node = decommissioned_owners_by_ordinal(spec, observed).get(ordinal)
@@ -137,7 +137,7 @@ def _cluster_id_of_existing_volumes(observed: Observed) -> str | None:
 
 
 def refuse_pods_with_decommissioned_data(spec: Spec, observed: Observed, exempt_ordinals: t.Collection[int]) -> None:
-    """Raise Refusal (reason C(store_retired)) if an existing pod uses the data of a decommissioned node.
+    """Raise Refusal (reason `store_retired`) if an existing pod uses the data of a decommissioned node.
 
     That happens after a scale out with kubectl. Pods that are leaving, are being replaced or get a new volume are exempt.
     """

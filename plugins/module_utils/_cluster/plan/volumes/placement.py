@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Chooses the Kubernetes node for each new local volume. Pure. PRIVATE to the collection."""
+"""Chooses the Kubernetes node for each new local volume. Pure."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ if t.TYPE_CHECKING:
 def choose_kube_nodes(
     spec: Spec, ordinals: t.Iterable[int], volumes: t.Iterable[Object], kube_nodes: t.Sequence[Object] | None
 ) -> dict[int, KubeNodeChoice]:
-    """Choose a Kubernetes node for the new volume of each ordinal. C(volumes) are the cluster's existing volumes.
+    """Choose a Kubernetes node for the new volume of each ordinal. `volumes` are the cluster's existing volumes.
 
     Prefer the zone with the fewest volumes of this cluster, then the node with the fewest, then the first name.
-    C(kube_nodes) is None if they may not be listed. Then the nodes in option C(local_nodes) are used unchecked.
-    Raise Refusal (reason C(no_node)) if no node can be used.
+    `kube_nodes` is None if they may not be listed. Then the nodes in option `local_nodes` are used unchecked.
+    Raise Refusal (reason `no_node`) if no node can be used.
     """
     used_nodes = [kube_node_of(volume) for volume in volumes]
     obstacles, all_zones = obstacles_by_kube_node(spec, kube_nodes), zones_by_kube_node(kube_nodes)
@@ -67,7 +67,7 @@ def build_volume_table(
 ) -> list[dict[str, t.Any]]:
     """Return a table of all local volumes, one row per ordinal: existing ones, and those that the steps create.
 
-    C(zones) has the zone of each Kubernetes node.
+    `zones` has the zone of each Kubernetes node.
     """
     rows: dict[int, tuple[t.Any, ...]] = {}
     for name, volume in observed.volumes.items():

@@ -1,14 +1,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that enlarge volumes. Pure. PRIVATE to the collection.
+"""Plans the steps that enlarge volumes. Pure.
 
-The claim template of a StatefulSet cannot be changed. So step C(template) deletes the StatefulSet without its pods and
+The claim template of a StatefulSet cannot be changed. So step `template` deletes the StatefulSet without its pods and
 creates it again with a larger size. Then the existing claims grow, in one of three ways:
 
-- C(expand): the storage class expands the volumes.
-- C(rebind): a local volume gets a new claim that requests more. Its data stays, because the size of a local volume is only a
+- `expand`: the storage class expands the volumes.
+- `rebind`: a local volume gets a new claim that requests more. Its data stays, because the size of a local volume is only a
   number: the directory can use the whole disk.
-- C(renew): if the storage class cannot expand volumes, one pod after the other gets a larger, empty volume. Its database node
+- `renew`: if the storage class cannot expand volumes, one pod after the other gets a larger, empty volume. Its database node
   is decommissioned first and joins again as a new one.
 """
 
@@ -67,7 +67,7 @@ def plan_claim_template(spec: Spec, observed: Observed, changes: Changes) -> lis
 
 
 def ordinals_with_too_small_claims(spec: Spec, observed: Observed) -> list[int]:
-    """Return the ordinals whose claim requests less than option C(storage_size), from the highest down."""
+    """Return the ordinals whose claim requests less than option `storage_size`, from the highest down."""
     return [
         ordinal
         for ordinal in reversed(range(min(observed.replicas, spec.replicas)))
@@ -95,7 +95,7 @@ def warn_of_small_file_systems(observed: Observed) -> list[str]:
 
 
 def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool, changes: Changes) -> list[Step]:
-    """Return the steps that enlarge the existing claims. C(can_expand_volumes) is a property of their storage class."""
+    """Return the steps that enlarge the existing claims. `can_expand_volumes` is a property of their storage class."""
     steps, small_sizes, unfinished, local = [], [], 0, spec.storage == "local"
     is_requested = "storage_size" in spec.requested
     for ordinal in reversed(range(min(observed.replicas, spec.replicas))):
@@ -125,7 +125,7 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
 
 
 def build_options_annotation_with_size(observed: Observed, size: str) -> str:
-    """Return the annotation with the cluster's stored options, in which only C(storage_size) is changed."""
+    """Return the annotation with the cluster's stored options, in which only `storage_size` is changed."""
     return json.dumps({**observed.stored_options, "storage_size": size}, sort_keys=True)
 
 
@@ -156,7 +156,7 @@ def check_claim_expanded(
     """Return the verdict on whether a claim has grown to the desired size.
 
     Some drivers grow the file system only when the pod restarts. So a claim also counts as done after 30 seconds in
-    condition FileSystemResizePending. C(file_system_pending_seconds) gets whether the claim has this condition, and
+    condition FileSystemResizePending. `file_system_pending_seconds` gets whether the claim has this condition, and
     returns for how long it has had it.
     Source: https://kubernetes.io/docs/concepts/storage/persistent-volumes/#resizing-an-in-use-persistentvolumeclaim
     """

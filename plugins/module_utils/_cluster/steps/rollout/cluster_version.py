@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Holds the database's cluster version while an upgrade can be undone, and releases it at the end. PRIVATE to the collection."""
+"""Holds the database's cluster version while an upgrade can be undone, and releases it at the end."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ if t.TYPE_CHECKING:
 def set_required_setting(ctx: Context, step: SettingStep) -> None:
     """Set the cluster setting that the new release needs before the upgrade.
 
-    The gate C(setting_lasts) then waits until the setting has been in force for long enough.
+    The gate `setting_lasts` then waits until the setting has been in force for long enough.
     """
     need = step.needs
     if not need.is_met_by(old_value := ctx.engine.read_setting(need.setting)):

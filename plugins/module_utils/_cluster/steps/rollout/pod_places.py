@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks whether pods could start again after a restart: on their Kubernetes nodes and within quotas. PRIVATE to the collection."""
+"""Checks whether pods could start again after a restart: on their Kubernetes nodes and within quotas."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def check_pods_could_be_rescheduled(
 
     Args:
         template: the template of the new pods.
-        templates_without_option: for each changed option, such as C(memory=64Gi), the template without this change.
+        templates_without_option: for each changed option, such as `memory=64Gi`, the template without this change.
     """
     obstacles: dict[str, tuple[str, str]] = {}
     causing_option = ""
@@ -114,7 +114,7 @@ def _find_obstacle_on_node(
 def _sum_requests_of_other_pods(
     ctx: Context, node: str, pod: str, restarted_pods: t.Collection[str], template: Object
 ) -> scheduling.ResourceAmounts:
-    """Return the CPU, memory and other resources that all pods on the node except C(pod) request; {} if they may not be listed.
+    """Return the CPU, memory and other resources that all pods on the node except `pod` request; {} if they may not be listed.
 
     Pods of a lower priority do not count, because the scheduler removes them to make room. Pods that are restarted as
     well count with their new requests: if several share a node, the last one must still fit.

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the new image once on every Kubernetes node that needs it, before any pod is restarted. PRIVATE to the collection."""
+"""Runs the new image once on every Kubernetes node that needs it, before any pod is restarted."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ if t.TYPE_CHECKING:
 
 
 def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
-    """Run the new image's C(version) command once on every Kubernetes node that needs it. Note these in the journal.
+    """Run the new image's `version` command once on every Kubernetes node that needs it. Note these in the journal.
 
-    If a node cannot do this, raise TaskError, for example with reason C(image_pull). No pod has been restarted then.
+    If a node cannot do this, raise TaskError, for example with reason `image_pull`. No pod has been restarted then.
     """
     manifests: dict[str, Manifest] = {}
     pod_and_node_by_helper: dict[str, tuple[str, str]] = {}
@@ -52,7 +52,7 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
 
 
 def build_pre_pull_pod(spec: Spec, profile: Profile, ordinal: int, node: str) -> Manifest:
-    """Return the pod that runs the new image's C(version) command on one Kubernetes node.
+    """Return the pod that runs the new image's `version` command on one Kubernetes node.
 
     This shows that the node can pull and run the image, and which build the image really contains.
     """

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gates that keep time series from a pair of releases that is not proven to handle them. PRIVATE to the collection.
+"""The gates that keep time series from a pair of releases that is not proven to handle them.
 
-A pair that is known to fail is refused by C(version_path). For any other pair the user can waive the gate:
-C(rolling_proven) if nodes of both releases would run together, C(series_readable) for the way back.
+A pair that is known to fail is refused by `version_path`. For any other pair the user can waive the gate:
+`rolling_proven` if nodes of both releases would run together, `series_readable` for the way back.
 """
 
 from __future__ import annotations
@@ -31,13 +31,13 @@ if t.TYPE_CHECKING:
 # deleted.
 _TABLES = """SELECT database_name, table_name FROM kwdb_internal.ranges_no_leases WHERE range_type = 'TS_RANGE'
 GROUP BY database_name, table_name ORDER BY database_name, table_name LIMIT ALL"""
-_OFFLINE_SECONDS = 40  # in which all nodes end, start again and serve; C(make pair) measures it
+_OFFLINE_SECONDS = 40  # in which all nodes end, start again and serve; `make pair` measures it
 
 
 def check_releases_before_step(ctx: Context, step: Step) -> list[Gate]:
     """Return the gates for the release with which the step starts pods; [] if there is nothing to check.
 
-    If only the step C(prepull) can tell that release, there are no gates until it has run.
+    If only the step `prepull` can tell that release, there are no gates until it has run.
     """
     if not ctx.profile.has_time_series or is_release_unknown_until_pulled(ctx, step):
         return []
@@ -83,7 +83,7 @@ def describe_time_series(names: t.Sequence[str] | None) -> str:
 
 
 def _refuse_time_series(ctx: Context, name: str, explain: t.Callable[[str], str]) -> list[Gate]:
-    """Return the failed gate of this name, unless there are no time series. C(explain) gets a clause that names them.
+    """Return the failed gate of this name, unless there are no time series. `explain` gets a clause that names them.
 
     That there are none is read once for each step, because it takes a scan of all ranges.
     """
@@ -103,7 +103,7 @@ def _refuse_time_series(ctx: Context, name: str, explain: t.Callable[[str], str]
 def _find_worst_pair(
     ability: Ability, target: Version | None, others: t.Mapping[str, Version | None]
 ) -> tuple[str, str] | None:
-    """Return the pod whose release is least fit to pair with C(target), and what is known to fail; None if all are proven."""
+    """Return the pod whose release is least fit to pair with `target`, and what is known to fail; None if all are proven."""
     unproven = {pod: release for pod, release in others.items() if not is_proven(ability, release, target)}
     failures = [(pod, describe_known_failures(ability, release, target)) for pod, release in unproven.items()]
     return max(failures, key=lambda item: len(item[1]), default=None)

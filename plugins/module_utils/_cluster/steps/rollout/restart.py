@@ -1,9 +1,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The rolling restart: pods get a new image or new options, from the highest ordinal down. PRIVATE to the collection.
+"""The rolling restart: pods get a new image or new options, from the highest ordinal down.
 
-They restart one by one, or with the option C(restart_together) several pods of a zone at a time
-(C(plan/restart_batches.py)).
+They restart one by one, or with the option `restart_together` several pods of a zone at a time
+(`plan/restart_batches.py`).
 
 Before an upgrade begins, the new image has run on every Kubernetes node that needs it. The database keeps its cluster
 version until somebody finalises the upgrade, so the upgrade can be undone until then.
@@ -50,7 +50,7 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
        deleted instead, because the controller would replace them one after the other. They can drain at the same
        time, because the database gives no lease to a draining node (KWDB 3.2.1, kvserver/allocator.go, TransferLeaseTarget).
     3. Wait until each pod is ready, live in the database, and runs the new build.
-    4. Wait until every range has all its replicas, and has had them for C(soak) seconds.
+    4. Wait until every range has all its replicas, and has had them for `soak` seconds.
 
     If the pod was down before the run, wait only for a short time and then continue with the others.
     """
@@ -115,9 +115,9 @@ def _check_batch_and_delete_outdated_pods(ctx: Context, batch: t.Sequence[str]) 
 
 
 def _wait_for_pods_and_ranges(ctx: Context, step: RestartStep, ignored_pods: t.Sequence[str]) -> None:
-    """Wait until all pods serve, and every range has had all its replicas for C(soak) seconds.
+    """Wait until all pods serve, and every range has had all its replicas for `soak` seconds.
 
-    Pods in C(ignored_pods) need not serve.
+    Pods in `ignored_pods` need not serve.
     """
     countdown = Countdown("under-replicated ranges", ctx.call.run_id)
 
@@ -134,7 +134,7 @@ def _wait_for_pods_and_ranges(ctx: Context, step: RestartStep, ignored_pods: t.S
         healthy_seconds = engine_health.whole_for
         if healthy_seconds >= ctx.spec.soak:
             return verdict.DONE
-        # A new C(kind) restarts the timeout of C(wait_until_done). Without it, a long soak that is interrupted by short
+        # A new `kind` restarts the timeout of `wait_until_done`. Without it, a long soak that is interrupted by short
         # problems would time out.
         kind = f"whole since {time.time() - healthy_seconds:.0f}" if healthy_seconds >= ctx.spec.wait_timeout else ""
         cause = f"healthy; waiting for {ctx.spec.soak} s before the next pod ({user_option_name('soak')})"
@@ -161,7 +161,7 @@ def _timeout_for_down_pod(ctx: Context, pod: str) -> float:
 def _record_pods_down_before_restart(ctx: Context, restarting_pod: str) -> list[str]:
     """Find the pods that were down before this operation restarted them. Note them in the journal, and return them.
 
-    C(restarting_pod) is the pod to restart now. Once it runs on the new template, pods on that template are no longer
+    `restarting_pod` is the pod to restart now. Once it runs on the new template, pods on that template are no longer
     added to the list: the restart itself may have stopped them.
     """
     journal = ctx.observed.journal

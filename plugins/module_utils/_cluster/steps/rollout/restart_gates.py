@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The gates before a pod is restarted with a new image or new options. PRIVATE to the collection."""
+"""The gates before a pod is restarted with a new image or new options."""
 
 from __future__ import annotations
 
@@ -252,6 +252,6 @@ def _build_template_with_earlier_options(ctx: Context, options: t.Iterable[str],
 
 
 def _paths_overlap(expected: str, path: str) -> bool:
-    """Return whether two field paths are the same, or one is inside the other, such as C(spec.a) and C(spec.a.b)."""
+    """Return whether two field paths are the same, or one is inside the other, such as `spec.a` and `spec.a.b`."""
     pairs = ((path, expected), (expected, path))
     return any(part == whole or part.startswith((f"{whole}.", f"{whole}[")) for part, whole in pairs)

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Rolls back an upgrade or a change of options that failed. PRIVATE to the collection."""
+"""Rolls back an upgrade or a change of options that failed."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Writes the StatefulSet's template without restarting pods, and tells which pods were made from it. PRIVATE to the collection."""
+"""Writes the StatefulSet's template without restarting pods, and tells which pods were made from it."""
 
 from __future__ import annotations
 

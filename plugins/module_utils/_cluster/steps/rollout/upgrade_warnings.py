@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Warnings that are shown before an upgrade begins. PRIVATE to the collection."""
+"""Warnings that are shown before an upgrade begins."""
 
 from __future__ import annotations
 

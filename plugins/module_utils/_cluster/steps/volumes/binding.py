@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads claims and volumes, and binds the claims of local volumes before their pods start. PRIVATE to the collection."""
+"""Reads claims and volumes, and binds the claims of local volumes before their pods start."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Gives the volumes of deleted claims to new claims. PRIVATE to the collection."""
+"""Gives the volumes of deleted claims to new claims."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def release_volume_from_old_claim(ctx: Context, ordinal: int) -> None:
 
 
 def is_claim_too_small(ctx: Context, claim: Object | None) -> bool:
-    """Return whether the claim requests less than option C(storage_size)."""
+    """Return whether the claim requests less than option `storage_size`."""
     return volumes.is_smaller(volumes.requested_size(claim), ctx.spec.storage_size)
 
 

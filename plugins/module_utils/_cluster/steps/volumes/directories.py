@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Helper pods that create, inspect, archive (rename) or erase the directory of a local volume on its Kubernetes node. PRIVATE to the collection."""
+"""Helper pods that create, inspect, archive (rename) or erase the directory of a local volume on its Kubernetes node."""
 
 from __future__ import annotations
 
@@ -49,9 +49,9 @@ class DataDirectory:
 def run_script_in_directories(
     ctx: Context, directories: t.Iterable[DataDirectory], action: str, step_id: str
 ) -> dict[DataDirectory, str]:
-    """Run the script C(SCRIPTS[action]) on each directory in a helper pod. Return each pod's termination message.
+    """Run the script `SCRIPTS[action]` on each directory in a helper pod. Return each pod's termination message.
 
-    For the action C(look), that message says what the directory contains.
+    For the action `look`, that message says what the directory contains.
     """
     pods = {ctx.names.volume_preparer_pod_name(directory.ordinal): directory for directory in directories}
     try:
@@ -228,7 +228,7 @@ def build_directory_pod(spec: Spec, ordinal: int, node: str, path: str, action: 
 def build_wipe_pod(spec: Spec, ordinal: int, directory: DataDirectory | None) -> Manifest:
     """Return the pod that erases the data of one claim.
 
-    C(directory) is given for a local volume. If the collection has created that directory, the pod also removes it.
+    `directory` is given for a local volume. If the collection has created that directory, the pod also removes it.
     """
     path = directory.path if directory and spec.local_pv_prepare == "pod" else ""
     mounts = [{"name": "claim", "mountPath": "/claim"}]

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Records which node's store is on each volume, and writes the start mode file that the database sometimes forgets. PRIVATE to the collection."""
+"""Records which node's store is on each volume, and writes the start mode file that the database sometimes forgets."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def record_identities_and_report_join(ctx: Context, pod: str, details: str = "")
 def find_reuse_obstacle(ctx: Context, content: str, recorded: StoreIdentity | None) -> tuple[str, str]:
     """Return reason code and text if this cluster must not use the store in a directory; ("", "") if it may.
 
-    C(content) is what a helper pod has found in the directory. C(recorded) is the identity annotated on its volume.
+    `content` is what a helper pod has found in the directory. `recorded` is the identity annotated on its volume.
     """
     return store_identity.find_reuse_obstacle(content, recorded, ctx.observed.cluster_id, decommissioned_node_ids(ctx))
 

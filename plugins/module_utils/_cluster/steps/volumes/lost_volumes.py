@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Creates PersistentVolumes again that somebody deleted, if their stores are still on the disks. PRIVATE to the collection."""
+"""Creates PersistentVolumes again that somebody deleted, if their stores are still on the disks."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def recreate_lost_volume(ctx: Context, step: Step) -> None:
 def _search_for_store(ctx: Context, step: Step, claim: Object, nodes: t.Sequence[Object] | None) -> DataDirectory:
     """Return the directory that holds the pod's store. Raise Refusal if there is none, or more than one.
 
-    C(nodes) are the Kubernetes nodes; None if they may not be listed.
+    `nodes` are the Kubernetes nodes; None if they may not be listed.
     """
     node_name = ctx.observed.pods.get(step.pod, {"spec": {}})["spec"].get("nodeName")
     path = volume_manifests.default_volume_directory(ctx.spec, step.ordinal)

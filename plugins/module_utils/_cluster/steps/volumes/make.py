@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Creates local volumes, and gives kept ones to new claims. PRIVATE to the collection."""
+"""Creates local volumes, and gives kept ones to new claims."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def _describe_remedy_for_unusable_store(reason: str) -> str:
 
 
 def create_volumes(ctx: Context, steps: t.Sequence[VolumeStep]) -> None:
-    """Create the PersistentVolumes. With C(local_pv_prepare=pod), helper pods first create their directories."""
+    """Create the PersistentVolumes. With `local_pv_prepare=pod`, helper pods first create their directories."""
     if ctx.spec.local_pv_prepare == "pod":
         _create_directories(ctx, steps)
     for step in steps:
@@ -71,7 +71,7 @@ def _create_directories(ctx: Context, steps: t.Sequence[VolumeStep]) -> None:
 
 
 def _is_refused_store_of_this_pod(ctx: Context, ordinal: int, error: TaskError) -> bool:
-    """Return whether the data that C(error) reports is the store of this ordinal's pod, and its node is still a member."""
+    """Return whether the data that `error` reports is the store of this ordinal's pod, and its node is still a member."""
     identity = store_identity.find_identity_in_output(error.facts["evidence"]["log"])
     return (
         identity is not None
@@ -81,7 +81,7 @@ def _is_refused_store_of_this_pod(ctx: Context, ordinal: int, error: TaskError) 
 
 
 def reuse_kept_volumes(ctx: Context, steps: t.Sequence[ReuseVolumeStep]) -> None:
-    """Give kept volumes to new claims. With C(local_pv_prepare=pod), pods first check what is in their directories."""
+    """Give kept volumes to new claims. With `local_pv_prepare=pod`, pods first check what is in their directories."""
     volumes = {step.ordinal: ctx.observed.volumes[ctx.names.volume_name(step.ordinal)] for step in steps}
     # First wait for claims that are being deleted. Their pods may still write, and a volume that is made available too
     # early would bind to its old claim again.

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps, archives or erases the volume of a node that has left, as option C(volumes) says. PRIVATE to the collection."""
+"""Keeps, archives or erases the volume of a node that has left, as option `volumes` says."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def delete_local_volumes(
     """Delete the PersistentVolumes and the claims of these directories.
 
     Args:
-        policy: C(wipe) also erases the data, and C(archive) renames its directory. Other values leave it in place.
+        policy: `wipe` also erases the data, and `archive` renames its directory. Other values leave it in place.
         pods_may_wait: whether to keep claims that are not bound to the old volumes: their pods wait for new volumes.
     """
     if not directories:
@@ -75,10 +75,10 @@ def _is_claim_bound_to_old_volume(ctx: Context, ordinal: int) -> bool:
 
 
 def apply_policy_to_provisioned_claims(ctx: Context, ordinals: t.Sequence[int], policy: str, step_id: str) -> str:
-    """Handle claims of a storage class as C(policy) says, and return a line for the progress report.
+    """Handle claims of a storage class as `policy` says, and return a line for the progress report.
 
-    C(retain) only annotates the claims as retired. The others delete them: C(archive) keeps their volumes, and
-    C(wipe) erases the data first.
+    `retain` only annotates the claims as retired. The others delete them: `archive` keeps their volumes, and
+    `wipe` erases the data first.
     """
     names, result = ", ".join(map(ctx.names.claim_name, ordinals)), "deleted"
     if policy == "retain":
@@ -100,14 +100,14 @@ def apply_policy_to_provisioned_claims(ctx: Context, ordinals: t.Sequence[int], 
 
 
 def remove_retired_annotation(ctx: Context, ordinal: int) -> None:
-    """Remove the annotation C(retired) from the ordinal's claim and volume, so that they may be used again."""
+    """Remove the annotation `retired` from the ordinal's claim and volume, so that they may be used again."""
     for obj in (ctx.observed.claim(ordinal), ctx.observed.volume(ordinal)):
         if obj is not None and is_retired(obj):
             set_annotations(ctx, obj, {RETIRED: None})
 
 
 def keep_archive_or_erase_volume(ctx: Context, ordinal: int, step_id: str) -> str:
-    """Keep, archive or erase the volume of a removed node, as option C(volumes) says. Return a line for the progress report.
+    """Keep, archive or erase the volume of a removed node, as option `volumes` says. Return a line for the progress report.
 
     The volume is first annotated as retired, so that no new pod uses its data.
     """

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Enlarges volumes. PRIVATE to the collection."""
+"""Enlarges volumes."""
 
 from __future__ import annotations
 
@@ -102,7 +102,7 @@ def delete_small_claim(ctx: Context, step: Step) -> None:
 
 
 def _was_claim_too_small(ctx: Context, step: Step) -> bool:
-    """Return whether the step's claim requested less than option C(storage_size) when the cluster was last observed."""
+    """Return whether the step's claim requested less than option `storage_size` when the cluster was last observed."""
     return claims.is_claim_too_small(ctx, ctx.observed.claim(step.ordinal))
 
 

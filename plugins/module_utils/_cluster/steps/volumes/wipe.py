@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Erases stores through the claims of their volumes. PRIVATE to the collection."""
+"""Erases stores through the claims of their volumes."""
 
 from __future__ import annotations
 

@@ -82,8 +82,8 @@ def test_invalid_s3_option_is_refused_before_any_request(options, refused):
 class Oss(BaseHTTPRequestHandler):
     """The parts of Aliyun OSS that backups use.
 
-    Attributes: C(files) has the content by bucket and name, C(cuts) the numbers of bytes after which the next downloads
-    break off, and C(upload_headers) the headers of the last upload.
+    Attributes: `files` has the content by bucket and name, `cuts` the numbers of bytes after which the next downloads
+    break off, and `upload_headers` the headers of the last upload.
     """
 
     protocol_version = "HTTP/1.1"

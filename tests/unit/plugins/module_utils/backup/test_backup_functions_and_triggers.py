@@ -59,7 +59,7 @@ ANSWERS = {
 
 
 def read_programs(answers):
-    """Return the programs by name, and the names of those that are left out. C(answers) are by system table."""
+    """Return the programs by name, and the names of those that are left out. `answers` are by system table."""
 
     def run_query(statement):
         return next((rows for table, rows in answers.items() if table in statement), [])

@@ -18,7 +18,7 @@ ORDERS = RestoredItem(replace(TABLE, create=CHECK), "shop", "orders", "orders 20
 
 
 class StrictDatabase:
-    """A table that refuses rows with the keys in C(refusals), each for a reason."""
+    """A table that refuses rows with the keys in `refusals`, each for a reason."""
 
     def __init__(self, refusals):
         self.refusals, self.keys, self.statement_count = refusals, list[int](), 0

@@ -33,7 +33,7 @@ ORDERS = replace(TABLE, columns=(Column("id", "INT8"), Column("code", "STRING"),
 
 
 class Shop(FakeDatabase):
-    """A database with one table, and its hourly backups. Only a table with the key C(id) can have several slices."""
+    """A database with one table, and its hourly backups. Only a table with the key `id` can have several slices."""
 
     def __init__(self, directory):
         super().__init__()

@@ -20,7 +20,7 @@ LOADING, RENAMING = restore_plan.LOADING_COMMENT + BACKUP.folder, restore_plan.R
 
 
 def check_database_copy(comment, existing, tables=None):
-    """Check a restore of the whole database shop, or of some tables, into a database C(copy) with these tables."""
+    """Check a restore of the whole database shop, or of some tables, into a database `copy` with these tables."""
     answers = {
         "SHOW": [{"database_name": "copy", "comment": comment}],
         "SELECT": [{"table_schema": "public", "table_name": name} for name in existing],

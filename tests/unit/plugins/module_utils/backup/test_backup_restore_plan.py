@@ -82,7 +82,7 @@ def test_sequences_are_restored_first_and_only_tables_get_temporary_names(databa
     ],
 )
 def test_new_table_name_may_include_a_schema(schema, old, new, title):
-    """The schema must not become a part of the table's own name, as in C(shop.crm."crm.orders")."""
+    """The schema must not become a part of the table's own name, as in `shop.crm."crm.orders"`."""
     [restored] = restore_plan.plan_restore(build_backup(build_table(schema=schema)), None, {old: new}, ()).targets
     assert restored.display_name == title
 

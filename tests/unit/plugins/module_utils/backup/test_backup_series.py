@@ -114,7 +114,7 @@ def back_up(directory, database, hour, older=None, warn=pytest.fail):
 
 
 def read_saved_rows(directory, backup):
-    """Return the rows of a backup in the same form as C(Database.rows)."""
+    """Return the rows of a backup in the same form as `Database.rows`."""
     by_text = {format_utc(second): second for second in range(0, 60 * HOUR, 60)}
     rows = [
         ((by_text[str(row[0]).replace("+00:00", "")], int(row[2] or 0)), int(row[1] or 0))

@@ -22,7 +22,7 @@ from .factories import TABLE, build_part
     ],
 )
 def test_slices_keep_their_bounds_and_ten_or_more_small_ones_are_merged(monkeypatch, sizes, ends):
-    """C(ends) are the positions of the previous backup's parts after which a slice still ends."""
+    """`ends` are the positions of the previous backup's parts after which a slice still ends."""
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 100)
     parts = [build_part(str(number) if number < len(sizes) - 1 else None, rows) for number, rows in enumerate(sizes)]
     result = slices.divide_into_slices(TABLE, parts)

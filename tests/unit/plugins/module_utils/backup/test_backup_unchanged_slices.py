@@ -81,7 +81,7 @@ def find_written_ranges(database, *tables):
 def test_range_written_within_a_minute_before_the_last_backup_is_read_again(before, open, untouched):
     """After a split, a range can report an older time than that of its newest row.
 
-    C(before) is the number of seconds from the last reported write to the older backup.
+    `before` is the number of seconds from the last reported write to the older backup.
     """
     stats = {"last_update_nanos": (int(HOUR) - before) * 10**9, "intent_count": open}
     written = find_written_ranges(DatabaseWithRangeStats(stats), TABLE)

@@ -127,7 +127,7 @@ def unready_pods() -> list[Object]:
 
 
 def with_managed_fields(original: Object, editor: str = "") -> Object:
-    """Return the pod with C(managedFields), in which the API server notes who has set which field.
+    """Return the pod with `managedFields`, in which the API server notes who has set which field.
 
     Args:
         editor: The field manager that has changed the image of this pod, if any.
@@ -297,7 +297,7 @@ def live(
 
     Args:
         extra: Additional objects, or replacements for those with the same name.
-        without: Missing objects, as C(KIND/NAME).
+        without: Missing objects, as `KIND/NAME`.
     """
     wanted = options or spec(replicas=replicas)
     objects: list[Object] = [
@@ -357,12 +357,12 @@ def range_row(replicas: str | None = "{1,2,3}", start: Any = "/Table/60", *table
 class Engine:
     """An engine with fixed rows for each table of its virtual schema.
 
-    It records all requests in C(asked), and raises EngineError for those that it has no answer to.
+    It records all requests in `asked`, and raises EngineError for those that it has no answer to.
 
     Args:
-        nodes: The answer to C(node status).
+        nodes: The answer to `node status`.
         ids: The node ids that pods report.
-        tables: The rows of each table. C(series) stands for the query for ranges of time series.
+        tables: The rows of each table. `series` stands for the query for ranges of time series.
     """
 
     profile = PROFILES["kwdb"]

@@ -22,7 +22,7 @@ def copied(obj: Any) -> Any:
 
 
 class Clock:
-    """A stand-in for the module C(time). It advances only when a test sets it, or when the code sleeps."""
+    """A stand-in for the module `time`. It advances only when a test sets it, or when the code sleeps."""
 
     def __init__(self) -> None:
         self.now = 1000.0
@@ -38,7 +38,7 @@ class Clock:
 
 
 def use_clock(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
-    """Replace the module C(time) by this clock in all imported modules of the collection."""
+    """Replace the module `time` by this clock in all imported modules of the collection."""
     for name, module in list(sys.modules.items()):
         if ".plugins.module_utils._" in name and hasattr(module, "time"):
             monkeypatch.setattr(module, "time", clock)
@@ -47,7 +47,7 @@ def use_clock(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
 class Client:
     """A client with objects in memory, which checks the resourceVersion of writes. Its watch only advances the clock.
 
-    C(on_watch) is called after each watch and may change objects. C(fail) has the errors to raise, by verb and kind.
+    `on_watch` is called after each watch and may change objects. `fail` has the errors to raise, by verb and kind.
     """
 
     server, context, contexts = "https://fake", None, ()
@@ -133,7 +133,7 @@ class Client:
         raise KubeError(403, "Forbidden", "may not forward ports")
 
     def apply(self, obj: Object, *, dry_run: bool = False) -> Object:
-        """Apply an object. In a dry run, C(on_dry_run) can add defaults as a real server does."""
+        """Apply an object. In a dry run, `on_dry_run` can add defaults as a real server does."""
         self._record_request("dry run" if dry_run else "apply", obj["kind"], obj["metadata"]["name"])
         return self.on_dry_run(copied(obj)) if dry_run else self.put(obj)
 

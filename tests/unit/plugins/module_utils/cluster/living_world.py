@@ -30,9 +30,9 @@ KEPT = (
 class LivingWorld(World):
     """A World with a complete StatefulSet controller.
 
-    Attributes: C(templates) has all templates of the StatefulSet, of which revision rN is the Nth. C(spec) is that of
-    the StatefulSet when its controller last saw it. C(provisions) says whether a storage class creates the volumes,
-    which the collection cannot see then. C(rights) has the rights of the account, as C(GROUP/RESOURCE VERB); None means
+    Attributes: `templates` has all templates of the StatefulSet, of which revision rN is the Nth. `spec` is that of
+    the StatefulSet when its controller last saw it. `provisions` says whether a storage class creates the volumes,
+    which the collection cannot see then. `rights` has the rights of the account, as `GROUP/RESOURCE VERB`; None means
     all.
     """
 
@@ -243,7 +243,7 @@ class LivingWorld(World):
 
 
 def as_if_connected(run_query: Callable[..., Any]) -> Callable[..., Any]:
-    """Return a replacement for C(QueryRunner.__call__) in a world without SQL connections.
+    """Return a replacement for `QueryRunner.__call__` in a world without SQL connections.
 
     Statements that only change something succeed. Queries go to the engine's command line.
     """

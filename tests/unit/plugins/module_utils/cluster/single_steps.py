@@ -29,9 +29,9 @@ from .world import Killed
 
 
 class Server(Client):
-    """A server that records its writes, such as C(delete Pod/kw-1).
+    """A server that records its writes, such as `delete Pod/kw-1`.
 
-    If C(deletes_slowly) is set, deleted objects exist until the next watch. C(ending) holds them until then.
+    If `deletes_slowly` is set, deleted objects exist until the next watch. `ending` holds them until then.
 
     Args:
         after: The number of writes after which the run is killed.
@@ -125,7 +125,7 @@ def run_script(
 
 
 def helper_pod(name: str, **labels: str) -> dict[str, Any]:
-    """Return a helper pod with this name. C(labels) replace some of its labels."""
+    """Return a helper pod with this name. `labels` replace some of its labels."""
     manifest = pod(0)
     labels = {**NAMES.labels, "app.kubernetes.io/component": "volume", **labels}
     manifest["metadata"] = {"name": name, "namespace": "db", "uid": "old", "labels": labels}
@@ -170,7 +170,7 @@ class Settings:
     """An engine with these cluster settings.
 
     Args:
-        past: The seconds since a setting was changed, C(default) if it never was, or C(broken) to let requests fail.
+        past: The seconds since a setting was changed, `default` if it never was, or `broken` to let requests fail.
     """
 
     profile = PROFILES["kwdb"]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Runs the commands of C(stories.py) with the code of this release."""
+"""Runs the commands of `stories.py` with the code of this release."""
 
 from __future__ import annotations
 

@@ -59,7 +59,7 @@ def world(world, monkeypatch):
 
 
 def deploy_with_schedule(world, options=None, **how):
-    """Run playbook deploy with a backup schedule. C(options) has its other options."""
+    """Run playbook deploy with a backup schedule. `options` has its other options."""
     return run_once(world, options=prepare_options_for_backup_pods({**SCHEDULE, **(options or {})}), **how)
 
 

@@ -22,7 +22,7 @@ NOW = datetime(2026, 12, 21, 12, 0, tzinfo=timezone.utc).timestamp()
 
 
 def cronjob(*, excerpt="", **status):
-    """Return the CronJob of daily backups. C(excerpt) says which part of the data they contain; "" means everything."""
+    """Return the CronJob of daily backups. `excerpt` says which part of the data they contain; "" means everything."""
     about = {"name": "kw-backups", "creationTimestamp": "2026-12-01T00:00:00Z", "annotations": {EXCERPT: excerpt}}
     return {"metadata": about, "spec": {"schedule": "30 2 * * *", "timeZone": "UTC"}, "status": status}
 

@@ -44,7 +44,7 @@ FINALIZE = {"operations": ["finalize"]}  # every application trusts the new CA
 class WorldWithCertManager(World):
     """A secure cluster with cert-manager, in which each issuer has its own CA.
 
-    C(installed) says whether its kinds exist. C(issuer_error) is the message of an issuer that does not issue.
+    `installed` says whether its kinds exist. `issuer_error` is the message of an issuer that does not issue.
     """
 
     installed, issuer_error = True, ""

@@ -58,7 +58,7 @@ TRUSTING_BOTH = certificates.add_trusted_ca(FILES, NEXT_CA.certificate)
 
 
 def secure_cluster(files=FILES, ca=FIRST_CA, at=NOW, **recorded):
-    """Return the state of a secure cluster whose pods all have these files. C(recorded) goes into its journal."""
+    """Return the state of a secure cluster whose pods all have these files. `recorded` goes into its journal."""
     found = live(options=SECURE, at=at)
     held = {NAMES.certificates: files, **({NAMES.ca: {CA: ca.certificate, "ca.key": ca.key}} if ca else {})}
     secrets = {name: manifests.build_secret(SECURE, name, texts) for name, texts in held.items()}
@@ -243,7 +243,7 @@ def test_password_of_user_app_edited_in_its_secret_is_set_in_the_database(clock)
 
 
 def cluster_with_provided_files(files, today, since=None, given=NEXT_FILES):
-    """Return a cluster that has used C(files) from the day C(since) on, while the user's Secret has C(given)."""
+    """Return a cluster that has used `files` from the day `since` on, while the user's Secret has `given`."""
     recorded = {"since": day(since).strftime(UTC_FORMAT)} if since else {}
     return replace(secure_cluster(files, None, day(today), **recorded), provided=given)
 

@@ -69,7 +69,7 @@ def healthy_context(clock, **how):
 
 
 def seconds_replicated(ctx, after=0):
-    """Let C(after) seconds pass, then return for how long all ranges have had their replicas."""
+    """Let `after` seconds pass, then return for how long all ranges have had their replicas."""
     ctx.client.clock.now += after
     found = ctx.read_health()
     assert found.apart == 15.0

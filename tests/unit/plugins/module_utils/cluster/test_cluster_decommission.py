@@ -67,7 +67,7 @@ LAST = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
 
 
 class DrainingEngine(Engine):
-    """An engine whose leaving node has this number of replicas from each second on. C(reads) has the time of each read."""
+    """An engine whose leaving node has this number of replicas from each second on. `reads` has the time of each read."""
 
     def __init__(self, clock, replicas_by_second):
         super().__init__()

@@ -33,7 +33,7 @@ def let_server_reject(world, what, message, bad="", status=422):
     """Let the API server refuse objects that contain a text. Return the list that records all tried objects.
 
     Args:
-        what: The kind of the objects, or C(KIND/NAME) of one.
+        what: The kind of the objects, or `KIND/NAME` of one.
         bad: The text.
     """
     tried = []

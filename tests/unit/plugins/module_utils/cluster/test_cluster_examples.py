@@ -17,7 +17,7 @@ EXAMPLES = {
 
 @pytest.mark.parametrize("example", EXAMPLES.values(), ids=EXAMPLES)
 def test_documented_example_can_be_planned(example):
-    """The name and namespace are replaced by those of the cluster in C(factories.py)."""
+    """The name and namespace are replaced by those of the cluster in `factories.py`."""
     requested = {**example, "name": "kw", "namespace": "db"}
     state = requested.pop("state", "present")
     cluster = observed(has_namespace=False) if "create_namespace" in requested else live(4)

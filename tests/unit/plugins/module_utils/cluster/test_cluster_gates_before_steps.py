@@ -2,7 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Every gate of every kind of step: if it fails, the step stops before its next write.
 
-C(GATES) is written out. So a test fails when a gate disappears from a step, or when nobody checks it.
+`GATES` is written out. So a test fails when a gate disappears from a step, or when nobody checks it.
 """
 
 import contextlib
@@ -132,7 +132,7 @@ def prepare_run_before_step(kind, clock):
 
 
 class GateRecorder:
-    """A stand-in for C(mark_waived_gates).
+    """A stand-in for `mark_waived_gates`.
 
     It records the gates before and after the first write, and can let one gate fail.
     """

@@ -15,7 +15,7 @@ from .factories import claim, engine_health, kube_node, live, pod, ranges, remov
 
 
 def gates_of(state, health=None, **own_node):
-    """Return the gates before a disruption by name. C(own_node) has id and pod of the node that the step is about."""
+    """Return the gates before a disruption by name. `own_node` has id and pod of the node that the step is about."""
     found = disruption.check_before_disruption(state, health or engine_health(), **own_node)
     return {gate.name: gate for gate in found}
 

@@ -36,7 +36,7 @@ DEAD_FOUR = live(4, nodes=[row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=Fa
 
 
 def scale_in_gates(state, known, ordinal, later=()):
-    """Return the gates before the node with this ordinal leaves. C(later) has the ids of those that leave after it."""
+    """Return the gates before the node with this ordinal leaves. `later` has the ids of those that leave after it."""
     return scale.check_before_scale_in(state, known, ordinal + 1, f"kw-{ordinal}", later)
 
 

@@ -233,7 +233,7 @@ def with_expanded_capacity(item):
 
 
 class FullDisks(LivingWorld):
-    """A cluster with a storage class that expands volumes. C(data) is how much each pod stores, in GiB by ordinal."""
+    """A cluster with a storage class that expands volumes. `data` is how much each pod stores, in GiB by ordinal."""
 
     def __init__(self, clock):
         self.data = {}

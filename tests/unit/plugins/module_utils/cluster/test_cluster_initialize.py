@@ -84,7 +84,7 @@ def test_init_is_noted_in_the_journal_and_then_tried_until_the_first_pod_accepts
 
 
 def test_initialized_cluster_is_never_initialized_again(clock):
-    """The first pod may have lost its store since. Then C(init) would make a second cluster."""
+    """The first pod may have lost its store since. Then `init` would make a second cluster."""
     ctx, client = context_and_server(live(pods=[pod(0, ready=False)]), clock)
     ctx.engine = SimpleNamespace()
     initialize.initialize_cluster(ctx, STEP)

@@ -84,7 +84,7 @@ def test_former_field_name_from_is_converted_to_origin():
 
 
 def test_old_journal_that_would_roll_back_to_the_failed_image_is_corrected():
-    """A release that could not read C(from) wrote this origin when it continued a failed upgrade."""
+    """A release that could not read `from` wrote this origin when it continued a failed upgrade."""
     wrong = {**FORMER, "image": "kwdb/kwdb:9.9.9"}
     assert parse_journal(operation={**FAILED, "origin": wrong}).operation.origin == FORMER
     assert parse_journal(format=2, operation={**FAILED, "origin": wrong}).operation.origin == wrong

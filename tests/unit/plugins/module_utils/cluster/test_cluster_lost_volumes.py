@@ -68,7 +68,7 @@ def test_deploy_recreates_a_deleted_volume_before_it_restarts_pods(world):
 
 @pytest.mark.parametrize("ordinal", [1, 2])
 def test_recreated_volume_uses_existing_data_only_if_it_belongs_to_the_same_pod(world, ordinal):
-    """C(ordinal) is the owner according to the identity of the store."""
+    """`ordinal` is the owner according to the identity of the store."""
     world.beside["w2:" + STORE] = StoreIdentity(ID, 2, ordinal=ordinal).to_json()
     world.delete(PVC, "datadir-kw-1", "db")
     world.delete("Pod", "kw-1", "db")

@@ -17,7 +17,7 @@ from .runs import context
 def wait_for_port(clock):
     """Return a function that waits for the port of pods on this machine, and returns the messages.
 
-    Its argument C(meanwhile) is called after each look.
+    Its argument `meanwhile` is called after each look.
     """
 
     def run(port, meanwhile=lambda: None):

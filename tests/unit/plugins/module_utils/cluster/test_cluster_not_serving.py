@@ -34,12 +34,12 @@ def unscheduled_pod(message=NO_ROOM, **spec):
 
 
 def cluster_with(found, kube_node, **more):
-    """Return a cluster with this pod kw-1, or without it if it is None. C(kube_node) is w2."""
+    """Return a cluster with this pod kw-1, or without it if it is None. `kube_node` is w2."""
     return live(pods=[pod(0), *([found] if found else []), pod(2)], kube_nodes={"w2": kube_node}, **more)
 
 
 def note_in_status(state, log_error=""):
-    """Return the note about the pod kw-1 in the status. C(log_error) is the last error in its log."""
+    """Return the note about the pod kw-1 in the status. `log_error` is the last error in its log."""
     return _format_node_note(status.build_node_entries(state, {}, None, {"kw-1": log_error})[1])
 
 

@@ -55,7 +55,7 @@ STEP = "scale_in/kw-3"
 class Server(single_steps.Server):
     """A server with the controllers for volumes: claims are bound to their volumes, and short-lived pods succeed at once.
 
-    C(wiped) and C(did) record what these pods have done, and C(helper_pods) their specifications.
+    `wiped` and `did` record what these pods have done, and `helper_pods` their specifications.
     """
 
     def __init__(self, *objects, after=None):
@@ -99,7 +99,7 @@ def context_for(server, **requested):
 
 
 def apply_policy(server, policy, **requested):
-    """Treat the volume of the removed pod kw-3 as this value of option C(volumes) says. Return the progress line."""
+    """Treat the volume of the removed pod kw-3 as this value of option `volumes` says. Return the progress line."""
     return keep_archive_or_erase_volume(context_for(server, volumes=policy, **requested), 3, STEP)
 
 

@@ -71,7 +71,7 @@ class Parsed(HTMLParser):
 
 
 def page_html(cluster_info=None, host="eu", language="en", **fields):
-    """Return the served page with one cluster, C(eu), which has this result of kaiwudb_cluster_info."""
+    """Return the served page with one cluster, `eu`, which has this result of kaiwudb_cluster_info."""
     page = pages.page([pages.cluster("eu", cluster_info, **fields)])
     return document.render_document(page, cluster=host, language=language)
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Plans that change the number of nodes, also after C(kubectl scale) and with stores of nodes that left."""
+"""Plans that change the number of nodes, also after `kubectl scale` and with stores of nodes that left."""
 
 import re
 from dataclasses import replace
@@ -79,7 +79,7 @@ def test_scale_out_plan_refuses_the_store_of_a_node_that_left_unless_option_volu
 
 
 def cluster_scaled_in_by_hand(storage="local", *, noted=True, **more):
-    """Return a cluster after playbook decommission and C(kubectl scale). The store of node 4 has no mark."""
+    """Return a cluster after playbook decommission and `kubectl scale`. The store of node 4 has no mark."""
     notes = store_annotation(3) if noted else {}
     kept = [claim(3, **notes), *([volume(3, "w4", uid="claim-3", **notes)] if storage == "local" else [])]
     rows = [*THREE_ROWS, removed_row(4, 3)]
@@ -113,7 +113,7 @@ LEAVING_FOUR = (*THREE_ROWS, row(4, 3, is_decommissioning=True))
 
 
 def cluster_scaled_out_by_hand(rows=LEAVING_FOUR, storage="dynamic", **more):
-    """Return a cluster in which C(kubectl scale) has brought back a removed pod, which has mounted its old claim."""
+    """Return a cluster in which `kubectl scale` has brought back a removed pod, which has mounted its old claim."""
     kept = claim(3, **store_annotation(3), **(RETIRED if storage == "dynamic" else {}))
     place = [volume(3, "w4", uid="claim-3", **store_annotation(3), **RETIRED)] if storage == "local" else []
     return live(4, options=spec(storage=storage, replicas=4), extra=[kept, *place], nodes=rows, **more)

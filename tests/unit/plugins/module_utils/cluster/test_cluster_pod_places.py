@@ -30,7 +30,7 @@ CLAIM = {**claim(2), "spec": {"volumeName": "pv-2"}}
 def place_gate(*nodes, seen=None, refuse="", **requested):
     """Return gate place_kept before all pods restart with these options; by default with a new image.
 
-    The account may not read objects of the kind C(refuse).
+    The account may not read objects of the kind `refuse`.
     """
     seen = seen or live()
     client = Client(Clock(), *nodes)

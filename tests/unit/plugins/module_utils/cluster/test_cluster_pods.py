@@ -160,7 +160,7 @@ def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what, j
     ],
 )
 def test_status_of_a_failed_volume_or_pull_pod_gives_a_verdict_with_its_message(ended, never, of_volume, of_image):
-    """C(never) is the reason for a pod that prepares a volume."""
+    """`never` is the reason for a pod that prepares a volume."""
     volume, image = (helper_pod(*ended, what=what) if ended else EVICTED for what in ("volume", "pull"))
     assert check_volume_pod_succeeded(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
     why = f"the image does not run: {of_image}"

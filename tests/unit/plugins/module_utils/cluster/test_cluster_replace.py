@@ -515,7 +515,7 @@ def test_replacement_keeps_a_provisioned_volume_before_its_claim_is_deleted(poli
 
 
 def plan_by_module(clock, state, *objects, is_first=True, denied="", **requested):
-    """Return the plan of the module for kw-2, whose Kubernetes node is gone. C(denied) is a resource without rights."""
+    """Return the plan of the module for kw-2, whose Kubernetes node is gone. `denied` is a resource without rights."""
     nodes = [{"kind": "Node", **node} for node in WITHOUT_W3]
     ctx, client = context_and_server(state, clock, *nodes, *objects, **requested)
     ctx.fixed_health = engine_health(kept_for=15.0, apart=15.0)

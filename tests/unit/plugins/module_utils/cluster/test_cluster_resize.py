@@ -201,7 +201,7 @@ def context(client, **given):
 
 
 def context_and_server(*more, storage="local", volumes="retain", **server):
-    """Return the context of a run that enlarges the claims of a cluster, and its server, which also has C(more)."""
+    """Return the context of a run that enlarges the claims of a cluster, and its server, which also has `more`."""
     objects = single_steps.existing_objects(cluster_with_small_claims(of={"storage": storage}))
     client = Server(*objects, *more, **server)
     return context(client, storage=storage, volumes=volumes), client

@@ -52,7 +52,7 @@ STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
 
 
 class FakeCluster:
-    """The state of a cluster as a function of the time since the restart began (C(started))."""
+    """The state of a cluster as a function of the time since the restart began (`started`)."""
 
     def __init__(self, clock):
         self.clock, self.started = clock, clock.now
@@ -80,7 +80,7 @@ class FakeCluster:
 
 
 class FakeContext(Context):
-    """A context that reads the state of its FakeCluster C(world)."""
+    """A context that reads the state of its FakeCluster `world`."""
 
     def refresh_pods(self):
         pods = index_by_name(*self.world.pods())
@@ -189,7 +189,7 @@ def test_restart_waits_for_a_pod_that_is_slow(world, third_pod, live_before):
 
 
 def keep_third_pod_down(world, waiting=None):
-    """Let kw-2 be down before its restart and after it. C(waiting) is why its new container waits."""
+    """Let kw-2 be down before its restart and after it. `waiting` is why its new container waits."""
     old, new = pod(2, ready=False, waiting=STARTING), restarted_pod(ready=False, waiting=waiting)
     world.third_pod = lambda: old if world.past < 8 else new
     world.live = lambda: {1, 2}

@@ -155,7 +155,7 @@ def cluster_with_edited_template(change, **options):
 
 
 def template_gate(change, **options):
-    """Return the gate template_expected before another C(cache) for a cluster with a changed template."""
+    """Return the gate template_expected before another `cache` for a cluster with a changed template."""
     ctx, step = context_and_reconfigure_step(cluster_with_edited_template(change, **options), cache="1GiB")
     (found,) = restart_gates.check_no_unrequested_template_changes(ctx, step)
     return found

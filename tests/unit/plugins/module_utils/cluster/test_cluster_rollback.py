@@ -53,7 +53,7 @@ def spec_after_rollback(wanted, origin=None):
 
 
 def origin_of_upgrade(before, wanted, journal=JOURNAL):
-    """Return the image and options that an upgrade records, if the cluster has the options C(before)."""
+    """Return the image and options that an upgrade records, if the cluster has the options `before`."""
     return rollback.find_image_and_options_for_rollback(live(options=before), journal, "upgrade", wanted)
 
 
@@ -171,7 +171,7 @@ CLUSTER = ClusterTask(KW)
 
 
 def operation_recorded_for(ctx, step=STEP, planned=()):
-    """Write the journal as a run does before this step, and return its operation. C(planned) has all its steps."""
+    """Write the journal as a run does before this step, and return its operation. `planned` has all its steps."""
     journal_entries.record_step_start_in_journal(CLUSTER, ctx, Plan("kw", tuple(planned or [step])), step)
     return ctx.observed.journal.operation
 
@@ -393,7 +393,7 @@ WAITED = {"setting/ts.raft_log.sync_period": 0.2, "upgrade/kw-2": 320.0}
 )
 @pytest.mark.parametrize("earlier", [False, True])
 def test_progress_after_a_restart_shows_pods_done_and_time_left(step, later, done, said, earlier):
-    """If C(earlier) is true, an earlier call has done the steps, and only the journal has their times."""
+    """If `earlier` is true, an earlier call has done the steps, and only the journal has their times."""
     replicas = 5 if later is LATER else 3
     times = tuple(
         {"step": name, "seconds": seconds, **({"gates": {"nodes_live": "3 of 3"}} if seconds else {})}

@@ -25,7 +25,7 @@ SECURE, INSECURE = {"security": "generated"}, {"security": "insecure"}
 class MixedSecurityWorld(LivingWorld):
     """A world whose pods are secure or insecure, and only connect to pods of the same mode.
 
-    C(broken) is the mode whose pods never become ready.
+    `broken` is the mode whose pods never become ready.
     """
 
     broken = ""

@@ -320,7 +320,7 @@ def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving():
     [("a$$b", "a$$b"), ("$(POD_NAME)", "$(POD_NAME)"), ("a$b $ $$$", "a$b $ $$$"), (None, ""), (" x\n", " x\n")],
 )
 def test_value_of_option_env_is_escaped_so_that_kubernetes_does_not_expand_it(typed, arrives):
-    """Kubernetes turns C($$) into one dollar, and replaces C($(NAME)) by the value of that variable."""
+    """Kubernetes turns `$$` into one dollar, and replaces `$(NAME)` by the value of that variable."""
     requested = {**REQUIRED, "env": {"X": typed}}
     new = resolve_spec(requested, None)
     written = new.env["X"]

@@ -64,7 +64,7 @@ def read_info(client, **requested):
 
 
 def test_commands_in_the_status_contain_nothing_that_json_escapes():
-    """The Ansible module C(debug) prints the lines as JSON, so that users would copy the backslashes too."""
+    """The Ansible module `debug` prints the lines as JSON, so that users would copy the backslashes too."""
     lines = status_lines(live(), security="generated")
     assert any("PGPASSWORD=$(" in line for line in lines)
     assert not [line for line in lines if json.dumps(line, ensure_ascii=False) != f'"{line}"']

@@ -77,7 +77,7 @@ def test_properties_of_a_step_kind_are_consistent(kind):
     assert not step.has(Trait.RESTARTS_PODS) or step.kind_properties.resumes is Resume.WITH_SAME_IMAGE
 
 
-# For each property that is usually false, the kinds that have it. test_docs.py compares C(disruptive) with the manual.
+# For each property that is usually false, the kinds that have it. test_docs.py compares `disruptive` with the manual.
 KINDS_BY_PROPERTY = {
     "all_at_once": "sql login volume free",
     "harmless": "create repair delete resume certificates issuance account sql login schedule record template expand remember "

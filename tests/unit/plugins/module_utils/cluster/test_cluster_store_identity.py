@@ -188,7 +188,7 @@ def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock):
 
 
 def context_and_client(*objects, answer=None, annotations=None, **state):
-    """Return a context, and a server with three claims and volumes. Commands in pods end with C(answer)."""
+    """Return a context, and a server with three claims and volumes. Commands in pods end with `answer`."""
     volumes = [make(number, **(annotations or {})) for number in range(3) for make in (claim, volume)]
     client = Server(Clock(), *volumes, *objects)
     client.on_exec = Mock(side_effect=itertools.repeat(answer or ExecResult(0, "", "")))

@@ -38,7 +38,7 @@ OVERVIEW, OWN_PAGE = PageRequest("", "en", True), PageRequest("eu", "en", True)
 
 @pytest.fixture
 def fleet(world, monkeypatch):
-    """Return a fleet with the cluster C(eu). Its threads do not run."""
+    """Return a fleet with the cluster `eu`. Its threads do not run."""
     monkeypatch.setattr(watcher, "Client", lambda *_connection, **_limits: world)
     fleet = Fleet([WatchedCluster("eu", NAMES, {})], ModuleCall())
     fleet.turns.release()
@@ -404,7 +404,7 @@ def test_no_cluster_is_read_twice_until_all_were_read_once_or_ten_seconds_have_p
 
 
 class EmptyKubernetes:
-    """A client of an API server that has no cluster. If its host is C(dead), it hangs until C(timeout) is set."""
+    """A client of an API server that has no cluster. If its host is `dead`, it hangs until `timeout` is set."""
 
     server, context = "https://kubernetes.example", None
 

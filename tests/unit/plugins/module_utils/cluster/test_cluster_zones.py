@@ -17,7 +17,7 @@ def zone_row(name, replicas=None, *settings, **place):
     """Return a zone as a row of the engine's view, which has no inherited settings (recorded from the engine).
 
     Args:
-        name: C(DATABASE.TABLE), C(DATABASE.), or the name of a zone of system ranges.
+        name: `DATABASE.TABLE`, `DATABASE.`, or the name of a zone of system ranges.
         place: Its index and partition.
     """
     count = [] if replicas is None else [f"num_replicas = {replicas}"]

@@ -21,13 +21,13 @@ def being_deleted(original: Object) -> Object:
 
 
 def bound_claim(ordinal: int, volume_name: str = "", **annotations: str) -> Object:
-    """Return a claim with the uid C(claim-ORDINAL). By default it is bound to its local volume."""
+    """Return a claim with the uid `claim-ORDINAL`. By default it is bound to its local volume."""
     made = with_metadata(claim(ordinal, **annotations), uid=f"claim-{ordinal}")
     return {**made, "spec": {"volumeName": volume_name or f"db.kw-{ordinal}"}, "status": {"phase": "Bound"}}
 
 
 def sized_claim(ordinal: int, size: str = "10Gi", volume_name: str = "", **status: Any) -> Object:
-    """Return a bound claim of the storage class C(fast) that requests and has this size."""
+    """Return a bound claim of the storage class `fast` that requests and has this size."""
     made = bound_claim(ordinal, volume_name, **store_annotation(ordinal))
     made["spec"].update(resources={"requests": {"storage": size}}, storageClassName="fast")
     made["status"] |= {"capacity": {"storage": size}, **status}

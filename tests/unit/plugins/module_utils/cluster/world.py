@@ -67,7 +67,7 @@ class World:
     """The cluster kw in the namespace db, with one pod on each of the Kubernetes nodes w1, w2 and so on.
 
     It is also the client that a run uses. A "write" is a request or an engine command that changes something. A
-    directory is written as C(NODE:PATH), and engine nodes are identified by their ids.
+    directory is written as `NODE:PATH`, and engine nodes are identified by their ids.
 
     Args:
         workers: The number of Kubernetes nodes. Those without a pod are free.
@@ -601,7 +601,7 @@ class World:
         return csv_of(columns, rows)
 
     def _set_leaving(self, words: Sequence[str]) -> str:
-        """Do the command C(node decommission) or C(node recommission), and return its output."""
+        """Do the command `node decommission` or `node recommission`, and return its output."""
         ids, rows = [int(word) for word in words[2:] if word.isdigit()], []
         for node_id in ids:
             row = self.engine[node_id]

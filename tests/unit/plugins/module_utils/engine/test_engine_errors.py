@@ -44,7 +44,7 @@ def test_output_of_a_successful_engine_command_has_no_error():
     assert errors.find_command_error(read_recorded_result("decommission_again")) is None
 
 
-# What C(start) wrote to its end: recorded, and a fatal entry of the log as the engine's source writes it.
+# What `start` wrote to its end: recorded, and a fatal entry of the log as the engine's source writes it.
 CERTIFICATES = """*
 * ERROR: ERROR: cannot load certificates.
 * Check your certificate settings, set --certs-dir, or use --insecure for insecure clusters.

@@ -330,7 +330,7 @@ def test_token_file_is_read_again_after_a_minute(tmp_path, monkeypatch):
 
 
 def write_login_program(folder, script):
-    """Return the C(exec) entry of a kubeconfig that runs this script."""
+    """Return the `exec` entry of a kubeconfig that runs this script."""
     file = folder / "login"
     file.write_text(f"#!/bin/sh\n{script}; exit 7\n")
     file.chmod(0o755)
