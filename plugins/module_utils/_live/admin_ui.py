@@ -6,17 +6,14 @@ from __future__ import annotations
 
 import contextlib
 import json
-import typing as t
 
 from .._cluster.spec.names import OPTIONS, annotations_of
 from .._cluster.state.pods import find_database_container
+from .._common.types import Object
 from .._engine.profiles import PROFILES, choose_profile
 from .._kube.client import Client
 from .._kube.errors import KubeError
-
-if t.TYPE_CHECKING:
-    from .._common.types import Object
-    from .watcher import WatchedCluster
+from .watcher import WatchedCluster
 
 _ANSWER_TIMEOUT = 3.0  # seconds for an answer; short, because the page waits for all clusters
 

@@ -7,20 +7,16 @@ from __future__ import annotations
 import threading
 import time
 import typing as t
+from collections.abc import Sequence
 
+from .._common.call import ModuleCall
 from .._common.times import format_utc
 from .._page import health
 from .._page.document import render_document, render_main_element_content
 from .._page.language import Translator
-from .watcher import WatchedCluster, Watcher
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._common.call import ModuleCall
-    from .._page.model import ClusterData, PageData
-    from .server import PageRequest
-    from .watcher import OpenPage
+from .._page.model import ClusterData, PageData
+from .server import PageRequest
+from .watcher import OpenPage, WatchedCluster, Watcher
 
 _OPEN_SECONDS = 15.0  # a page counts as open for so long after its last request; a visible page sends one every second
 _MAX_RENDER_AGE = 10.0  # seconds after which the page is rendered again without changes, because it shows ages

@@ -14,8 +14,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from dataclasses import dataclass, field
 
-if t.TYPE_CHECKING:
-    from .._page.model import MetricLines
+from .._page.model import MetricLines
 
 _STATEMENTS, _ERRORS, _CONNECTIONS = "sql_query_count", "sql_failure_count", "sql_conns"
 _RANGES = ("ranges", "ranges_unavailable", "ranges_underreplicated")  # of the ranges whose leaseholder is on the node

@@ -12,15 +12,13 @@ import time
 import typing as t
 
 from .._cluster.spec.monitoring import PATH
+from .._common.types import Object
 from .._common.unverified_tls import build_unverified_context
+from .._kube.client import Client
 from .._kube.errors import KubeError
 from .._kube.stream import build_buffered_reader
 from .._sql.pods import DatabasePod, list_database_pods
 from . import metrics
-
-if t.TYPE_CHECKING:
-    from .._common.types import Object
-    from .._kube.client import Client
 
 _ANSWER_TIMEOUT = 4.0  # timeout of a request in seconds
 _RETRY_DELAY = 20.0  # seconds until a node that did not answer is asked again

@@ -10,14 +10,12 @@ from dataclasses import replace
 
 from .._cluster.state import failed_statements
 from .._cluster.state.each_node import NodeSessions
+from .._common.types import Object
+from .._engine.parse import Row
+from .._kube.client import Client
 from . import database
+from .metrics import MetricsRound
 from .polling import QuerySchedule
-
-if t.TYPE_CHECKING:
-    from .._common.types import Object
-    from .._engine.parse import Row
-    from .._kube.client import Client
-    from .metrics import MetricsRound
 
 
 class NodeStatistics:

@@ -14,27 +14,24 @@ from functools import partial
 from .._cluster.context.context import Context
 from .._cluster.run import status
 from .._cluster.run.figures import Figures
+from .._cluster.spec.names import Names
+from .._cluster.spec.spec import Spec
 from .._cluster.state.backups import BackupState
+from .._cluster.state.engine_health import EngineHealth
 from .._cluster.state.kube_nodes import zones_by_kube_node
+from .._cluster.state.observed import Observed
 from .._cluster.state.run_progress import RunProgress
-from .._cluster.state.series import SeriesReport
+from .._cluster.state.series import SeriesReport, SilenceLimits
+from .._common.call import ModuleCall
 from .._common.times import format_utc
+from .._common.types import Object
+from .._engine.parse import NodeRow, Row
+from .._kube.client import Client
+from .._kube.masking import Masker
 from .._page import report
+from .._page.model import CurrentOperation, Insight
 from .._page.operation_data import build_current_operation
 from . import database, metrics
-
-if t.TYPE_CHECKING:
-    from .._cluster.spec.names import Names
-    from .._cluster.spec.spec import Spec
-    from .._cluster.state.engine_health import EngineHealth
-    from .._cluster.state.observed import Observed
-    from .._cluster.state.series import SilenceLimits
-    from .._common.call import ModuleCall
-    from .._common.types import Object
-    from .._engine.parse import NodeRow, Row
-    from .._kube.client import Client
-    from .._kube.masking import Masker
-    from .._page.model import CurrentOperation, Insight
 
 
 @dataclass(frozen=True)

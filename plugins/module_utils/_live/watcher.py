@@ -17,11 +17,12 @@ from types import MappingProxyType
 
 from .._cluster.context.context import Context
 from .._cluster.run import lock, status
-from .._cluster.spec.names import has_cluster_labels
-from .._cluster.spec.spec import resolve_spec
+from .._cluster.spec.names import Names, has_cluster_labels
+from .._cluster.spec.spec import Spec, resolve_spec
 from .._cluster.state import backups, look, series
 from .._cluster.state.journal import Journal
 from .._cluster.state.run_progress import RunProgress
+from .._cluster.state.series import SilenceLimits
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
 from .._common.times import format_utc
@@ -30,16 +31,11 @@ from .._engine.profiles import PROFILES
 from .._kube.client import Client
 from .._kube.errors import KubeError
 from .._kube.masking import Masker, list_secret_values_to_mask
+from .._page.model import ClusterData
 from .._support.collect import is_event_about_cluster
 from . import database, metrics, metrics_requests, view
 from .node_answers import NodeStatistics
 from .polling import QuerySchedule
-
-if t.TYPE_CHECKING:
-    from .._cluster.spec.names import Names
-    from .._cluster.spec.spec import Spec
-    from .._cluster.state.series import SilenceLimits
-    from .._page.model import ClusterData
 
 # What is open in a browser: nothing, the overview of all clusters, or this cluster.
 OpenPage = t.Literal["none", "all", "one"]

@@ -7,14 +7,11 @@ from __future__ import annotations
 import typing as t
 from shlex import quote
 
-from .._cluster.run.condition import State
+from .._cluster.run.condition import ClusterInfo, State
 from .._cluster.state.engine_health import MAX_FILL_PERCENT
+from .._cluster.state.journal import Operation
 from .._tls import expiry
-
-if t.TYPE_CHECKING:
-    from .._cluster.run.condition import ClusterInfo
-    from .._cluster.state.journal import Operation
-    from .model import Concern, Sentence
+from .model import Concern, Sentence
 
 Data = t.Mapping[str, t.Any]
 _MAX_NAMED_TABLES = 5  # silent tables that are listed by name

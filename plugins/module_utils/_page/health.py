@@ -8,17 +8,14 @@ import re
 import time
 import typing as t
 
-from .._cluster.run.condition import State
+from .._cluster.run.condition import ClusterInfo, State
 from .._cluster.spec.names import Names
 from .._common.times import format_utc
 from . import report
 from .attention import build_concern, build_sentence
 from .language import Translator
+from .model import ClusterData, Concern, CurrentOperation, Report, Sentence, StepProgress
 from .operation_data import build_current_operation
-
-if t.TYPE_CHECKING:
-    from .._cluster.run.condition import ClusterInfo
-    from .model import ClusterData, Concern, CurrentOperation, Report, Sentence, StepProgress
 
 SIGNS = {State.GOOD: "✓", State.WARNING: "!", State.BAD: "✕", State.UNKNOWN: "?", State.WORK: "↻", State.STOPPED: "–"}
 STATES_BY_URGENCY = (State.BAD, State.UNKNOWN, State.WARNING, State.WORK, State.GOOD, State.STOPPED)  # problems first

@@ -8,11 +8,9 @@ import typing as t
 
 from .._common.times import format_utc, to_unix_time
 from .._common.wording import pluralize
+from .model import Sentence
 from .step_words import STEP_WORDS
 from .words import LANGUAGES, WORDS
-
-if t.TYPE_CHECKING:
-    from .model import Sentence
 
 _UNITS = {"en": (" s", " min", " h", "day"), "zh": (" 秒", " 分钟", " 小时", " 天")}
 

@@ -11,9 +11,7 @@ from .._cluster.run.status_lines import format_operation_change
 from .._cluster.state.journal import Operation
 from .._cluster.state.run_progress import RunProgress
 from .._common.times import to_unix_time
-
-if t.TYPE_CHECKING:
-    from .model import CurrentOperation, StepProgress
+from .model import CurrentOperation, StepProgress
 
 Data = t.Mapping[str, t.Any]
 

@@ -7,8 +7,9 @@ from __future__ import annotations
 import typing as t
 from collections import defaultdict
 
-from .._cluster.run.condition import State, judge_cluster_health
+from .._cluster.run.condition import ClusterInfo, Condition, State, judge_cluster_health
 from .._cluster.run.status_lines import format_operation_change
+from .._cluster.spec.names import Names
 from .._cluster.state.journal import Operation, Outcome
 from .._cluster.state.kube_nodes import zones_by_kube_node
 from .._cluster.state.pods import find_condition, restart_count_of
@@ -20,11 +21,7 @@ from .._kube.answers import get_last_event_time
 from . import attention
 from .attention import build_sentence
 from .language import Translator
-
-if t.TYPE_CHECKING:
-    from .._cluster.run.condition import ClusterInfo, Condition
-    from .._cluster.spec.names import Names
-    from .model import Sentence
+from .model import Sentence
 
 Data = t.Mapping[str, t.Any]
 ObjectsByKind = t.Mapping[str, t.Sequence[Object]]

@@ -12,9 +12,10 @@ from functools import partial
 
 from .._cluster.run import status
 from .._cluster.spec import cert_manager
-from .._cluster.spec.names import ordinal_in_name
+from .._cluster.spec.names import Names, ordinal_in_name
 from .._cluster.state.look import NAMESPACED_KINDS
 from .._cluster.state.run_progress import RunProgress
+from .._common.call import ModuleCall
 from .._common.errors import TaskError
 from .._common.tables import UNLIMITED_WIDTH, format_table
 from .._common.times import to_unix_time
@@ -23,18 +24,13 @@ from .._common.wording import pluralize
 from .._engine.errors import EngineError
 from .._kube import masking
 from .._kube.answers import get_last_event_time
+from .._kube.client import Client
 from .._kube.errors import KubeError
 from .._page import report
 from .._page.document import render_document
+from .._page.model import ClusterData
 from .._page.operation_data import build_current_operation
 from .reading import TolerantClient
-
-if t.TYPE_CHECKING:
-    from .._cluster.spec.names import Names
-    from .._common.call import ModuleCall
-    from .._kube.client import Client
-    from .._page.model import ClusterData
-
 
 _README = """\
 Support bundle of KaiwuDB cluster {name} in namespace {namespace}, created {made} by kaiwudb.kubernetes.

@@ -6,15 +6,12 @@ from __future__ import annotations
 
 import time
 import typing as t
+from collections.abc import Callable, Mapping, Sequence
 
 from .._common.types import Object
 from .._kube import errors
+from .._kube.client import Client
 from .._kube.errors import ExecResult, KubeError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
-
-    from .._kube.client import Client
 
 T = t.TypeVar("T")
 

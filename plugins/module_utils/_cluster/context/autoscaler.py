@@ -7,16 +7,13 @@ The events are those of the Cluster Autoscaler (kubernetes/autoscaler, cluster-a
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason
 from ..._kube.errors import fallback_if_forbidden
+from ..state.verdict import Verdict
+from .context import Context
 from .stuck_pods import read_events
-
-if t.TYPE_CHECKING:
-    from ..state.verdict import Verdict
-    from .context import Context
 
 _MACHINE_COMES = ("TriggeredScaleUp", "Nominated")
 _NO_MACHINE_FITS = "NotTriggerScaleUp"

@@ -8,28 +8,26 @@ import time
 import typing as t
 from dataclasses import replace
 
+from ..._common.call import Handover, ModuleCall
 from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
+from ..._common.types import Object
 from ..._engine import start_command
 from ..._engine.engine import Engine, build_pod_command_runner
 from ..._engine.profiles import PROFILES
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..._sql.engine_queries import QueryRunner
 from ..spec import manifests
 from ..spec.names import CONTAINER, has_cluster_labels
+from ..spec.spec import Spec
 from ..state import look
+from ..state.engine_health import EngineHealth
+from ..state.journal import Journal
+from ..state.observed import Observed
 from ..state.pods import find_database_container
 from ..state.run_progress import RunProgress
 from .empty_stores import list_pods_without_data
-
-if t.TYPE_CHECKING:
-    from ..._common.call import Handover, ModuleCall
-    from ..._common.types import Object
-    from ..._kube.client import Client
-    from ..spec.spec import Spec
-    from ..state.engine_health import EngineHealth
-    from ..state.journal import Journal
-    from ..state.observed import Observed
 
 POLL_SECONDS = 2.0  # seconds between two queries, because the database offers nothing to watch
 

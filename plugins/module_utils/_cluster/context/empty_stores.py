@@ -5,17 +5,14 @@
 from __future__ import annotations
 
 import http.client
-import typing as t
 
 from ..._common.unverified_tls import build_unverified_context
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
+from ..spec.spec import Spec
 from ..state.not_serving import find_kube_node_and_problem
+from ..state.observed import Observed
 from ..state.pods import is_pod_ready, may_database_be_running
-
-if t.TYPE_CHECKING:
-    from ..._kube.client import Client
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
 
 _REQUEST_TIMEOUT = 5.0  # seconds
 _NOT_INITIALIZED = b"waiting for cluster initialization"  # kwbase/pkg/server/server.go

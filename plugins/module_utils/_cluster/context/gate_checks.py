@@ -9,13 +9,11 @@ from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal, TaskError
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
+from ..plan.step import Step
 from ..state.revisions import is_processed_by_controller
 from ..state.verdict import DONE, Verdict
+from .context import Context
 from .waiting import wait_until_done
-
-if t.TYPE_CHECKING:
-    from ..plan.step import Step
-    from .context import Context
 
 # Gates that never pass with the same options, so that resuming the run cannot help.
 _PERMANENT_REFUSALS = (

@@ -7,16 +7,12 @@ This is no step of the plan, because the scheduler chooses the zone in the middl
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._kube.errors import fallback_if_forbidden, suppress_http_status
 from ..plan.locality import Place, read_recorded_place
 from ..spec.names import LOCALITY
 from ..state.kube_nodes import localities_by_kube_node
 from ..state.pods import is_being_deleted
-
-if t.TYPE_CHECKING:
-    from .context import Context
+from .context import Context
 
 
 def tell_pods_their_zones(ctx: Context) -> None:

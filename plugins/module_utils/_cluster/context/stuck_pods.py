@@ -4,18 +4,14 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import Reason
 from ..._common.times import format_utc
+from ..._common.types import Object
 from ..._kube.errors import KubeError
 from ..spec.names import REMINDER
 from ..state.pods import claim_names_of
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..state.verdict import Verdict
-    from .context import Context
+from ..state.verdict import Verdict
+from .context import Context
 
 SCHEDULER_PATIENCE = 10.0  # seconds a pod may wait after its claims were bound; the scheduler usually needs one or two
 

@@ -18,14 +18,11 @@ from ..plan.volumes import growth, missing_directories
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
+from ..state.verdict import Verdict
 from ..state.way_back import describe_kube_node_remedy
 from . import autoscaler, locality, stuck_pods
-from .context import POLL_SECONDS, CallTimeOver
+from .context import POLL_SECONDS, CallTimeOver, Context
 from .countdown import REPORT_INTERVAL
-
-if t.TYPE_CHECKING:
-    from ..state.verdict import Verdict
-    from .context import Context
 
 # Seconds after which the wait for an unbound claim of a local volume ends. The volume controller may notice the volume
 # only at its next resync (every 15 s by default).

@@ -4,16 +4,12 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._engine.profiles import is_same_release, parse_version
+from ..state.engine_health import EngineHealth
+from ..state.observed import Observed
 from ..state.revisions import requested_image_of
 from .disruption import check_before_disruption
 from .gate import Gate
-
-if t.TYPE_CHECKING:
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
 
 
 def check_before_finalizing_upgrade(

@@ -8,20 +8,18 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.wording import user_option_name
+from ..._engine.parse import NodeRow
 from ..state import ranges
+from ..state.engine_health import EngineHealth
 from ..state.lost_majority import check_majority, explain_lost_majority
 from ..state.not_serving import explain_pod_outage, find_pod_that_lost_its_data, format_node_with_pod
+from ..state.observed import Observed
 from ..state.pods import is_being_deleted, may_database_be_running
 from ..state.scheduling import CORDONED, NOT_READY, TAINTED
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.volumes import has_lost_volume
 from ..state.way_back import describe_how_to_make_node_schedulable, describe_kube_node_remedy
 from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any, build_minimum_duration_gate
-
-if t.TYPE_CHECKING:
-    from ..._engine.parse import NodeRow
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
 
 
 def _describe_remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[NodeRow]) -> str:

@@ -6,10 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
+from ..state.observed import Observed
 from .gate import Gate
-
-if t.TYPE_CHECKING:
-    from ..state.observed import Observed
 
 
 def check_before_initialization(observed: Observed) -> list[Gate]:

@@ -4,18 +4,15 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.wording import user_option_name
+from ..state.engine_health import EngineHealth
 from ..state.lost_majority import check_majority
+from ..state.lost_node import PodDiagnosis, Replacement
+from ..state.observed import Observed
 from .disruption import check_before_disruption, check_replicas_can_move
 from .gate import UNKNOWN, Gate, build_minimum_duration_gate
-
-if t.TYPE_CHECKING:
-    from ..state.engine_health import EngineHealth
-    from ..state.lost_node import PodDiagnosis, Replacement
-    from ..state.observed import Observed
 
 
 def check_before_replacement(

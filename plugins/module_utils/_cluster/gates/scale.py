@@ -8,13 +8,10 @@ import typing as t
 
 from ..._common.quantities import format_bytes
 from ..state import ranges
-from ..state.engine_health import MAX_FILL_PERCENT
+from ..state.engine_health import MAX_FILL_PERCENT, EngineHealth
+from ..state.observed import Observed
 from . import disruption
 from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any
-
-if t.TYPE_CHECKING:
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
 
 
 def check_before_scale_in(

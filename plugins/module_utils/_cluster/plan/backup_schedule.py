@@ -13,12 +13,9 @@ from ..._common.wording import user_option_name
 from ..._kube.secrets import encode_secret
 from ..spec import backup_schedule
 from ..spec.names import IDENTITY, STOPPED, annotations_of
-from .step import ObjectStep, ScheduleStep, plan_deletions
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes, Step
+from ..spec.spec import Spec
+from ..state.observed import Observed
+from .step import Changes, ObjectStep, ScheduleStep, Step, plan_deletions
 
 _KINDS = ("CronJob", "Secret", "ServiceAccount")  # in the order of their deletion
 

@@ -7,18 +7,15 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._tls import checks
 from ..spec import cert_manager, diff
 from ..spec.certificates import FILES
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from ..state.pods import find_condition
-from .step import ObjectStep, plan_deletions
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes, Step
+from .step import Changes, ObjectStep, Step, plan_deletions
 
 
 def refuse_missing_cert_manager(spec: Spec, observed: Observed) -> None:

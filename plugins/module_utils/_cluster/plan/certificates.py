@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 from dataclasses import replace
+from datetime import datetime
 
 from ..._common.errors import InputError, Reason, Refusal
 from ..._common.times import UTC_FORMAT, parse_time
@@ -16,15 +17,10 @@ from ..._tls.certificates import CertificateAndKey, CertificateError, issue_cert
 from ..spec import certificates, diff, manifests
 from ..spec.certificates import APP_USER, CA, DISTRUST, FILES, Files, Phase
 from ..spec.connection_secret import parse_password_from_uri
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from . import cert_manager
-from .step import CertificateStep, ObjectStep, Step
-
-if t.TYPE_CHECKING:
-    from datetime import datetime
-
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
+from .step import CertificateStep, Changes, ObjectStep, Step
 
 
 def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:

@@ -8,14 +8,18 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
-from ..._sql.objects.change import refuse_unconfirmed_deletion
+from ..._engine.profiles import Profile
+from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
+from ..spec.spec import Spec
 from ..state import volumes
+from ..state.engine_health import EngineHealth
 from ..state.journal import NODE_OPERATIONS
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.lost_majority import check_majority
 from ..state.not_serving import describe_pods_that_lost_their_data
-from ..state.observed import are_all_pods_serving
+from ..state.observed import Observed, are_all_pods_serving
 from . import (
     backup_schedule,
     cert_manager,
@@ -36,19 +40,10 @@ from .interrupted import find_interrupted_step_id, plan_interrupted_step
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
-from .step import Step, VolumeStep
+from .step import Changes, LoginStep, Step, VolumeStep
 from .step_kinds import Kind, Trait
 from .volumes import claims, identity, lost_volumes, make, missing_directories, placement, resize
 from .zone_forecast import foresee_zone_loss
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.profiles import Profile
-    from ..._sql.objects.change import Change
-    from ..spec.spec import Spec
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
-    from .step import Changes, LoginStep
 
 
 def plan_cluster(

@@ -7,11 +7,9 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from .step import Step
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
 
 
 def defer_image_and_replicas(spec: Spec, observed: Observed, operations: t.Collection[str]) -> Spec:

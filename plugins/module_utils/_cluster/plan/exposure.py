@@ -9,12 +9,9 @@ from ipaddress import ip_network
 
 from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import user_option_name
-from .step import ObjectStep
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Step
+from ..spec.spec import Spec
+from ..state.observed import Observed
+from .step import ObjectStep, Step
 
 
 def refuse_unenforced_sources(spec: Spec) -> None:

@@ -7,14 +7,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..state.streams import can_streams_start
+from ..state.observed import Observed
+from ..state.streams import StreamState, can_streams_start
+from .plan import Plan
 from .step import Step
 from .step_kinds import Trait
-
-if t.TYPE_CHECKING:
-    from ..state.observed import Observed
-    from ..state.streams import StreamState
-    from .plan import Plan
 
 
 def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[StreamState] | None) -> Plan:

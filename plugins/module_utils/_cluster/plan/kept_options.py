@@ -15,10 +15,8 @@ from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import user_option_name
 from ..._kube import masking
 from ..spec.options import FORGETTABLE, default_options
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
+from ..spec.spec import Spec
+from ..state.observed import Observed
 
 _KeptOptions = t.Sequence[t.Mapping[str, t.Any]]
 

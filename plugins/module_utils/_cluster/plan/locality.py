@@ -7,18 +7,14 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..spec import diff, manifests
 from ..spec.names import ordinal_in_name
+from ..spec.spec import Spec
 from ..state.kube_nodes import localities_by_kube_node
-from ..state.observed import ordinals_to_add
-from .step import ObjectStep, Step
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
+from ..state.observed import Observed, ordinals_to_add
+from .step import Changes, ObjectStep, Step
 
 
 class Place(t.NamedTuple):

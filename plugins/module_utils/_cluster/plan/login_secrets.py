@@ -12,19 +12,16 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._sql.objects.users import User
 from ..spec import cert_manager, diff, manifests
 from ..spec.certificates import CA, REPLACE
 from ..spec.login_secrets import build_login_secret, split_address
-from .step import CertificateStep, LoginStep
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
-    from ..state.login_secrets import LoginSecrets
-    from ..state.observed import Observed
-    from .step import Step
+from ..spec.spec import Spec
+from ..state.login_secrets import LoginSecrets
+from ..state.observed import Observed
+from .step import CertificateStep, LoginStep, Step
 
 GRANT_RIGHTS = "An administrator can grant the right with playbook kaiwudb.kubernetes.account."
 

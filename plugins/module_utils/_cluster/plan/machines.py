@@ -6,13 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
+from ..spec.spec import Spec
 from ..state.kube_nodes import localities_by_kube_node, obstacles_by_kube_node
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
+from ..state.observed import Observed
 
 _NO_CLOUDS = ("", "kind", "k3s", "rke2")  # schemes of a node's providerID
 

@@ -13,20 +13,16 @@ from functools import partial
 
 from ..._common.errors import Reason, Refusal
 from ..._common.times import parse_duration
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..spec.names import CORDONED, annotations_of
-from ..state.observed import are_all_pods_serving
+from ..spec.spec import Spec
+from ..state.observed import Observed, are_all_pods_serving
 from ..state.scheduling import CORDON_TAINT, tolerates_cordon
 from ..state.volumes import kube_node_of
 from .plan import Plan
-from .step import MaintenanceStep, Step
+from .step import Changes, MaintenanceStep, Step
 from .volumes.claims import refuse_loss_of_terminating_volumes
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
 
 OPERATION = "maintain_node"
 STORE_DEAD_SETTING = "server.time_until_store_dead"

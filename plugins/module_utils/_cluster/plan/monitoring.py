@@ -4,17 +4,12 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..spec.monitoring import MONITORS
-from .step import plan_deletions
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes, Step
+from ..spec.spec import Spec
+from ..state.observed import Observed
+from .step import Changes, Step, plan_deletions
 
 
 def refuse_missing_prometheus_operator(spec: Spec, observed: Observed) -> None:

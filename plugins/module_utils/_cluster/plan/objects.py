@@ -12,24 +12,21 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal
 from ..._common.stored_format import parse_json_dict
+from ..._common.types import Object
 from ..._common.wording import user_option_name
+from ..._engine.profiles import Profile
 from ..spec import diff, manifests
 from ..spec.backup_schedule import mount_identity
 from ..spec.cert_manager import KINDS as CERT_MANAGER_KINDS
 from ..spec.monitoring import MONITORS
 from ..spec.names import OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
 from ..spec.options import BY_NAME, default_options
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from ..state.pods import claim_names_of, find_database_container
 from . import backup_schedule, cert_manager, monitoring, rollout
-from .step import ObjectStep, Step, plan_deletions
+from .step import Changes, ObjectStep, Step, plan_deletions
 from .volumes import resize
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.profiles import Profile
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
 
 
 def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:

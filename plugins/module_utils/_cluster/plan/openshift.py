@@ -4,14 +4,10 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import InputError
+from ..._common.types import Object
 from ..spec.names import annotations_of
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
+from ..spec.spec import Spec
 
 UID_RANGE = "openshift.io/sa.scc.uid-range"  # on every namespace of OpenShift
 

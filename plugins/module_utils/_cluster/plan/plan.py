@@ -10,15 +10,12 @@ from dataclasses import dataclass, field, replace
 from ..._common.errors import Reason, Refusal
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
+from ..gates.gate import Gate
+from ..spec.spec import Spec
+from ..state.lost_node import Replacement
 from . import kept_options
-from .step import VolumeStep
+from .step import Changes, Step, VolumeStep
 from .step_kinds import Kind, Trait
-
-if t.TYPE_CHECKING:
-    from ..gates.gate import Gate
-    from ..spec.spec import Spec
-    from ..state.lost_node import Replacement
-    from .step import Changes, Step
 
 Rows = tuple[t.Mapping[str, t.Any], ...]  # of a table: each has the values by column
 

@@ -8,14 +8,12 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from ..state.volumes import is_being_wiped
 from . import backup_schedule, cert_manager, monitoring
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
 from .step import Step, plan_deletions
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
 
 
 def removal_keeps_claims(spec: Spec) -> bool:

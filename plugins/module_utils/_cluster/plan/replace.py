@@ -12,13 +12,17 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..spec import volume_manifests
 from ..spec.names import ordinal_in_name
-from ..state.engine_health import may_hold_replicas
+from ..spec.spec import Spec
+from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.lost_majority import check_majority
 from ..state.lost_node import (
+    PodDiagnosis,
+    Replacement,
     build_directory_cleanup_entry,
     build_replacement,
     find_replacement_in_journal,
@@ -26,21 +30,14 @@ from ..state.lost_node import (
     is_old_storage_deleted,
     serves_with_new_store,
 )
+from ..state.observed import Observed
 from ..state.volumes import has_lost_volume, is_retired, kube_node_of
 from .locality import plan_topology_configmap
 from .plan import Plan
-from .step import KubeNodeChoice, ReplaceStep, Step
+from .step import Changes, KubeNodeChoice, ReplaceStep, Step
 from .volumes import missing_directories, placement
 from .volumes.make import build_volume_step
 from .volumes.placement import build_volume_table
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
-    from ..state.engine_health import EngineHealth
-    from ..state.lost_node import PodDiagnosis, Replacement
-    from ..state.observed import Observed
-    from .step import Changes
 
 OPERATION = "replace_node"
 

@@ -11,15 +11,13 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
+from ..spec.spec import Spec
 from ..state import ranges
+from ..state.engine_health import EngineHealth
+from ..state.observed import Observed
+from ..state.ranges import Range
+from .step import RestartStep
 from .step_kinds import Trait
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
-    from ..state.ranges import Range
-    from .step import RestartStep
 
 ZONE = "zone"  # the value of option `restart_together` for all pods of a zone
 # Limits the search in zones with many nodes and many ranges that do not allow it. After it, the best set so far counts.

@@ -8,25 +8,25 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ..._engine.profiles import check_version_change, find_newest_cluster_version, parse_image_version, parse_version
+from ..._common.types import Object
+from ..._engine.profiles import (
+    Profile,
+    check_version_change,
+    find_newest_cluster_version,
+    parse_image_version,
+    parse_version,
+)
 from ..._kube import masking
 from ..spec.names import ordinal_in_name
 from ..spec.options import OPTIONS
+from ..spec.spec import Spec
 from ..state import releases, revisions
-from ..state.journal import Operation, Outcome
+from ..state.engine_health import EngineHealth
+from ..state.journal import Journal, Operation, Outcome
+from ..state.observed import Observed
 from ..state.pods import is_being_deleted, is_pod_ready
 from . import restart_batches, single_replica
-from .step import PullImageStep, ReleaseVersionStep, RestartStep, SettingStep, Step
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.profiles import Profile
-    from ..spec.spec import Spec
-    from ..state.engine_health import EngineHealth
-    from ..state.journal import Journal
-    from ..state.observed import Observed
-    from .step import Changes
-
+from .step import Changes, PullImageStep, ReleaseVersionStep, RestartStep, SettingStep, Step
 
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 

@@ -7,23 +7,19 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
+from ..._engine.parse import NodeRow
 from ..spec.names import CLUSTER_ID, annotations_of, ordinal_in_name
+from ..spec.spec import Spec
 from ..state import volumes
 from ..state.kube_nodes import build_database_pod_template, find_new_pod_obstacle
-from ..state.observed import ordinals_to_add
+from ..state.observed import Observed, ordinals_to_add
 from ..state.store_identity import identity_from_annotations
 from .machines import may_get_more_machines
-from .step import NodeStep, ScaleOutStep, Step
+from .step import Changes, NodeStep, ScaleOutStep, Step
 from .step_kinds import Trait
 from .volumes import old_stores
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.parse import NodeRow
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
 
 
 def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -> None:

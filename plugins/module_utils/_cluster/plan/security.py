@@ -11,15 +11,12 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from . import rollout, single_replica
-from .step import RestartStep, Step
+from .step import Changes, RestartStep, Step
 from .step_kinds import Trait
 from .volumes import resize
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
 
 # Objects that other programs use to connect. They change after the database nodes.
 _KINDS_AFTER_SWITCH = ("Secret", "NetworkPolicy", "PodMonitor")

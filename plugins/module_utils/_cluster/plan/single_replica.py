@@ -13,14 +13,11 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize, user_option_name
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from ..state.releases import is_upgrade_stuck
-from .step import RestartStep
+from .step import RestartStep, Step
 from .step_kinds import Trait
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Step
 
 KIND = "full_stop"
 LOST_DISK_WARNING = "a lost disk is lost data"

@@ -4,26 +4,21 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize
+from ..._engine.profiles import Profile
 from ..._engine.release_pairs import parse_release_in_tag
 from ..._kube.masking import mask_diff
 from ..spec.options import OPTIONS
-from ..state.observed import are_all_pods_serving
+from ..spec.spec import Spec
+from ..state.observed import Observed, are_all_pods_serving
 from ..state.sleep import build_stopped_refusal
 from . import backup_schedule, certificates, objects, rollout
 from .plan import Plan, exclude_disallowed_steps
-from .step import RestartStep, Step
+from .step import Changes, RestartStep, Step
 from .volumes import lost_volumes, make
-
-if t.TYPE_CHECKING:
-    from ..._engine.profiles import Profile
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
 
 
 def plan_cluster_stop(spec: Spec, observed: Observed) -> Plan:

@@ -4,15 +4,10 @@
 
 from __future__ import annotations
 
-import typing as t
-
+from ..spec.spec import Spec
+from ..state.observed import Observed
 from ..state.stuck_ranges import SPLIT_INTERVAL, SPLITS_ALL
-from .step import Step
-
-if t.TYPE_CHECKING:
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
-    from .step import Changes
+from .step import Changes, Step
 
 
 def plan_range_split_setting(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:

@@ -11,13 +11,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
+from ..._common.types import Object
+from ..._engine.profiles import RequiredSetting
 from ..spec.names import ordinal_in_name
+from ..state.lost_node import PodDiagnosis, Replacement
 from .step_kinds import STEP_KINDS, Kind, StepKind, Trait, kind_of_step
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.profiles import RequiredSetting
-    from ..state.lost_node import PodDiagnosis, Replacement
 
 # Object and field: (value before, value after). All planning functions add to it.
 Changes = dict[str, tuple[t.Any, t.Any]]

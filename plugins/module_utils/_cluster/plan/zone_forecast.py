@@ -7,13 +7,11 @@ from __future__ import annotations
 import typing as t
 from collections import Counter
 
+from ..._common.types import Object
+from ..spec.spec import Spec
 from ..state import zone_loss
 from ..state.kube_nodes import obstacles_by_kube_node, zones_by_kube_node
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
+from ..state.observed import Observed
 
 
 def may_change_zones(spec: Spec, observed: Observed) -> bool:

@@ -8,7 +8,10 @@ import typing as t
 from functools import partial
 
 from ..._common.errors import Refusal
+from ..context.context import Context
 from ..context.gate_checks import wait_for_gates
+from ..gates.gate import Gate
+from ..plan.step import Step
 from ..plan.step_kinds import Trait
 from . import (
     adopt,
@@ -35,12 +38,6 @@ from . import (
 )
 from .rollout import cluster_version, pre_pull, restart
 from .volumes import claims, identity, lost_volumes, make, old_stores, resize
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..gates.gate import Gate
-    from ..plan.step import Step
-
 
 PARTS = {
     **adopt.PARTS,

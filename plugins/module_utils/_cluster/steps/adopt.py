@@ -7,16 +7,14 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..context.context import Context
+from ..plan.step import AdoptStep, LabelStep
 from ..plan.step_kinds import Kind
 from ..spec.names import has_cluster_labels
 from ..state import revisions
 from .objects import delete_object_by_uid
 from .part import Part
 from .rollout import statefulset
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import AdoptStep, LabelStep
 
 
 def label_cluster_objects(ctx: Context, step: LabelStep) -> None:

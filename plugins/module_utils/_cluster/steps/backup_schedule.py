@@ -9,19 +9,17 @@ import typing as t
 from itertools import zip_longest
 
 from ..._backup import packing
+from ..._common.types import Object
 from ..._kube.errors import KubeError
+from ..context.context import Context
 from ..plan.backup_schedule import fingerprint_identity_to_save
+from ..plan.step import ScheduleStep
 from ..plan.step_kinds import Kind
 from ..spec import backup_schedule
 from ..spec.names import COMPONENT, MANAGED_BY, MANAGER
 from . import pod_dry_run
 from .objects import wait_until_deleted
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
-    from ..plan.step import ScheduleStep
 
 
 def install_backup_program(ctx: Context, step: ScheduleStep) -> None:

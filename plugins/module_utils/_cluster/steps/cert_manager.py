@@ -4,19 +4,15 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import Reason
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..plan import cert_manager
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..state import look, verdict
 from ..state.pods import find_condition
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
 
 # Seconds for which a failure must last. The issuer may be created at the same time as the cluster.
 _FAILURE_GRACE_SECONDS = 20.0

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import secrets
-import typing as t
 from dataclasses import replace
 from functools import partial
 
@@ -16,7 +15,9 @@ from ..._engine import start_command
 from ..._engine.errors import EngineError, NoSession
 from ..._tls import checks, expiry, served_certificate
 from ..._tls.certificates import CertificateAndKey, create_ca, join_certificates, parse_certificates
+from ..context.context import Context
 from ..context.waiting import wait_until_done
+from ..plan.step import CertificateStep, Step
 from ..plan.step_kinds import Kind
 from ..spec import certificates, manifests
 from ..spec.certificates import APP_USER, CA, Files
@@ -24,10 +25,6 @@ from ..spec.names import CERTIFIED
 from ..state import pods, verdict
 from . import login_secrets
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import CertificateStep, Step
 
 # The database itself adds a rule for root before these (sql/pgwire/auth.go).
 _REQUIRE_TLS = "hostssl all all all cert-password\nhostnossl all all all reject"

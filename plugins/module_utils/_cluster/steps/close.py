@@ -4,19 +4,14 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.times import format_utc
-from ..plan.step import CloseOperationStep
+from ..context.context import Context
+from ..plan.step import CloseOperationStep, Step
 from ..plan.step_kinds import Kind
-from ..state.journal import NODE_OPERATIONS, Outcome
+from ..state.journal import NODE_OPERATIONS, Journal, Outcome
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
-    from ..state.journal import Journal
 
 
 def close_operation_left_open_in_journal(ctx: Context, step: Step) -> None:

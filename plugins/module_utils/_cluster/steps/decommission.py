@@ -11,11 +11,11 @@ from dataclasses import replace
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
-from ..context.context import POLL_SECONDS
+from ..context.context import POLL_SECONDS, Context
 from ..context.countdown import Countdown
 from ..gates import disruption, scale
 from ..gates.gate import Gate
-from ..plan.step import NodeStep
+from ..plan.step import NodeStep, Step
 from ..plan.step_kinds import Kind, Trait
 from ..spec.names import ordinal_in_name
 from ..state import store_identity
@@ -25,10 +25,6 @@ from ..state.stuck_ranges import find_stuck_ranges
 from .part import Part
 from .volumes import old_stores
 from .volumes.identity import decommissioned_node_ids
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
 
 
 def recommission_node(ctx: Context, step: NodeStep) -> None:

@@ -9,19 +9,16 @@ the new value (KWDB/KWDB: TSEngineImpl::UpdateSetting, settings/updater.go). So 
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_literal
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..plan.step_kinds import Kind
 from ..state.releases import should_database_answer
 from ..state.verdict import DONE, Verdict
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
 
 # For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
 _DURABLE_VALUES = {"ts.wal.wal_level": ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}

@@ -6,16 +6,14 @@ from __future__ import annotations
 
 import typing as t
 
+from ..context.context import Context
 from ..context.waiting import wait_until_done
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..state.lost_majority import check_majority
 from ..state.pods import check_database_container_running, check_pod_ready
 from ..state.verdict import DONE, Verdict, check_each_pod
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
 
 
 def wait_until_pods_serve(ctx: Context, step: Step) -> None:

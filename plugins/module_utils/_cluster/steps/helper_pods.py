@@ -7,21 +7,17 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, TaskError
+from ..._common.types import Object
 from ..._kube.errors import KubeError
-from ..context.context import CallTimeOver
+from ..context.context import CallTimeOver, Context
 from ..context.waiting import wait_until_done
 from ..spec import helper_pods
-from ..spec.names import COMPONENT, RUN, annotations_of, has_cluster_labels
+from ..spec.names import COMPONENT, RUN, Manifest, annotations_of, has_cluster_labels
+from ..spec.spec import Spec
 from ..state.kube_nodes import build_database_pod_template
 from ..state.pods import find_database_container, is_being_deleted
 from ..state.verdict import Verdict, check_each_pod
 from .objects import delete_object_by_uid
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
-    from ..spec.names import Manifest
-    from ..spec.spec import Spec
 
 T = t.TypeVar("T")
 

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, TaskError
@@ -12,9 +11,11 @@ from ..._common.parallel import run_parallel
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
 from ..._kube.errors import KubeError
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
 from ..gates.initialize import check_before_initialization
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..state import pods
 from ..state.dns import parse_domain_from_resolv_conf
@@ -24,10 +25,6 @@ from . import health
 from .part import Part
 from .spread import set_range_split_setting_once
 from .volumes import identity
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
 
 
 def gates_before_init(ctx: Context, step: Step) -> list[Gate]:

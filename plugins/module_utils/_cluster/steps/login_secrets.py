@@ -7,9 +7,12 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..._common.types import Object
 from ..._kube.errors import suppress_http_status
 from ..._kube.secrets import decode_secret, encode_secret
+from ..context.context import Context
 from ..plan.login_secrets import plan_login_secrets
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..spec import diff
 from ..spec.certificates import CA
@@ -18,11 +21,6 @@ from ..state.login_secrets import LoginSecrets, read_login_secrets
 from . import sql_objects
 from .objects import delete_object_by_uid
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
-    from ..plan.step import Step
 
 
 def _read(ctx: Context) -> LoginSecrets:

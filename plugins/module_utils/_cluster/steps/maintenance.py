@@ -11,6 +11,7 @@ from dataclasses import replace
 from ..._common.errors import Reason, Refusal
 from ..._common.times import format_utc, parse_duration
 from ..._kube.errors import KubeError, suppress_http_status
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..gates.gate import Gate
@@ -24,9 +25,6 @@ from . import health
 from .part import Part
 from .rollout import restart_gates
 from .wait_for_replicas import wait_for_replicas
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
 
 # ---- the timeout after which the database counts a node as dead
 

@@ -5,16 +5,13 @@
 from __future__ import annotations
 
 import socket
-import typing as t
 
+from ..context.context import Context
 from ..context.waiting import wait_until_done
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..state import verdict
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
 
 # Seconds for which connections may be refused. After that the reason is not a slow node, but something like a firewall.
 MAX_REFUSED_SECONDS = 60.0

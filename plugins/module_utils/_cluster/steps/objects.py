@@ -8,28 +8,25 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal
 from ..._common.times import format_utc
+from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._kube.answers import parse_server_version
+from ..._kube.client import Client
 from ..._kube.errors import suppress_http_status
 from ..._kube.resources import KINDS
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..plan import rollout
 from ..plan.step import ObjectStep, Step
 from ..plan.step_kinds import Kind
 from ..spec import manifests
-from ..spec.names import PAUSED, has_cluster_labels
+from ..spec.names import PAUSED, Manifest, Names, has_cluster_labels
+from ..spec.spec import Spec
 from ..state import pods
 from ..state.verdict import DONE, Verdict
 from .health import wait_until_containers_run
 from .part import Part
 from .volumes.binding import create_and_bind_claims
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._kube.client import Client
-    from ..context.context import Context
-    from ..spec.names import Manifest, Names
-    from ..spec.spec import Spec
 
 
 def refuse_foreign_object(client: Client, names: Names, obj: Object) -> None:

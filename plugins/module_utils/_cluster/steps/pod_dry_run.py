@@ -7,14 +7,11 @@ from __future__ import annotations
 import typing as t
 from itertools import count
 
+from ..._common.types import Object
 from ..._kube.errors import KubeError
-from ..spec.names import CLAIM_TEMPLATE_NAME
+from ..context.context import Context
+from ..spec.names import CLAIM_TEMPLATE_NAME, Manifest, Names
 from ..state import quota
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
-    from ..spec.names import Manifest, Names
 
 NAME_SUFFIX = "-dry-run"  # for names that no real object has
 # Of a quota, a LimitRange and Pod Security. Running pods may be older than such a rule.

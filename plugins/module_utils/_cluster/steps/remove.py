@@ -17,10 +17,12 @@ from ..._common.wording import pluralize, user_option_name
 from ..._engine.errors import EngineError
 from ..._kube.errors import fallback_if_forbidden
 from ..._kube.masking import mask_env_secrets
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates import remove as removal
 from ..gates.gate import Gate
 from ..plan.remove import removal_keeps_claims, removal_keeps_passwords
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..spec.names import COMPONENT, has_cluster_labels
 from ..state import backups
@@ -36,10 +38,6 @@ from .objects import wait_until_deleted
 from .part import Part
 from .volumes import old_stores
 from .volumes.directories import DataDirectory
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
 
 _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHERE application_name = '{}'"
 

@@ -10,8 +10,10 @@ from functools import partial
 
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_utc
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._kube.errors import fallback_if_forbidden, suppress_http_status
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates import scale
 from ..gates.gate import Gate
@@ -32,10 +34,6 @@ from .volumes.binding import read_volume
 from .volumes.directories import UNTOUCHED, DataDirectory, run_script_in_directories
 from .volumes.identity import record_identities_and_report_join, record_store_identities
 from .wait_for_replicas import wait_for_replicas
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
 
 # What helper pods do with the old directory, by option `volumes`. They work on the Kubernetes node itself, because the
 # waiting pod already uses the claim.

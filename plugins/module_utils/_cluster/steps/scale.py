@@ -5,12 +5,12 @@
 from __future__ import annotations
 
 import time
-import typing as t
 
 from ..._common.errors import Reason, Refusal
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
-from ..plan.step import ScaleOutStep
+from ..plan.step import ScaleOutStep, Step
 from ..plan.step_kinds import Kind
 from ..state import pods
 from ..state.not_serving import describe_decommissioned_store
@@ -21,10 +21,6 @@ from .part import Part
 from .rollout import statefulset
 from .rollout.release_gates import check_releases_before_step
 from .volumes import identity, old_stores
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
 
 
 def add_pod(ctx: Context, step: ScaleOutStep) -> None:

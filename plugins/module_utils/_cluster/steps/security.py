@@ -17,10 +17,13 @@ from dataclasses import replace
 from ..._common.errors import TaskError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates import disruption
+from ..gates.gate import Gate
+from ..plan.step import RestartStep
 from ..plan.step_kinds import Kind
-from ..spec.names import OPTIONS, annotations_of
+from ..spec.names import OPTIONS, Manifest, annotations_of
 from ..state import pods, releases, verdict
 from ..state.journal import Outcome
 from ..state.pods import find_database_container
@@ -28,12 +31,6 @@ from . import durability, health, objects, sleep, streams
 from .part import Part
 from .rollout import release_gates, restart_gates, statefulset
 from .wait_for_replicas import wait_for_replicas
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..gates.gate import Gate
-    from ..plan.step import RestartStep
-    from ..spec.names import Manifest
 
 # The new template is not the cause of these failures, so it would not help to go back.
 _NO_ROLLBACK_REASONS = ("lock_lost", "statefulset_missing")

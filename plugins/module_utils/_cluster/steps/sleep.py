@@ -20,9 +20,11 @@ import typing as t
 from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize
+from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
+from ..plan.step import RestartStep, Step
 from ..plan.step_kinds import Kind
 from ..spec.names import STOPPED
 from ..state import pods, sleep, verdict
@@ -33,10 +35,6 @@ from .remove import check_no_backup_runs
 from .rollout import restart_gates, statefulset
 from .rollout.restart_gates import check_no_unrequested_template_changes
 from .wait_for_replicas import wait_for_replicas
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import RestartStep, Step
 
 # Seconds in which a node completes its statements (server.shutdown.query_wait, 10 s) and begins to hand over its leases (5 s).
 DRAIN_SECONDS = 15

@@ -4,17 +4,14 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
+from ..context.context import Context
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
+from ..state.journal import Journal
 from ..state.stuck_ranges import SPLIT_INTERVAL, SPLITS_ALL
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.step import Step
-    from ..state.journal import Journal
 
 
 def set_and_record_range_split_setting(ctx: Context, step: Step) -> None:

@@ -18,24 +18,21 @@ from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..._sql.errors import SqlError
 from ..._sql.login import open_admin_session
 from ..._sql.objects import declared, password_hashes, streams, users
-from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
+from ..._sql.objects.change import Change, RunQuery, refuse_unconfirmed_deletion
 from ..._sql.objects.declared import warn_of_unknown_login_databases
 from ..._sql.pods import list_database_pods
 from ..._sql.psycopg_session import import_psycopg
 from ..._sql.table_names import list_table_names
+from ..context.context import Context
 from ..plan.maintenance import STORE_DEAD_SETTING
 from ..plan.rollout import list_outdated_pods
+from ..plan.step import Step
 from ..plan.step_kinds import STEP_KINDS, Kind, Trait, kind_of_step
 from ..spec import manifests
 from ..spec.certificates import APP_USER
 from ..state.login_secrets import LoginSecrets, read_login_secrets
 from .part import Part
 from .streams import wait_until_tables_are_readable
-
-if t.TYPE_CHECKING:
-    from ..._sql.objects.change import RunQuery
-    from ..context.context import Context
-    from ..plan.step import Step
 
 
 def plan_sql_objects(ctx: Context, logins: LoginSecrets) -> tuple[list[Change], t.Sequence[users.User]]:

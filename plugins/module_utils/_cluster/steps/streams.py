@@ -15,17 +15,15 @@ from dataclasses import replace
 from ..._common.times import format_utc
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_identifier
+from ..._sql.table_names import TableName
+from ..context.context import Context
 from ..context.waiting import wait_until_done
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..state.releases import should_database_answer
 from ..state.streams import StreamState, can_streams_start, read_streams
 from ..state.verdict import DONE, Verdict
 from .part import Part
-
-if t.TYPE_CHECKING:
-    from ..._sql.table_names import TableName
-    from ..context.context import Context
-    from ..plan.step import Step
 
 # A node that has just joined may be unknown to the one that starts the stream, so the first start can miss it.
 _MAX_STARTS = 5

@@ -5,21 +5,17 @@
 from __future__ import annotations
 
 import time
-import typing as t
 
 from ..._common.errors import Reason
 from ..._common.wording import pluralize
+from ..context.context import Context
 from ..context.countdown import Countdown
 from ..context.waiting import wait_until_done
+from ..state.engine_health import EngineHealth
 from ..state.not_serving import format_node_with_pod
+from ..state.observed import Observed
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.verdict import DONE, Verdict
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
-
 
 # Seconds for which the cause must last. After a setting is corrected, it takes a moment until ranges move.
 _CAUSE_PATIENCE = 30.0

@@ -7,16 +7,14 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import Reason, Refusal
+from ...._common.types import Object
 from ...spec.names import ordinal_in_name
+from ...spec.spec import Spec
+from ...state.observed import Observed
 from ...state.pods import is_being_deleted
 from ...state.volumes import is_retired, kube_node_of
 from ..step import Step
 from ..step_kinds import Trait
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
 
 
 def plan_replacement_of_deleted_claims(spec: Spec, observed: Observed) -> list[Step]:

@@ -10,12 +10,10 @@ from dataclasses import dataclass, replace
 
 from ...._common import quantities
 from ...._common.wording import user_option_name
+from ...spec.spec import Spec
+from ...state.observed import Observed
 from ...state.volumes import claim_template_size, is_smaller
 from .resize import find_smallest_claim_size
-
-if t.TYPE_CHECKING:
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
 
 FULL_PERCENT = 75  # all volumes grow if one of them is fuller than this
 GROWTH_DAYS = 28  # a larger volume has room for the growth of this many days

@@ -6,14 +6,12 @@ from __future__ import annotations
 
 import typing as t
 
+from ...._common.types import Object
+from ...spec.spec import Spec
 from ...state import store_identity
+from ...state.observed import Observed
 from ...state.volumes import is_retired
 from ..step import Step
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
 
 
 def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step]:

@@ -4,15 +4,11 @@
 
 from __future__ import annotations
 
-import typing as t
-
+from ...spec.spec import Spec
+from ...state.observed import Observed
 from ...state.pods import is_being_deleted
 from ...state.volumes import has_lost_volume
 from ..step import Step
-
-if t.TYPE_CHECKING:
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
 
 
 def plan_recreation_of_deleted_volumes(spec: Spec, observed: Observed) -> list[Step]:

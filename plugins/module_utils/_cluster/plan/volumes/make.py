@@ -7,14 +7,16 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import InputError
+from ...._common.types import Object
 from ...spec import volume_manifests
 from ...spec.names import ordinal_in_name
+from ...spec.spec import Spec
 from ...state import store_identity, volumes
 from ...state.kube_nodes import find_hostname_label
-from ...state.observed import ordinals_to_add
+from ...state.observed import Observed, ordinals_to_add
 from ...state.scheduling import is_kube_node_ready
 from ...state.volumes import is_being_wiped, is_retired, kube_node_of
-from ..step import KubeNodeChoice, ReuseVolumeStep, Step, VolumeStep
+from ..step import Changes, KubeNodeChoice, ReuseVolumeStep, Step, VolumeStep
 from . import claims, placement
 from .old_stores import (
     decommissioned_owners_by_ordinal,
@@ -24,12 +26,6 @@ from .old_stores import (
     plan_old_data_removal,
     refuse_pods_with_decommissioned_data,
 )
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
-    from ..step import Changes
 
 
 def refuse_switch_to_local_storage(spec: Spec, observed: Observed) -> None:

@@ -4,15 +4,11 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ...spec.names import ordinal_in_name
+from ...spec.spec import Spec
 from ...state import store_identity
+from ...state.observed import Observed
 from ...state.volumes import is_retired, kube_node_of
-
-if t.TYPE_CHECKING:
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
 
 
 def _describe_expected_data(observed: Observed, ordinal: int) -> str:

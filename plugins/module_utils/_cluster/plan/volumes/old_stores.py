@@ -7,20 +7,17 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import Reason, Refusal
+from ...._common.types import Object
 from ...._common.wording import user_option_name
+from ...._engine.parse import NodeRow
 from ...spec.names import RETIRED, annotations_of
+from ...spec.spec import Spec
 from ...state import store_identity
-from ...state.observed import ordinals_to_add
+from ...state.observed import Observed, ordinals_to_add
 from ...state.pods import is_being_deleted
 from ...state.volumes import is_being_wiped, is_retired, kube_node_of
 from ..step import OldStoreStep, Step
 from .identity import find_local_volume_or_claim
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...._engine.parse import NodeRow
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
 
 
 def plan_old_claim_removal(spec: Spec, observed: Observed, foreign_ordinals: t.Collection[int]) -> list[Step]:

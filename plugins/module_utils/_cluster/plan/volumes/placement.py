@@ -7,19 +7,16 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import Reason, Refusal
+from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...spec.names import ordinal_in_name
+from ...spec.spec import Spec
 from ...state.kube_nodes import build_database_pod_template, obstacles_by_kube_node, zones_by_kube_node
+from ...state.observed import Observed
 from ...state.scheduling import SpreadRules
 from ...state.volumes import is_retired, kube_node_of
 from ..plan import VOLUME_COLUMNS
-from ..step import KubeNodeChoice, VolumeStep
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
-    from ..step import Step
+from ..step import KubeNodeChoice, Step, VolumeStep
 
 
 def choose_kube_nodes(

@@ -20,17 +20,14 @@ import typing as t
 
 from ...._common import quantities
 from ...._common.errors import Reason
+from ...._common.types import Object
 from ...spec.names import OPTIONS, annotations_of
+from ...spec.spec import Spec
+from ...state.observed import Observed
 from ...state.pods import find_condition, is_being_deleted
 from ...state.verdict import DONE, Verdict
 from ...state.volumes import actual_size, claim_template_size, is_smaller, requested_size
-from ..step import Step
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...spec.spec import Spec
-    from ...state.observed import Observed
-    from ..step import Changes
+from ..step import Changes, Step
 
 
 def needs_other_claim_template(spec: Spec, statefulset: Object | None) -> bool:

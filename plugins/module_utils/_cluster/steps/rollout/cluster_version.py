@@ -4,11 +4,11 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ...._common.times import format_rounded_duration, format_utc, parse_duration
 from ...._engine import profiles
+from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...gates.cluster_version import check_before_finalizing_upgrade
 from ...gates.gate import Gate
@@ -17,9 +17,6 @@ from ...plan.step import ReleaseVersionStep, SettingStep
 from ...plan.step_kinds import Kind
 from ...state import verdict
 from ..part import Part
-
-if t.TYPE_CHECKING:
-    from ...context.context import Context
 
 
 def set_required_setting(ctx: Context, step: SettingStep) -> None:

@@ -7,17 +7,15 @@ from __future__ import annotations
 import typing as t
 from functools import partial
 
+from ...._common.types import Object
 from ...._kube.errors import KubeError, fallback_if_forbidden
+from ...context.context import Context
 from ...gates import disruption
 from ...gates.gate import Gate
 from ...spec.names import ordinal_in_name
 from ...state import scheduling
 from ...state.volumes import kube_node_of
 from .. import pod_dry_run
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
 
 
 def check_pods_could_be_rescheduled(

@@ -4,23 +4,19 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ...._common.errors import TaskError
 from ...._engine.parse import parse_version_output
+from ...._engine.profiles import Profile
+from ...context.context import Context
 from ...plan.step import PullImageStep
 from ...plan.step_kinds import Kind
-from ...spec.names import ordinal_in_name
+from ...spec.names import Manifest, ordinal_in_name
+from ...spec.spec import Spec
 from ...state.pods import PULL_CONTAINER, check_pre_pull_pod_succeeded
 from ..helper_pods import build_helper_pod, run_helper_pods
 from ..part import Part
-
-if t.TYPE_CHECKING:
-    from ...._engine.profiles import Profile
-    from ...context.context import Context
-    from ...spec.names import Manifest
-    from ...spec.spec import Spec
 
 
 def pre_pull_image(ctx: Context, step: PullImageStep) -> None:

@@ -13,19 +13,15 @@ import typing as t
 from ...._common.times import format_rounded_duration
 from ...._common.wording import format_playbook_command, user_option_name
 from ...._engine.errors import EngineError
-from ...._engine.profiles import check_version_change
+from ...._engine.profiles import Version, check_version_change
 from ...._engine.release_pairs import Ability, describe_known_failures, has_moving_tag, is_proven
+from ...context.context import Context
 from ...gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
 from ...plan.rollout import kube_nodes_that_pulled_image
-from ...plan.step import RestartStep
+from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Trait
 from ...state import backups, pods, releases
 from ...state.releases import format_version
-
-if t.TYPE_CHECKING:
-    from ...._engine.profiles import Version
-    from ...context.context import Context
-    from ...plan.step import Step
 
 # Read from the ranges, because they also show tables that were dropped with their database, until their data is
 # deleted.

@@ -19,6 +19,7 @@ from ...._common.errors import Reason, TaskError
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._kube.errors import suppress_http_status
+from ...context.context import Context
 from ...context.countdown import Countdown
 from ...context.waiting import wait_until_done
 from ...plan.restart_batches import choose_pods_to_restart_together
@@ -32,9 +33,6 @@ from ..part import Part
 from ..wait_for_replicas import check_missing_replicas
 from . import statefulset
 from .restart_gates import gates_before_restart
-
-if t.TYPE_CHECKING:
-    from ...context.context import Context
 
 # Seconds to wait for a pod that was down before the run. It must not delay the others for long.
 DOWN_POD_PATIENCE = 30.0

@@ -9,11 +9,13 @@ import math
 import typing as t
 from dataclasses import replace
 
+from ...._common.types import Object
 from ...._common.wording import pluralize
 from ...._engine import profiles
 from ...._engine.errors import EngineError
 from ...._kube.errors import fallback_if_forbidden
 from ...._kube.masking import mask_secrets
+from ...context.context import Context
 from ...gates import disruption
 from ...gates.gate import Gate
 from ...plan import rollout
@@ -26,10 +28,6 @@ from ...state.look import list_objects_if_allowed
 from ...state.pods import find_database_container, is_being_deleted
 from ...state.volumes import is_unpinned_host_path
 from . import pod_places, release_gates, statefulset
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
 
 _RESOURCE_OPTIONS = frozenset(("cpu", "memory", "resources", "pod_overrides"))
 

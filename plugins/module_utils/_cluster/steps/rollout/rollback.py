@@ -7,21 +7,17 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ...._common.errors import Reason
+from ...._common.errors import Reason, TaskError
 from ...._kube.masking import mask_env_secrets, restore_env_secrets
+from ...context.context import Context
+from ...plan.step import Step
 from ...plan.step_kinds import Trait
 from ...spec.allowed_values import parse_option
 from ...spec.options import OPTIONS
 from ...spec.spec import Spec
-from ...state.journal import INTERRUPTING_OPERATIONS, UNFINISHED_OUTCOMES
+from ...state.journal import INTERRUPTING_OPERATIONS, UNFINISHED_OUTCOMES, Journal, Operation
+from ...state.observed import Observed
 from . import release_gates
-
-if t.TYPE_CHECKING:
-    from ...._common.errors import TaskError
-    from ...context.context import Context
-    from ...plan.step import Step
-    from ...state.journal import Journal, Operation
-    from ...state.observed import Observed
 
 # Reasons for which a rollback begins: the pod failed to start with its new image or options. A rollback does not help
 # against other failures.

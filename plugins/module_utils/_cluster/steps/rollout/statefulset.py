@@ -7,19 +7,16 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ...._common.types import Object
+from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...plan.step import RestartStep
 from ...spec import manifests
 from ...spec.names import OPTIONS, annotations_of
+from ...spec.spec import Spec
 from ...state import revisions, verdict
 from ...state.pods import find_database_container, is_being_deleted
 from .. import objects
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
-    from ...spec.spec import Spec
-
 
 REVISION_LABEL = "controller-revision-hash"
 

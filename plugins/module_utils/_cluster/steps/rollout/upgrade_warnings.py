@@ -4,19 +4,15 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
+from ...._engine.profiles import Version
 from ...._engine.release_pairs import Ability, is_proven
+from ...context.context import Context
+from ...plan.plan import Plan
 from ...state import releases
 from . import release_gates
-
-if t.TYPE_CHECKING:
-    from ...._engine.profiles import Version
-    from ...context.context import Context
-    from ...plan.plan import Plan
 
 
 def list_upgrade_warnings(ctx: Context, plan: Plan) -> tuple[str, ...]:

@@ -7,12 +7,10 @@ from __future__ import annotations
 import time
 import typing as t
 
+from ...._common.types import Object
 from ...._kube.errors import suppress_http_status
+from ...context.context import Context
 from ...spec import volume_manifests
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
 
 
 def read_claim(ctx: Context, ordinal: int) -> Object | None:

@@ -10,12 +10,15 @@ from dataclasses import replace
 
 from ...._common.errors import Reason
 from ...._common.times import format_utc
+from ...._common.types import Object
+from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...gates import disruption
 from ...gates.gate import Gate
+from ...plan.step import Step
 from ...plan.step_kinds import Kind
 from ...plan.volumes.claims import refuse_terminating_volume
-from ...spec.names import ARCHIVED, STORE_IDENTITY
+from ...spec.names import ARCHIVED, STORE_IDENTITY, Manifest
 from ...state import store_identity, volumes
 from ...state.not_serving import describe_pods_that_lost_their_data
 from ...state.pods import is_being_deleted
@@ -26,12 +29,6 @@ from ..part import Part
 from ..rollout import pod_places
 from .binding import read_claim, read_volume
 from .identity import record_store_identities
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
-    from ...plan.step import Step
-    from ...spec.names import Manifest
 
 
 def delete_claims(ctx: Context, ordinals: t.Iterable[int], step_id: str) -> None:

@@ -11,21 +11,17 @@ from dataclasses import dataclass
 from ...._common.errors import InputError, Reason, Refusal, TaskError
 from ...._common.store_files import ARCHIVE_DIRECTORY, IDENTITY_FILE
 from ...._common.times import format_utc
+from ...._common.types import Object
 from ...._common.wording import user_option_name
-from ...spec.names import RETIRED, annotations_of
+from ...context.context import Context
+from ...spec.names import RETIRED, Manifest, annotations_of
+from ...spec.spec import Spec
 from ...state import store_identity
 from ...state.pods import VOLUME_CONTAINER, check_volume_pod_succeeded, termination_message
 from ...state.store_identity import EMPTY, MISSING, UNKNOWN
 from ...state.volumes import kube_node_of
 from .. import helper_pods
 from ..helper_pods import build_helper_pod
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
-    from ...spec.names import Manifest
-    from ...spec.spec import Spec
-
 
 UNTOUCHED = "Nothing in it was touched."
 

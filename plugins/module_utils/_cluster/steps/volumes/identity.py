@@ -4,15 +4,15 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ...._common import store_files
 from ...._common.errors import Reason, TaskError
 from ...._common.parallel import run_parallel
 from ...._common.times import format_utc
+from ...._common.types import Object
 from ...._engine.errors import EngineError, was_killed_by_timeout
 from ...._engine.profiles import START_MODE_FILE
 from ...._kube.errors import EXEC_TIMEOUT, ExecResult, KubeError
+from ...context.context import Context
 from ...plan.step_kinds import Kind
 from ...spec.names import CLUSTER_ID, STORE, STORE_IDENTITY, annotations_of
 from ...state import pods, store_identity
@@ -20,10 +20,6 @@ from ...state.store_identity import StoreIdentity
 from ..objects import set_annotations
 from ..part import Part
 from .binding import read_claim, read_volume
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
 
 
 def record_store_identities(ctx: Context, cluster_id: str | None = None) -> None:

@@ -9,9 +9,12 @@ import typing as t
 from collections import Counter
 
 from ...._common.errors import Reason, Refusal, TaskError
+from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...._kube.errors import fallback_if_forbidden
+from ...context.context import Context
 from ...context.waiting import wait_until_done
+from ...plan.step import Step
 from ...plan.step_kinds import Kind
 from ...spec import volume_manifests
 from ...spec.names import STORE_IDENTITY
@@ -24,12 +27,6 @@ from ..part import Part
 from .binding import list_unbound_claims, read_claim
 from .directories import DataDirectory, read_directory_contents
 from .identity import find_reuse_obstacle
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
-    from ...plan.step import Step
-
 
 # How many guessed directories are searched beside the default one. Each costs a pod on every Kubernetes node.
 _MAX_GUESSED_DIRECTORIES = 3

@@ -7,7 +7,9 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import Reason, Refusal, TaskError
+from ...._common.types import Object
 from ...._common.wording import user_option_name
+from ...context.context import Context
 from ...plan.step import ReuseVolumeStep, VolumeStep
 from ...plan.step_kinds import Kind
 from ...spec import volume_manifests
@@ -18,10 +20,6 @@ from ..part import Part
 from .claims import release_volume_from_old_claim, wait_until_claims_bind_and_pods_serve
 from .directories import UNTOUCHED, DataDirectory, run_script_in_directories
 from .identity import decommissioned_node_ids, find_reuse_obstacle
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
 
 
 def _describe_remedy_for_unusable_store(reason: str) -> str:

@@ -8,6 +8,7 @@ import typing as t
 
 from ...._common.times import format_utc
 from ...._common.wording import user_option_name
+from ...context.context import Context
 from ...gates import scale
 from ...gates.gate import Gate
 from ...plan.step import OldStoreStep
@@ -20,9 +21,6 @@ from .binding import read_claim, read_volume
 from .claims import delete_claims, retain_provisioned_volume
 from .directories import DataDirectory, run_script_in_directories
 from .wipe import erase_data_of_claims
-
-if t.TYPE_CHECKING:
-    from ...context.context import Context
 
 
 def gates_before_store_deletion(ctx: Context, step: OldStoreStep) -> list[Gate]:

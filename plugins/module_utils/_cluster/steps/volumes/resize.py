@@ -4,12 +4,14 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 from functools import partial
 
+from ...._common import types
+from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
+from ...plan.step import Step
 from ...plan.step_kinds import Kind
 from ...plan.volumes import resize
 from ...plan.volumes.claims import refuse_terminating_volume
@@ -22,11 +24,6 @@ from ..rollout import pod_places, statefulset
 from . import claims, identity
 from .binding import read_claim, read_volume
 from .claims import gates_before_claim_replacement, give_volume_to_new_claim
-
-if t.TYPE_CHECKING:
-    from ...._common import types
-    from ...context.context import Context
-    from ...plan.step import Step
 
 
 def resize_claim_template(ctx: Context, step: Step) -> None:

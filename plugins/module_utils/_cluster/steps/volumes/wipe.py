@@ -8,7 +8,9 @@ import typing as t
 
 from ...._common.errors import Reason, TaskError
 from ...._common.times import format_utc
+from ...._common.types import Object
 from ...._common.wording import user_option_name
+from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...spec import volume_manifests
 from ...spec.names import RETIRED, WIPING
@@ -27,10 +29,6 @@ from .directories import (
     refuse_missing_helper_image,
     run_script_in_directories,
 )
-
-if t.TYPE_CHECKING:
-    from ...._common.types import Object
-    from ...context.context import Context
 
 
 def _refuse_claim_mismatch(ctx: Context, ordinal: int, claim: Object | None, local_volume: Object) -> None:
