@@ -326,12 +326,17 @@ releases:
       - kaiwudb_cluster - it refuses more than 500 ``replicas``, and a ``cache`` or
         ``max_sql_memory`` with which the database would not start. ``adopt`` no longer
         copies shell expressions into these two.
+      - kaiwudb_cluster - it warns if options of backups do not reach the schedule,
+        because ``backup_schedule`` is left out.
       - kaiwudb_cluster - overlapping ``grants`` are merged first. An excepted table
         was granted and revoked again in every run.
       - kaiwudb_cluster - pods start with a ``pod_security_context`` that has no ``fsGroup``,
         and after a ``container_security_context`` that ran them as root.
       - kaiwudb_cluster - runs wait for the machines of an autoscaler. They warn of
         a file system that has not grown, and of a session token in scheduled backups.
+      - kaiwudb_cluster - scheduled backups get their program also if the module runs
+        on a jump host or with ``async``, and take larger libraries. The next ``deploy``
+        changes their CronJob, and starts one backup.
       - kaiwudb_cluster - scheduled backups no longer need ``six`` or ``typing_extensions``
         if the installed libraries do without them.
       - kaiwudb_cluster - streams run on all nodes again after a restart, upgrade,
@@ -346,6 +351,8 @@ releases:
         Scheduled backups and the Secrets of users follow a change of ``security``.
       - kaiwudb_stream - a stream is tried before the old one is dropped, also in
         check mode. Streams into relational tables get options that they allow.
+      - modules for SQL objects - in check mode, a role, database or table that an
+        earlier task would create gives a warning instead of a failure.
       - replace_node - while most pods are down, it refuses at once. It waited until
         ``kaiwudb_wait_timeout``.
       - scale - after ``kubectl scale`` had added a pod again, the node that once
@@ -366,6 +373,10 @@ releases:
         For an unknown pair, waive ``rolling_proven`` or ``series_readable``.
       minor_changes:
       - all modules - they no longer write their arguments to the system log.
+      - all playbooks - they no longer change Ansible's default callback. With that
+        callback a failure has only ``msg`` and ``reason``; ``-v``, other callbacks,
+        AWX and your own plays get the whole result. In AWX, the artifact ``kaiwudb_job``
+        tells the next job which clusters changed or failed.
       - backup - with ``kaiwudb_backup_key``, backups have the CA and the passwords,
         encrypted. ``status`` says what a loss would cost, and ``verify_backup`` opens
         them and estimates the time of a rebuild.
@@ -391,6 +402,8 @@ releases:
       - status - it reports streams that have stopped or miss a node, also in its
         alert and as ``streams`` of ``kaiwudb_cluster_info``. ``start`` starts them
         again.
+      - ui and report - the page needs ``jinja2``. Ansible's own Python has it; on
+        a jump host, install ``requirements.txt`` again.
       release_summary: 'An upgrade does only what is proven for its two releases.
         Clusters with time series need ``kaiwudb_upgrade_offline=true``: read ``docs/en/upgrade.md``
         first.'

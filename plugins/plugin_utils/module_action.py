@@ -205,7 +205,9 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
 
     def _run_in_several_calls(self, run_id: str) -> Result:
         """Call the remote module again and again until the run is complete, and print its progress after each call."""
-        start, handover, shown = time.monotonic(), None, 0
+        start = time.monotonic()
+        handover = None
+        shown = 0
         limit = values.parse_seconds(self._task.args.get("max_runtime")) or 0.0  # the module refuses an invalid value
         for seconds in itertools.chain(CALL_SECONDS, itertools.repeat(CALL_SECONDS[-1])):
             left = limit - (time.monotonic() - start) if limit else float("inf")
@@ -266,5 +268,6 @@ def is_current_interpreter(wanted: str) -> bool:
     path = shutil.which(wanted)
     if path is None:
         return False
-    theirs, ours = os.path.abspath(path), os.path.abspath(sys.executable)
+    theirs = os.path.abspath(path)
+    ours = os.path.abspath(sys.executable)
     return theirs == ours or (os.path.dirname(theirs) == os.path.dirname(ours) and os.path.samefile(theirs, ours))

@@ -178,6 +178,8 @@ def _alternatives(node: ast.expr, scope: Scope, depth: int = 0) -> list[str]:
     found: list[str] = []
     if isinstance(node, ast.Constant):
         found = [str(node.value)]
+    elif isinstance(node, ast.Attribute) and ast.unparse(node.value) == "Reason":
+        found = [node.attr.lower()]
     elif isinstance(node, ast.JoinedStr):
         found = _joined([_alternatives(part, scope, depth) for part in node.values])
     elif isinstance(node, ast.FormattedValue):

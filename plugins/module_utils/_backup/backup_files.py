@@ -280,7 +280,8 @@ def list_backups(destination: Destination, cluster: str = "") -> BackupList:
                 raise
             return error.msg
 
-    summaries, unreadable = list[Summary](), dict[str, str]()
+    summaries = list[Summary]()
+    unreadable = dict[str, str]()
     for folder, result in sorted(run_parallel(read_summary_or_error, folders).items()):
         cluster_folder = folder.partition("/")[0]
         if isinstance(result, Summary) and cluster in ("", cluster_folder, result.cluster["name"]):
@@ -379,7 +380,8 @@ def read_group_checksums(destination: Destination, backup: Backup, part: Part) -
     first = _read_checksum_file(destination, backup, part) if part.bits is not None else None
     if first is None or not part.changes:
         return first
-    later, replaced = _read_checksum_file(destination, backup, part.changes[-1]), part.replaced_groups
+    later = _read_checksum_file(destination, backup, part.changes[-1])
+    replaced = part.replaced_groups
     return None if later is None else {number: first[number] for number in first.keys() - replaced} | later
 
 
@@ -421,7 +423,8 @@ def _path_prefix_of_slice(slice: Slice) -> str:
 
 
 def _compute_sha256_and_size(content: t.BinaryIO) -> tuple[str, int]:
-    digest, size = hashlib.sha256(), 0
+    digest = hashlib.sha256()
+    size = 0
     while chunk := content.read(_BYTES_PER_READ):
         digest.update(chunk)
         size += len(chunk)

@@ -299,7 +299,8 @@ def _build_boto_config(addressing_style: str | None) -> t.Any:
 
 def _add_md5_header(params: dict[str, t.Any], **_more: t.Any) -> None:
     """Add a Content-MD5 header to an upload. Every store supports it, and buckets with object lock require it."""
-    body, digest = params["body"], hashlib.md5(usedforsecurity=False)
+    body = params["body"]
+    digest = hashlib.md5(usedforsecurity=False)
     if isinstance(body, (bytes, bytearray)):
         digest.update(body)
     else:

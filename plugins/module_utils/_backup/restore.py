@@ -208,7 +208,8 @@ def _restore_sequence_value(session: RetryingSession, target: RestoredItem) -> N
         return
     step, start = map(int, numbers.groups())
     [row] = session.run_sql(f"SELECT last_value, is_called FROM {target.temporary_sql_name}")
-    value, is_called = row["last_value"], row["is_called"]
+    value = row["last_value"]
+    is_called = row["is_called"]
     if (value, is_called) == (target.item.value, target.item.called):
         return  # also if it was never used: no statement can set a sequence to that state
     next_saved_value = target.item.value + step * target.item.called
@@ -302,7 +303,8 @@ def _create_view(
     session: RetryingSession, plan: RestorePlan, view: RestoredItem, missing: set[SavedName]
 ) -> dict[str, str]:
     """Create a view. If that is not possible, add the view to `missing`, and return its name with the reason."""
-    title, left_out = f"view {view.display_name}", dict[str, str]()
+    title = f"view {view.display_name}"
+    left_out = dict[str, str]()
     if missing & {view.resolve_table_name(name)[0] for name in list_table_names(view.item.create)}:
         left_out[title] = "it uses a table that differs from the backup or was not restored"
     else:

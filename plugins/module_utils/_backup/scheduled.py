@@ -24,6 +24,7 @@ from .._common import identity_secrets
 from .._common.errors import Reason, TaskError
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
+from .._kube.client import Client
 from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
 from .._sql.psycopg_session import WireSession
@@ -31,9 +32,6 @@ from .._sql.session import Login
 from . import run
 from .destination import open_destination
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
-
-if t.TYPE_CHECKING:
-    from .._kube.client import Client
 
 SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 VARIABLES_FILE = "variables.json"  # in the program's archive: the name of the Ansible variable for each option

@@ -51,7 +51,8 @@ _UTC = "+00:00"  # the end of a timestamp with a time zone
 _BOOLS = {"t": "true", "f": "false"}  # as `::STRING` writes them
 # The separator of values and the text for NULL in the checksum of a row. A real value that contains them is as unlikely
 # as two equal checksums. Searching for them in every text would cost the database a tenth more.
-_SEPARATOR, _NULL = "|Qm5vX2kd|", "|N8hZt4wc|"
+_SEPARATOR = "|Qm5vX2kd|"
+_NULL = "|N8hZt4wc|"
 _SIMPLE_FIELD = r'(?:"[^",]*"|[^",\r\n]*)'
 _SIMPLE_LINE = re.compile(rf"{_SIMPLE_FIELD}(?:,{_SIMPLE_FIELD})*\n")  # it can be split at its commas
 _FIELD = re.compile(r'(?:"([^"]*(?:""[^"]*)*)"|([^",\r\n]*))(,|\r?\n|\Z)')
@@ -305,7 +306,8 @@ def build_group_checksums_query(
         for column in table.columns
         for text in [f"{quote_identifier(column.name)}::STRING"]
     )
-    source, where = _build_from_expression(table, table_name), _build_where_clause(table, after_key, last_key)
+    source = _build_from_expression(table, table_name)
+    where = _build_where_clause(table, after_key, last_key)
     return f"SELECT {group}, count(*), xor_agg(md5({texts})::BYTES) FROM {source}{as_of}{where}{group_by}"
 
 
@@ -359,10 +361,12 @@ def build_insert_statements(
     columns = ", ".join(quote_identifier(column.name) for _number, column in stored)
     casts = ", ".join(f"c{number}::{column.type}" for number, column in stored)
     names = ", ".join(f"c{number}" for number, _column in stored)
-    head, end = f"INSERT INTO {table_name} ({columns}) SELECT {casts} FROM (VALUES ", f") AS v ({names})"
+    head = f"INSERT INTO {table_name} ({columns}) SELECT {casts} FROM (VALUES "
+    end = f") AS v ({names})"
     bare = [False] * len(stored)  # by column: whether to write values without quotes
     if table.series:  # takes a fourth of the time of SELECT, and is the only way to insert tags without a row
-        head, end = f"INSERT INTO {table_name} ({columns}) VALUES ", ""
+        head = f"INSERT INTO {table_name} ({columns}) VALUES "
+        end = ""
         bare = [_NUMBER.fullmatch(column.type) is not None for _number, column in stored]
     texts: list[str] = []
     rows: list[Sequence[str | None]] = []
@@ -379,6 +383,8 @@ def build_insert_statements(
         size += len(texts[-1])
         if len(texts) >= most_rows or size >= _MOST_INSERTED_BYTES:
             yield f"{head}{', '.join(texts)}{end}", rows
-            texts, rows, size = [], [], 0
+            texts = []
+            rows = []
+            size = 0
     if texts:
         yield f"{head}{', '.join(texts)}{end}", rows

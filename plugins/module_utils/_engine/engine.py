@@ -77,7 +77,8 @@ class Engine:
     def read_node_status(self, *, pods: Sequence[str] | None = None) -> list[NodeRow]:
         """Read all nodes that the cluster has ever had, including decommissioned ones."""
         schema = self.profile.virtual_schema
-        liveness, nodes = f"{schema}.gossip_liveness", f"{schema}.gossip_nodes"
+        liveness = f"{schema}.gossip_liveness"
+        nodes = f"{schema}.gossip_nodes"
         # The engine's command `node status` joins these tables (cli/node.go). Their columns depend on the release.
         rows = self._run_queries_over_session(
             f"SELECT *, extract(epoch FROM now()) AS now FROM {liveness}",  # noqa: S608 - our own words
@@ -176,7 +177,8 @@ class Engine:
             if error.is_outcome_unknown or _classify_pod_failure(error) == "pod_gone":
                 return "not_ready", str(error)
             raise
-        outcome, failure = parse.parse_init_outcome(result), find_command_error(result)
+        outcome = parse.parse_init_outcome(result)
+        failure = find_command_error(result)
         if failure and failure.reason in ("binary_missing", "usage", "certificates", "security", "forbidden"):
             raise replace(failure, pod=pod, command="init")
         return outcome, failure.text if failure else parse.INITIALIZED
@@ -198,7 +200,8 @@ class Engine:
         Replicas that are still being copied to the node are not listed, so 0 does not mean that it is empty.
         `decommission` counts those, too.
         """
-        schema, number = self.profile.virtual_schema, int(node_id)
+        schema = self.profile.virtual_schema
+        number = int(node_id)
         liveness, ranges = self.run_queries(
             f"SELECT decommissioning FROM {schema}.gossip_liveness WHERE node_id = {number}",  # noqa: S608 - our own words
             f"SELECT range_id FROM {schema}.ranges_no_leases AS r JOIN {schema}.kv_store_status AS s "  # noqa: S608

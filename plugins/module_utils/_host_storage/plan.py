@@ -99,7 +99,8 @@ def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostP
     steps = [HostStep("directory", spec.path, "absent", "directory 0:0 0755")] if observed.path is None else []
     # is_new: the plan makes the filesystem. is_unmounted: it exists, but its content cannot be read before the mount.
     is_new = is_unmounted = False
-    capacity, device = observed.free, observed.device
+    capacity = observed.free
+    device = observed.device
     if spec.device is None:
         warnings += _check_existing_filesystem(spec, mount)
     elif device is None:
@@ -112,13 +113,16 @@ def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostP
         steps += _plan_fstab_steps(spec, observed, device, mount.fstype, existing_entry)
     else:
         steps += _plan_format_and_mount_steps(spec, observed, device, existing_entry, new_uuid)
-        is_new, is_unmounted, capacity = not device.has_signature, device.has_signature, device.block.size
+        is_new = not device.has_signature
+        is_unmounted = device.has_signature
+        capacity = device.block.size
     if not is_unmounted:  # otherwise the plan is made again after the mount
         root = PathState("directory") if is_new or observed.path is None else observed.path
         steps += _plan_ownership_steps(spec, "ownership", spec.path, root)
         steps += _plan_directory_steps(spec, {} if is_new else observed.children)
     warnings += _check_free_space(spec, capacity, steps, is_unmounted)
-    current, minimum = observed.max_map_count, spec.max_map_count
+    current = observed.max_map_count
+    minimum = spec.max_map_count
     if minimum and current is not None and current < minimum:
         steps.append(HostStep("max_map_count", "vm.max_map_count", str(current), str(minimum)))
     return HostPlan(tuple(steps), tuple(warnings), mount)
@@ -248,7 +252,8 @@ def _choose_entry_for_new_filesystem(
     spec: StorageSpec, observed: HostState, device: Device, existing_entry: FstabEntry | None, new_uuid: str
 ) -> FstabEntry:
     """Return the fstab entry that an empty device will get. Refuse if the filesystem cannot be created on it."""
-    name, fstype = f"{spec.device} ({device.real_path})", spec.fstype or DEFAULT_FILESYSTEM
+    name = f"{spec.device} ({device.real_path})"
+    fstype = spec.fstype or DEFAULT_FILESYSTEM
     if existing_entry is not None:
         problem = f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but {name} is another disk: it is empty"
         advice = "If it replaces the old one, remove that line from fstab and run again."
@@ -311,7 +316,8 @@ def _plan_fstab_steps(
     spec: StorageSpec, observed: HostState, device: Device, fstype: str, existing_entry: FstabEntry | None
 ) -> list[HostStep]:
     """Return the step that adds or corrects the fstab line of an existing filesystem, if one is needed."""
-    name, source = f"{spec.device} ({device.real_path})", f"UUID={device.uuid}"
+    name = f"{spec.device} ({device.real_path})"
+    source = f"UUID={device.uuid}"
     if existing_entry and existing_entry.source != source:
         if observed.sources.get(existing_entry.source) is None:
             problem = f"/etc/fstab mounts {existing_entry.source} at {spec.path}, but that device does not exist"
@@ -346,7 +352,8 @@ def _plan_format_and_mount_steps(
     else:
         entry = _choose_entry_for_new_filesystem(spec, observed, device, existing_entry, new_uuid)
         _refuse_mount_over_files(spec, observed)
-        fstab, filesystem = f"/etc/fstab: {spec.path}", f"{entry.fstype} {entry.source}"
+        fstab = f"/etc/fstab: {spec.path}"
+        filesystem = f"{entry.fstype} {entry.source}"
         steps = [
             HostStep("intent", fstab, "absent", f"{parse.INTENT_PREFIX.strip('# ')} {entry.format_line()}", entry),
             HostStep("filesystem", f"filesystem of {device.real_path}", "empty", filesystem, entry, device),
@@ -378,7 +385,8 @@ def _plan_directory_steps(spec: StorageSpec, children: t.Mapping[str, PathState 
     """
     steps = []
     for name in dict.fromkeys((*spec.directories, *spec.new_directories)):
-        path, state = f"{spec.path}/{name}", children.get(name)
+        path = f"{spec.path}/{name}"
+        state = children.get(name)
         if state is None:
             steps.append(HostStep(f"directory/{name}", path, "absent", "directory 0:0 0755"))
             state = PathState("directory")

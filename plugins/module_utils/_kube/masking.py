@@ -14,10 +14,8 @@ import re
 import typing as t
 from urllib.parse import quote
 
+from .._common.types import Object
 from .secrets import decode_secret
-
-if t.TYPE_CHECKING:
-    from .._common.types import Object
 
 MASK = "(masked)"
 CHANGED_MASK = "(masked, another one)"  # in a diff: the secret changes

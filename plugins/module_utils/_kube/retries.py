@@ -9,15 +9,13 @@ import json
 import time
 from collections import Counter
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Literal, TypeVar
+from typing import Any, Literal, TypeVar
 
 from .._common import interruption
 from . import answers, errors
+from .connection import Connection
 from .errors import KubeError
 from .transport import Transport
-
-if TYPE_CHECKING:
-    from .connection import Connection
 
 T = TypeVar("T")
 USER_AGENT = "kaiwudb.kubernetes"

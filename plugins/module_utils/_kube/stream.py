@@ -281,7 +281,8 @@ class PortForwarder:
             self._start_thread(self._forward_connection, local)
 
     def _forward_connection(self, local: socket.socket) -> None:
-        ws, self._first_websocket = self._first_websocket, None
+        ws = self._first_websocket
+        self._first_websocket = None
         try:
             ws = ws or self.open_websocket()
             failure = relay_until_closed(local, ws, self._stopped)
@@ -365,7 +366,8 @@ def _connect_websocket(
 ) -> Any:
     """Open a WebSocket for an action on a pod: `exec` or `portforward`."""
     websocket = import_library("websocket")
-    server, path = transport.connection.server.replace("http", "ws", 1), build_rest_path("Pod", *pod, action)
+    server = transport.connection.server.replace("http", "ws", 1)
+    path = build_rest_path("Pod", *pod, action)
     headers = [f"{name}: {value}" for name, value in transport.fetch_auth_headers()]
     seconds = min(CONNECT_TIMEOUT, max(timeout, 1.0))
     with _convert_connection_errors(transport, seconds, pod, sent=False):
@@ -415,13 +417,16 @@ def _build_handshake_error(status: int, body: Any, action: str, pod: PodAndNames
     raw = body if isinstance(body, bytes) else b""
     try:
         answer = json.loads(raw)
-        reason, message = str(answer.get("reason") or reason), str(answer.get("message") or message)
+        reason = str(answer.get("reason") or reason)
+        message = str(answer.get("message") or message)
     except ValueError:
         message = raw[:300].decode("utf-8", "replace").strip() or message
     message = _COMMAND.sub("", message)
     # The server's version decides which verb is missing; see `answers.list_rbac_verbs_for_exec`.
     match = re.search(r" cannot (\w+) resource", message)
-    verb = (match[1] if match else "get") if status == 403 else action
+    verb = action
+    if status == 403:
+        verb = match[1] if match else "get"
     kind = f"pods/{action}" if status == 403 else "Pod"
     return KubeError(status, reason, message, verb, kind, *pod, pause=1.0 if status == 429 else 0.0)
 

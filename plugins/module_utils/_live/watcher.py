@@ -64,7 +64,8 @@ _QUERIES_BY_OPEN_PAGE = {"none": ("nodes",), "all": ("nodes", "ranges", "plan"),
 _OPTIONAL_SOURCES = {"sizes": "sizes of tables", "jobs": "jobs"}
 _STATEMENTS_SOURCE = "slow statements"
 _PAUSE_AFTER_REFUSAL = 3600.0  # seconds until an optional query that failed is repeated
-_DATABASE_SOURCE, _METRICS_SOURCE = "state of the database itself", "metrics of nodes"
+_DATABASE_SOURCE = "state of the database itself"
+_METRICS_SOURCE = "metrics of nodes"
 
 
 def _list_resource_versions(pods: t.Iterable[t.Any], journal: t.Any) -> list[str]:
@@ -100,7 +101,10 @@ class Watcher:
     """Reads one cluster again and again, and keeps its data for the page."""
 
     def __init__(self, cluster: WatchedCluster, call: ModuleCall, fleet: Pacer) -> None:
-        self._cluster, self.names, self._call, self._fleet = cluster, cluster.names, call, fleet
+        self._cluster = cluster
+        self.names = cluster.names
+        self._call = call
+        self._fleet = fleet
         self._client: Client | None = None
         self._has_stale_credentials = False  # whether the API server rejected the credentials
         self._snapshot, self._mask = view.ClusterSnapshot(), Masker(())
@@ -130,10 +134,15 @@ class Watcher:
 
     def build_cluster_data(self) -> ClusterData:
         with self._lock:
-            version, snapshot, client = self.version, self._snapshot, self._client
+            version = self.version
+            snapshot = self._snapshot
+            client = self._client
             if self._cached_data is not None and self._cached_data[0] == version:
                 return self._cached_data[1]
-            report, work, insight, trouble = None, None, None, self._read_error
+            report = None
+            work = None
+            insight = None
+            trouble = self._read_error
             if client is not None and snapshot.objects is not None and self._is_database_state_known:
                 try:
                     report, work, insight = view.build_report_operation_and_statistics(
@@ -216,7 +225,8 @@ class Watcher:
             with self._hold_turn_for_heavy_work():
                 self._client = Client(self._cluster.connection, **_CLIENT_TIMEOUTS)
             self._has_stale_credentials = False
-        client, names = self._client, self.names
+        client = self._client
+        names = self.names
         # Read outside a turn, because the server may not answer.
         journal = client.get("ConfigMap", names.journal, names.namespace)
         if self._snapshot.objects is not None:
@@ -236,18 +246,18 @@ class Watcher:
         """Read the run's progress from its Lease into the snapshot. If that fails, assume that a run is active."""
         try:
             lease = client.get("Lease", self.names.lock, self.names.namespace)
-            progress, is_active = (
-                RunProgress.from_lease(lease),
-                lock.is_operation_running_or_finished(client, self.names, lease),
-            )
+            progress = RunProgress.from_lease(lease)
+            is_active = lock.is_operation_running_or_finished(client, self.names, lease)
         except KubeError:
-            progress, is_active = RunProgress(), True
+            progress = RunProgress()
+            is_active = True
         if (progress, is_active) != (self._snapshot.run_progress, self._snapshot.is_run_active):
             self._update_snapshot(run_progress=progress, is_run_active=is_active)
 
     def _update_changed_pods_and_journal(self, client: Client, pods: t.Sequence[t.Any], journal: t.Any) -> None:
         """If pods or journal have changed, put them into the snapshot at once and request a read of all objects."""
-        objects, versions = self._snapshot.objects, _list_resource_versions(pods, journal)
+        objects = self._snapshot.objects
+        versions = _list_resource_versions(pods, journal)
         if objects is None or versions == self._known_versions:
             return
         self._known_versions = versions
@@ -287,7 +297,8 @@ class Watcher:
     def _read_events_backups_and_kube_nodes(self, client: Client, objects: t.Any, spec: Spec) -> dict[str, t.Any]:
         names = self.names
         own_names = {name for kind in objects.objects.values() for name in kind}
-        cronjob, events = backups.find_schedule_cronjob(objects, spec), []
+        cronjob = backups.find_schedule_cronjob(objects, spec)
+        events = []
         with contextlib.suppress(KubeError):  # this account may lack the permission
             events = client.list("Event", names.namespace)[0]
         return {
@@ -300,7 +311,8 @@ class Watcher:
 
     def _poll_database(self) -> float:
         """Query the database repeatedly over one SQL session. Return the seconds to wait before the next session."""
-        snapshot, client = self._snapshot, self._client
+        snapshot = self._snapshot
+        client = self._client
         if client is None or snapshot.objects is None or snapshot.spec is None:
             if snapshot.engine or snapshot.points or snapshot.missing:
                 # Forget a removed cluster: a new one may have the same name.
@@ -341,12 +353,14 @@ class Watcher:
 
         After recent changes the nodes are queried even if no page is open, because the terminal reports changes, too.
         """
-        engine, is_first = self._snapshot.engine or view.EngineAnswers(), self._snapshot.engine is None
+        engine = self._snapshot.engine or view.EngineAnswers()
+        is_first = self._snapshot.engine is None
         schedules["nodes"].min_interval = 1.0 if has_recent_changes else 3.0
         open_page = self._fleet.find_page_open_in_browser(self._cluster.host)
         if open_page == "none" and not (is_first or has_recent_changes):
             return
-        for name in ("nodes", "ranges") if is_first else _QUERIES_BY_OPEN_PAGE[open_page]:
+        queries = ("nodes", "ranges") if is_first else _QUERIES_BY_OPEN_PAGE[open_page]
+        for name in queries:
             began = time.monotonic()
             if not schedules[name].is_due(began):
                 continue
@@ -399,7 +413,8 @@ class Watcher:
 
     def _poll_metrics(self) -> float:
         """Read the nodes' metrics again and again while the cluster exists. Return the seconds until the next call."""
-        client, snapshot = self._client, self._snapshot
+        client = self._client
+        snapshot = self._snapshot
         is_too_early = snapshot.engine is None or self._fleet.is_waiting_for_first_reads()
         if client is None or snapshot.spec is None or is_too_early:
             return _SHORT_PAUSE
@@ -407,7 +422,8 @@ class Watcher:
         statistics = NodeStatistics(client, self.names.namespace, schema, self._get_certificate_files)
         reader = metrics_requests.MetricsReader(client, self.names.namespace)
         with contextlib.closing(reader), contextlib.closing(statistics):
-            viewed_at, last = time.monotonic(), None
+            viewed_at = time.monotonic()
+            last = None
             while self._client is client and self._snapshot.spec is not None and (objects := self._snapshot.objects):
                 open_page = self._fleet.find_page_open_in_browser(self._cluster.host)
                 if open_page != "none":

@@ -76,8 +76,11 @@ class AccountUpdater:
     """
 
     def __init__(self, client: Client, options: t.Mapping[str, t.Any], check: bool) -> None:
-        self.client, self.check = client, check
-        self.name, self.namespace, self.dest = options["account"], options["namespace"], options["dest"]
+        self.client = client
+        self.check = check
+        self.name = options["account"]
+        self.namespace = options["namespace"]
+        self.dest = options["dest"]
         # The kubeconfig's context: the one that the inventory names, or else the current one.
         self.context = client.context or self.namespace
         self.is_context_given = bool(options["context"])
@@ -197,7 +200,8 @@ class AccountUpdater:
             if not account or not newest:
                 problem = f"{self.dest} has no lasting token for context {self.context}"
                 raise InputError("dest", f"{problem}. Create one with lasting=true")
-            age, name = account_tokens.token_age_seconds(newest), newest["metadata"]["name"]
+            age = account_tokens.token_age_seconds(newest)
+            name = newest["metadata"]["name"]
             # If the newest token is not the file's, an interrupted run has created it. Then no other one is needed.
             if account.secret == name and age >= max_age_seconds:
                 secrets = account_tokens.build_token_secrets(self.name, account.namespace)
@@ -275,7 +279,8 @@ def _parse_options(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
 
 def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
-    params, check = _parse_options(module.params), module.check_mode
+    params = _parse_options(module.params)
+    check = module.check_mode
     client = Client(read_connection_options(module))
     state, name, namespace, dest = (params[key] for key in ("state", "account", "namespace", "dest"))
     account = AccountUpdater(client, params, check)

@@ -9,24 +9,22 @@ from datetime import datetime
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._cluster.context.context import Context
 from .._cluster.plan.deferred import defer_image_and_replicas
+from .._cluster.plan.plan import Plan
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
 from .._cluster.run import dry_run, planning
 from .._cluster.run.task import Result, Task
 from .._cluster.spec import cron
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import BY_NAME, Options, argument_spec
+from .._cluster.spec.spec import Spec
+from .._cluster.state.observed import Observed
 from .._cluster.steps.remove import refuse_unconfirmed_removal
 from .._common.wording import user_option_name
+from .._kube.client import Client
 from .backups import prepare_options_for_backup_pods
 from .task_module import build_task_module
-
-if t.TYPE_CHECKING:
-    from .._cluster.context.context import Context
-    from .._cluster.plan.plan import Plan
-    from .._cluster.spec.spec import Spec
-    from .._cluster.state.observed import Observed
-    from .._kube.client import Client
 
 _SLEEP_OPTIONS = ("name", "namespace", "waive", "max_runtime", "wait_timeout")
 STATE = {"type": "str", "default": "present", "choices": ["present", "absent", "stopped", "started"]}

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._cluster.context.context import Context
 from .._cluster.plan.adopt import (
     OPERATION,
     describe_found_cluster,
@@ -18,6 +19,7 @@ from .._cluster.plan.adopt import (
     refuse_unready_cluster,
 )
 from .._cluster.plan.plan import Plan
+from .._cluster.plan.step import Changes
 from .._cluster.run import dry_run, missing_rights, planning
 from .._cluster.run.run import run_task
 from .._cluster.run.task import Task
@@ -26,17 +28,13 @@ from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state import adopt, look
+from .._cluster.state.adopt import ForeignCluster
+from .._cluster.state.observed import Observed
 from .._common.call import ModuleCall
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.masking import mask_secrets
 from .module import Module, Result
-
-if t.TYPE_CHECKING:
-    from .._cluster.context.context import Context
-    from .._cluster.plan.step import Changes
-    from .._cluster.state.adopt import ForeignCluster
-    from .._cluster.state.observed import Observed
 
 # Options that the user gives if the module cannot read them from the cluster.
 HINTS = ("engine", "binary", "cluster_domain", "certificates_secret")

@@ -7,10 +7,9 @@ The node may be down, or its pod gone.
 
 from __future__ import annotations
 
-import typing as t
-
 from ansible.module_utils.basic import AnsibleModule
 
+from .._cluster.context.context import Context
 from .._cluster.plan import single_replica
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.step import CloseOperationStep, NodeStep, Step
@@ -23,12 +22,9 @@ from .._cluster.state.journal import NODE_OPERATIONS
 from .._common import values
 from .._common.errors import InputError, Reason, Refusal
 from .._common.wording import user_option_name
+from .._engine.parse import NodeRow
 from .module import Result
 from .task_module import build_task_module
-
-if t.TYPE_CHECKING:
-    from .._cluster.context.context import Context
-    from .._engine.parse import NodeRow
 
 
 class DecommissionTask(Task):

@@ -9,7 +9,10 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._cluster.context.context import Context
 from .._cluster.plan import maintenance as plans
+from .._cluster.plan.plan import Plan
+from .._cluster.plan.step import Step
 from .._cluster.run import planning
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_kubernetes_name, parse_requested_options
@@ -22,11 +25,6 @@ from .._engine.errors import EngineError
 from .._kube.errors import KubeError
 from .module import Result
 from .task_module import build_task_module
-
-if t.TYPE_CHECKING:
-    from .._cluster.context.context import Context
-    from .._cluster.plan.plan import Plan
-    from .._cluster.plan.step import Step
 
 DEFAULT_WINDOW = "3h"  # the value of the engine's command `node upgrade`
 

@@ -4,13 +4,15 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._cluster.context.context import Context
 from .._cluster.plan import single_replica
+from .._cluster.plan.plan import Plan
 from .._cluster.plan.replace import plan_replacement
+from .._cluster.plan.step import Step
 from .._cluster.run import missing_rights, planning, storage_class
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_optional_boolean, parse_requested_options
@@ -23,11 +25,6 @@ from .._common.wording import user_option_name
 from .._kube.errors import fallback_if_forbidden
 from .module import Result
 from .task_module import build_task_module
-
-if t.TYPE_CHECKING:
-    from .._cluster.context.context import Context
-    from .._cluster.plan.plan import Plan
-    from .._cluster.plan.step import Step
 
 
 def parse_pod_name(cluster: str, node: str) -> str:

@@ -40,7 +40,9 @@ def _format_current_step_and_pods(cluster: ClusterData) -> str:
 
 def find_unexpected_concerns(cluster: ClusterData) -> list[Concern]:
     """Return the cluster's problems and hints, the worst first, except pods that the current step stops on purpose."""
-    report, work, step_targets = cluster["report"] or {}, cluster["work"], _format_current_step_and_pods(cluster)
+    report = cluster["report"] or {}
+    work = cluster["work"]
+    step_targets = _format_current_step_and_pods(cluster)
     concerns: list[Concern] = []
     if cluster["trouble"]:
         code = "unreachable_since" if cluster["seen"] else "unreachable"
@@ -66,11 +68,13 @@ def _translate_problems(cluster: ClusterData, translator: Translator) -> list[st
 
 def describe_cluster_problems(cluster_info: ClusterInfo) -> list[str]:
     """Return a cluster's problems as sentences, the worst first, from the result of kaiwudb_cluster_info."""
-    names, now = Names(cluster_info["cluster"]["name"], cluster_info["cluster"]["namespace"]), format_utc()
+    names = Names(cluster_info["cluster"]["name"], cluster_info["cluster"]["namespace"])
+    now = format_utc()
     report_data = report.build_report(cluster_info, {}, {}, created_at=now, names=names, server="")
     work = build_current_operation(cluster_info["journal"], cluster_info["nodes"], now=time.time())
     cluster: ClusterData = {"host": "", "seen": "", "trouble": "", "report": report_data, "work": work, "insight": None}
-    translator, problems = Translator("en", now), []
+    translator = Translator("en", now)
+    problems = []
     if judge_displayed_state(cluster) not in CALM_STATES and report_data["state"] != State.GOOD:
         problems.append(translator.translate_and_join(report_data["verdict"]))
     return problems + _translate_problems(cluster, translator)
@@ -94,7 +98,8 @@ def format_state_line(cluster: ClusterData, translator: Translator) -> str:
 
     Live nodes and the state of the data are left out, because they have columns of their own.
     """
-    report, problems = cluster["report"], _translate_problems(cluster, translator)
+    report = cluster["report"]
+    problems = _translate_problems(cluster, translator)
     if cluster["trouble"]:
         return problems[0]
     if report is None:
@@ -103,11 +108,9 @@ def format_state_line(cluster: ClusterData, translator: Translator) -> str:
     more = translator("and_more", count=len(problems) - 1) if problems[1:] else ""
     if sentence := " · ".join(filter(None, (translator.translate_and_join(verdict), *problems[:1], more))):
         return sentence
-    return (
-        translator("sign_good")
-        if judge_displayed_state(cluster) == State.GOOD
-        else translator.translate_and_join(report["verdict"])
-    )
+    if judge_displayed_state(cluster) is State.GOOD:
+        return translator("sign_good")
+    return translator.translate_and_join(report["verdict"])
 
 
 def classify_data_availability(report: Report) -> str:
@@ -137,7 +140,8 @@ def format_running_versions(report: Report) -> str:
 
 def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
     """Return the cluster's report with the state `work` for each node that the current step has stopped on purpose."""
-    report, step_targets = cluster["report"], _format_current_step_and_pods(cluster)
+    report = cluster["report"]
+    step_targets = _format_current_step_and_pods(cluster)
     if report is None:
         return None
     nodes = [
@@ -155,7 +159,8 @@ def judge_displayed_state(cluster: ClusterData) -> State:
     """Return a cluster's state, such as `good` or `bad`, from its health, its concerns and the operation on it."""
     if cluster["trouble"] or cluster["report"] is None:
         return State.UNKNOWN
-    state, step_targets = State(cluster["report"]["state"]), _format_current_step_and_pods(cluster)
+    state = State(cluster["report"]["state"])
+    step_targets = _format_current_step_and_pods(cluster)
     if state in (State.UNKNOWN, State.STOPPED):
         return state
     if step_targets.startswith(_ALL_PODS_STEPS):

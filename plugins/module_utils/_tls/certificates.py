@@ -327,12 +327,14 @@ def _split_pem_blocks(text: str, name: str) -> list[tuple[str, str]]:
     The engine ignores a block if its BEGIN or END is not alone on its line, so that counts as damaged.
     """
     blocks: list[tuple[str, str]] = []
-    kind, lines = "", [""]
+    kind = ""
+    lines = [""]
     for line in text.split("\n"):
         line = line.rstrip("\r\t ")
         begin = re.fullmatch(r"-----BEGIN ([A-Z0-9 ]+)-----", line)
         if begin and not kind:
-            kind, lines = begin[1], []
+            kind = begin[1]
+            lines = []
         lines.append(line)
         if kind and line == f"-----END {kind}-----":
             blocks.append((kind, "\n".join((*lines, ""))))

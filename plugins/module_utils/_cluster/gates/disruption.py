@@ -91,7 +91,8 @@ def check_before_disruption(
     unsettled_nodes = [f"node {format_node_with_pod(observed, node)}" for node in leaving]
     unsettled_nodes += [name for name in observed.expected_pods() if name not in observed.pods and name != pod]
     replication = health.assess_replication(observed)
-    unavailable_ranges, steady_seconds = replication.unavailable, health.apart
+    unavailable_ranges = replication.unavailable
+    steady_seconds = health.apart
     jobs = [f"{job.kind} {job.id}" for job in health.jobs if job.blocks_restarts]
     return [
         Gate("engine_answers", "yes", "yes", True),
@@ -262,7 +263,8 @@ def build_gate_from_restart_obstacles(obstacles: t.Mapping[str, tuple[str, str]]
 def _describe_remedy_for_obstacle(kube_node: str, obstacle: str, causing_option: str) -> str:
     """Return what to do about a pod that could not start again. `kube_node` is "" if a quota is the obstacle."""
     if causing_option:
-        option, name = user_option_name(causing_option), causing_option.partition("=")[0]
+        option = user_option_name(causing_option)
+        name = causing_option.partition("=")[0]
         forget = f"If that value came from an earlier command line, remove it with {user_option_name('forget')}={name}."
         if kube_node:
             return f"Correct {option}. {forget}"

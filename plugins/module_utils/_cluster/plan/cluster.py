@@ -235,7 +235,8 @@ def _plan_initialization(spec: Spec, observed: Observed) -> list[Step]:
     ) == Kind.INITIALIZE:
         return [Step("initialize", f"once, at {observed.names.pod_name(0)}", "initialize")]
     if not observed.journal.initialized:
-        existing, single = "a cluster that was initialised before", "the single node, which needs no init"
+        existing = "a cluster that was initialised before"
+        single = "the single node, which needs no init"
         title = f"wait until it serves, and record the id of {existing if observed.initialized else single}"
         return [Step("remember", title, "initialize")]
     return [] if observed.statefulset is not None else [Step("settle", "wait until every pod is ready and live")]
@@ -273,7 +274,8 @@ def _plan_final_wait_and_cleanup(
     if final_steps:
         final_steps += identity.plan_recording_identities_after_join(spec, observed)
     if (window := observed.journal.window) and are_all_pods_serving(observed):
-        kube_node, earlier_value = window.get("node"), window.get("was")
+        kube_node = window.get("node")
+        earlier_value = window.get("was")
         title = f"the setting that was raised for the maintenance of {kube_node} goes back to {earlier_value}"
         final_steps.append(Step("restore/window", title))
     unfinished_operation = observed.journal.operation.name
@@ -305,7 +307,8 @@ def _postpone_steps_if_paused(
         return [Step("pause", "later runs change nothing")], steps
     if observed.paused_by and desired is None and any(not step.has(Trait.ONLY_WAITS) for step in steps):
         if any(step.requested for step in steps):
-            first_step, more = steps[0].id, f" and {len(steps) - 1} more steps" if steps[1:] else ""
+            first_step = steps[0].id
+            more = f" and {len(steps) - 1} more steps" if steps[1:] else ""
             explanation = f"{spec.name} is paused ({observed.paused_by}), but this run would do {first_step}{more}"
             raise Refusal(explanation, Reason.PAUSED, END_PAUSE_REMEDY, step=first_step, resumable=False)
         changes.clear()

@@ -19,7 +19,8 @@ def format_headline(spec: Spec, observed: Observed, steps: t.Sequence[Step], hel
     if not steps:
         return f"{spec.name}: " + (f"stopped, {held_pods} left" if held_steps else "nothing to do")
     if observed.statefulset is None:
-        existing_pods, new_pods = len(observed.pods), spec.replicas - len(observed.pods)
+        existing_pods = len(observed.pods)
+        new_pods = spec.replicas - len(observed.pods)
         parts = [f"take over {pluralize(existing_pods, 'pod')}"] if existing_pods else []
         parts += [f"create {pluralize(new_pods, 'node')} of {spec.image} in {spec.namespace}"] if new_pods else []
         return f"{spec.name}: {', '.join(parts)}"

@@ -31,7 +31,8 @@ def find_interrupted_step_id(spec: Spec, observed: Observed) -> str:
     """
     step = observed.journal.operation.step
     kind, _slash, subject = step.partition("/")
-    ordinal, kind_of_step = ordinal_in_name(subject), STEP_KINDS.get(kind)
+    ordinal = ordinal_in_name(subject)
+    kind_of_step = STEP_KINDS.get(kind)
     if kind_of_step is None:  # another release of the collection may have other kinds of steps
         return ""
     if kind_of_step.resumes is Resume.FOR_CLUSTER:

@@ -320,7 +320,8 @@ def refuse_too_few_kube_nodes(spec: Spec, kube_nodes: _ListedObjects) -> None:
     needed_count = spec.replicas if spec.anti_affinity == "required" else 1
     if len(usable_nodes) >= needed_count:
         return
-    usable_count, usable_names = len(usable_nodes), f" ({', '.join(usable_nodes)})" if usable_nodes else ""
+    usable_count = len(usable_nodes)
+    usable_names = f" ({', '.join(usable_nodes)})" if usable_nodes else ""
     reasons_of_others = "".join(f"; {name} {reason}" for name, reason in sorted(reasons.items()) if reason)
     explanation = (
         f"{spec.name} needs {pluralize(needed_count, 'Kubernetes node')} for "

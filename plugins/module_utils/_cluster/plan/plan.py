@@ -151,7 +151,8 @@ def _name_changed_object(step: Step, spec: Spec) -> str:
 
 
 def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
-    step_id, playbook = step.id, _PLAYBOOKS.get(step.operation, "deploy")
+    step_id = step.id
+    playbook = _PLAYBOOKS.get(step.operation, "deploy")
     explanation = f"{step_id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
     remedy = (
         f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "
@@ -162,10 +163,13 @@ def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
 
 def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, **facts: t.Any) -> Refusal:
     """Return the refusal of an allowed step that depends on a step which option `operations` does not allow."""
-    step_id, operations = step.id, ", ".join(spec.operations)
-    condition, playbook = f"{prerequisite.id} of an earlier run must be completed first", "scale"
+    step_id = step.id
+    operations = ", ".join(spec.operations)
+    condition = f"{prerequisite.id} of an earlier run must be completed first"
+    playbook = "scale"
     if prerequisite.id == "initialize":
-        condition, playbook = "the cluster must be initialised first", "deploy"
+        condition = "the cluster must be initialised first"
+        playbook = "deploy"
     explanation = f"{step_id} is needed, but {condition}, and this run is limited to the operations {operations}"
     remedy = f"Run playbook {playbook}, or add {prerequisite.operation} to {user_option_name('operations')}."
     return Refusal(explanation, Reason.OPERATION_NOT_ALLOWED, remedy, step=step_id, resumable=False, **facts)

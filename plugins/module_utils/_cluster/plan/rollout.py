@@ -37,7 +37,8 @@ def changed_template_options(spec: Spec, observed: Observed) -> list[str]:
     This compares options, not templates. So no pod restarts because a new release of the collection renders the
     template differently.
     """
-    current_options, requested_options = observed.stored_options, spec.options_to_record()
+    current_options = observed.stored_options
+    requested_options = spec.options_to_record()
     return [
         option.name
         for option in OPTIONS
@@ -55,7 +56,8 @@ def restart_id_to_continue(requested_options: t.Mapping[str, t.Any], observed: O
     Playbook restart uses the current time as `restart_id`. After an interruption, it must continue with the former one
     instead of restarting all pods again.
     """
-    journal, former_id = observed.journal, str(observed.stored_options.get("restart_id") or "")
+    journal = observed.journal
+    former_id = str(observed.stored_options.get("restart_id") or "")
     are_times = all(map(_TIME.fullmatch, (former_id, str(requested_options.get("restart_id")))))
     if journal.operation.name != "reconfigure" or not are_times:
         return ""
@@ -110,7 +112,8 @@ def _find_pods_to_revert(observed: Observed, outdated: t.Sequence[str]) -> list[
     """
     statefulset = observed.statefulset_or_raise
     status = statefulset.get("status", {})
-    names, is_higher_pod_ready = [], False
+    names = []
+    is_higher_pod_ready = False
     for name in outdated:
         pod = observed.pods.get(name)
         if pod is None:
@@ -149,7 +152,8 @@ def plan_rollout(
 
     `health` is needed to choose pods that can restart together. Without it, they restart one by one.
     """
-    options, pods = changed_template_options(spec, observed), list_outdated_pods(spec, observed)
+    options = changed_template_options(spec, observed)
+    pods = list_outdated_pods(spec, observed)
     has_new_image = observed.image != spec.image
     is_full_restart_interrupted = single_replica.is_full_restart_interrupted(observed)
     if not (pods or options or has_new_image or is_full_restart_interrupted):
@@ -179,7 +183,8 @@ def plan_rollout(
     new_image = spec.image if upgrade else f"{spec.image}, because somebody edited the image of the pod"
     steps: list[RestartStep] = []
     for pod in pods:
-        node, summary = observed.database_node_of(pod), ", ".join(options) or "new template"
+        node = observed.database_node_of(pod)
+        summary = ", ".join(options) or "new template"
         if upgrade or pod in edited:
             summary = f"{image_by_pod.get(pod, 'no pod')} → {new_image}" + "".join(f", {name}" for name in options)
         title = f"node {node.id if node else 'unknown'}: {summary}"
@@ -251,7 +256,8 @@ def kube_nodes_that_pulled_image(observed: Observed, image: str) -> set[str]:
 def _may_raise_cluster_version(spec: Spec, observed: Observed, profile: Profile) -> bool:
     """Return whether the new release may raise the cluster version. After that, the upgrade cannot be undone."""
     builds = [parse_version(node.build) for node in observed.live_nodes()] or [parse_image_version(str(observed.image))]
-    source, target = next((build for build in builds if build), None), parse_image_version(spec.image)
+    source = next((build for build in builds if build), None)
+    target = parse_image_version(spec.image)
     if source and target and target[:3] <= source[:3]:
         return False
     source_version = find_newest_cluster_version(profile, source)

@@ -298,7 +298,8 @@ def _extract_error_cause(error: KubeError) -> str:
 
 def _find_option_causing_error(ctx: Context, build: ObjectBuilder, error: KubeError) -> str:
     """Repeat the dry run without each option in turn, and return the option that causes the error; "" if none does."""
-    desired, values = build(ctx.spec), ctx.spec.values
+    desired = build(ctx.spec)
+    values = ctx.spec.values
     for option in OPTIONS:
         if option.required or values[option.name] == option.default:
             continue

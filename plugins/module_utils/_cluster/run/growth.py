@@ -9,20 +9,18 @@ import typing as t
 
 from ..._common import quantities
 from ..._common.times import to_unix_time
+from ..._common.types import Object
 from ..._engine.errors import NO_SPACE, EngineError
 from ..._kube.errors import KubeError
 from ..context import stuck_pods
+from ..context.context import Context
 from ..plan.volumes import growth
 from ..plan.volumes.growth import VolumeUsage
+from ..spec.spec import Spec
 from ..state import growth as forecast
 from ..state import look, pods, series, volumes
+from ..state.engine_health import Store
 from . import claim_sizes, storage_class
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
-    from ..spec.spec import Spec
-    from ..state.engine_health import Store
 
 _MAX_QUERY_SECONDS = 5.0  # time limit of queries for the growth of time series
 

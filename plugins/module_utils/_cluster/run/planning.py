@@ -11,9 +11,12 @@ from functools import partial
 
 from ..._backup import packing
 from ..._common.errors import Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.errors import EngineError
+from ..._kube.client import Client
 from ..._kube.errors import fallback_if_forbidden
+from ..context.context import Context
 from ..context.gate_checks import refuse_failed_gates
 from ..gates import remove as removal
 from ..gates.gate import mark_waived_gates
@@ -21,17 +24,19 @@ from ..plan import kept_options, login_secrets, new_cluster, openshift, restart_
 from ..plan import objects as objects_of
 from ..plan.cluster import plan_cluster
 from ..plan.follow_up import add_follow_up_steps
-from ..plan.plan import END_PAUSE_REMEDY
+from ..plan.plan import END_PAUSE_REMEDY, Plan
 from ..plan.remove import plan_removal
 from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
 from ..plan.step_kinds import Trait
 from ..plan.volumes import growth, make, resize
 from ..plan.zone_forecast import may_change_zones
+from ..spec.spec import Spec
 from ..state.dns import COREDNS_CONFIGMAP
 from ..state.login_secrets import LoginSecrets, read_login_secrets
 from ..state.look import list_objects_if_allowed
 from ..state.no_cluster import build_missing_cluster_error, warn_of_same_name_in_other_namespace
+from ..state.observed import Observed
 from ..state.streams import read_streams_if_possible
 from ..steps import objects, sql_objects
 from ..steps.actions import evaluate_step_gates
@@ -39,14 +44,6 @@ from ..steps.remove import check_deletion_protection, check_no_backup_runs
 from ..steps.rollout import release_gates, upgrade_warnings
 from . import backup_claim, dry_run, missing_rights, storage_class
 from .login_secrets import mark_undeletable_as_denied, refuse_unwritable_login_secrets
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._kube.client import Client
-    from ..context.context import Context
-    from ..plan.plan import Plan
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
 
 # For up to this number of nodes, pods are listed for each node. For more, all pods are listed at once.
 _MAX_NODES_LISTED_SINGLY = 10
@@ -131,7 +128,9 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     logins = LoginSecrets() if volumes_only else read_login_secrets(client, ctx.spec, ctx.observed)
     # If the run changes anything, the journal also learns of Secrets that it does not list, such as an earlier release's.
     ctx.observed = replace(ctx.observed, journal=logins.record_in(ctx.observed.journal))
-    spec, observed, creates_cluster = ctx.spec, ctx.observed, is_new_cluster(ctx.observed)
+    spec = ctx.spec
+    observed = ctx.observed
+    creates_cluster = is_new_cluster(ctx.observed)
     make.refuse_switch_to_local_storage(spec, observed)
     _refuse_unassigned_user(ctx)
     if observed.namespace is not None and not is_namespace_usable(observed.namespace):
@@ -244,16 +243,15 @@ def _list_new_cluster_warnings(ctx: Context, kube_nodes: t.Sequence[Object] | No
 
 def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = False) -> Plan:
     """Return the plan that removes the cluster. Its gates are only checked before anything is removed."""
-    spec, observed = ctx.spec, ctx.observed
+    spec = ctx.spec
+    observed = ctx.observed
     may_have_only_lock = (
         is_namespace_usable(observed.namespace) and observed.statefulset is None and not observed.objects["ConfigMap"]
     )
     has_lock = may_have_only_lock and ctx.client.get("Lease", ctx.names.lock, ctx.names.namespace) is not None
-    erased_claims = (
-        find_claims_whose_deletion_erases_data(ctx, observed.claims)
-        if spec.storage == "dynamic" and spec.volumes == "delete"
-        else []
-    )
+    erased_claims = []
+    if spec.storage == "dynamic" and spec.volumes == "delete":
+        erased_claims = find_claims_whose_deletion_erases_data(ctx, observed.claims)
     logins = LoginSecrets() if volumes_only else read_login_secrets(ctx.client, spec, observed)
     logins = mark_undeletable_as_denied(ctx, logins, logins.own)
     plan = plan_removal(
@@ -373,7 +371,11 @@ def _keep_only_volume_steps(spec: Spec, plan: Plan) -> Plan:
     """Return the part of the plan that creates volumes, and the namespace for their claims."""
     steps = tuple(step for step in plan.steps if step.has(Trait.VOLUMES) or step.creates_object("Namespace"))
     count = sum(step.has(Trait.VOLUMES) for step in steps)
-    summary = f"create {pluralize(count, 'volume')}" if count else "create the namespace" if steps else "nothing to do"
+    summary = "nothing to do"
+    if count:
+        summary = f"create {pluralize(count, 'volume')}"
+    elif steps:
+        summary = "create the namespace"
     kinds = ("PersistentVolume/", "Namespace/")
     changes = {name: change for name, change in plan.changes.items() if name.startswith(kinds)}
     return replace(plan, steps=steps, remaining=(), headline=f"{spec.name}: {summary}", changes=changes)

@@ -64,7 +64,8 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
 
     If another call is to continue the run, the result has `handover`, which that call needs.
     """
-    handover, result = call.handover, {}
+    handover = call.handover
+    result = {}
     if call.only_releases_lock:
         Lock(client, task.names, call.lock_holder).release()
         return {}
@@ -135,7 +136,8 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     ctx = Context(client, spec, replace(observed, names=spec.names, sql_port=spec.sql_port), call)
     ctx.resumed_rollback_id = rollback_cause.get("run", "")
     if ctx.resumed_rollback_id not in ("", call.run_id):
-        step, reason = rollback_cause["step"], rollback_cause["reason"]
+        step = rollback_cause["step"]
+        reason = rollback_cause["reason"]
         ctx.report_progress(
             f"{step} failed in the last run ({reason}). This run continues the rollback to {spec.image}."
         )
@@ -226,7 +228,8 @@ def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
                 return _run_planned_steps(task, ctx, plan)
         except TaskError as error:
             if completed_steps != set(ctx.handover.steps):
-                completed_steps, error_times = set(ctx.handover.steps), []
+                completed_steps = set(ctx.handover.steps)
+                error_times = []
             error_times.append(time.monotonic())
             is_busy = error.reason in BUSY_DATABASE_REASONS and error_times[-1] - error_times[0] < ctx.spec.wait_timeout
             if not is_temporary_error(error) or (len(error_times) > MAX_TEMPORARY_ERRORS and not is_busy):
@@ -255,10 +258,12 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
 
     If a pod does not start and the operation can be rolled back, continue with the earlier image and options.
     """
-    queue, rollback_cause = list(plan.steps), rollback.find_rollback_of_this_run(ctx)
+    queue = list(plan.steps)
+    rollback_cause = rollback.find_rollback_of_this_run(ctx)
     while queue:
         batch = _select_next_step_batch(queue)
-        step, queue = batch[0], queue[len(batch) :]
+        step = batch[0]
+        queue = queue[len(batch) :]
         later = tuple(item.id for item in queue if not item.has(Trait.ONLY_RECORDS))
         pods = ", ".join(step.batch) if isinstance(step, RestartStep) else ""
         ctx.run_progress = RunProgress(step.id, format_utc(), later=later, pods=pods)
@@ -283,14 +288,17 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
                     error.add_remedy(f"Streams stay stopped until a run succeeds, or playbook start: {stopped}.")
                 kept_options.add_kept_options_to_crash_error(error, plan.kept)
                 raise
-            ctx.spec, needs_new_plan, has_restarted_pod = earlier_spec, True, False
+            ctx.spec = earlier_spec
+            needs_new_plan = True
+            has_restarted_pod = False
             ctx.refresh_observed_state()
         if needs_new_plan:
             plan = task.plan(ctx, is_first=False)
             if has_restarted_pod and step.pod not in list_outdated_pods(ctx.spec, ctx.observed):
                 # The journal still names this step, so the plan has it once more.
                 plan = replace(plan, steps=tuple(item for item in plan.steps if item.id != step.id))
-            queue, rollback_cause = list(plan.steps), rollback.find_rollback_of_this_run(ctx)
+            queue = list(plan.steps)
+            rollback_cause = rollback.find_rollback_of_this_run(ctx)
         if has_restarted_pod:
             _report_restart_progress(ctx, step, [*queue, *(plan.remaining if plan.held else ())])
     return _end_operation_and_build_result(task, ctx, plan, rollback_cause)
@@ -338,7 +346,8 @@ def _select_next_step_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
 
 def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> None:
     """Run one step, or several of the same kind at once, and record them in the journal and the handover."""
-    step, handover = batch[0], ctx.handover
+    step = batch[0]
+    handover = ctx.handover
     ctx.raise_if_time_over_or_lock_lost()
     journal_entries.record_step_start_in_journal(task, ctx, plan, step)
     handover.record_step_start(step.id)
@@ -396,7 +405,8 @@ def _end_operation_and_build_result(
             ctx.refresh_observed_state()
         range_state = classify_replication_state(ctx.read_health() if ctx.observed.nodes else None, ctx.observed)
     if rollback_cause:
-        failure, down_pods = rollback_cause["msg"], ", ".join(ctx.observed.unready_pods)
+        failure = rollback_cause["msg"]
+        down_pods = ", ".join(ctx.observed.unready_pods)
         state_of_pods = f"{down_pods} is still down; all other pods run" if down_pods else "All pods run"
         raise TaskError(
             f"{failure} The change was rolled back to {ctx.spec.image}. {state_of_pods}.",

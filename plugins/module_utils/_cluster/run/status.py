@@ -153,7 +153,9 @@ def build_cluster_info(
         has_active_run: whether a run is working on the operation in the journal.
         pod_problems: for each pod, why it does not start.
     """
-    observed, journal, now = ctx.observed, ctx.observed.journal, ctx.observed.at.timestamp()
+    observed = ctx.observed
+    journal = ctx.observed.journal
+    now = ctx.observed.at.timestamp()
     if observed.stopped_since:
         backup = replace(backup, overdue=0)  # nothing has been written since
     disks = figures.forecast_disks_of_live_nodes(database_figures, health, observed)
@@ -259,7 +261,8 @@ def build_node_entries(
     """
     entries: list[Result] = []
     for ordinal, name in enumerate(observed.expected_pods()):
-        pod, row = observed.pods.get(name), observed.database_node_of(name)
+        pod = observed.pods.get(name)
+        row = observed.database_node_of(name)
         claim = observed.claim(ordinal) or {}
         # The volume of a storage class is only known from its claim.
         volume = observed.volume(ordinal) or {}
@@ -297,7 +300,8 @@ def _extract_database_node_fields(row: NodeRow | None) -> Result:
 
 
 def _build_volume_entry(volume: Object) -> Result:
-    meta, spec = volume["metadata"], volume["spec"]
+    meta = volume["metadata"]
+    spec = volume["spec"]
     identity = store_identity.identity_from_annotations(volume)
     return {
         "name": meta["name"],

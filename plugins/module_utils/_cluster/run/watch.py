@@ -9,10 +9,7 @@ import typing as t
 
 from ..._common.errors import Reason, TaskError
 from ..._common.times import format_rounded_duration, to_unix_time
-from .condition import judge_cluster_health
-
-if t.TYPE_CHECKING:
-    from .condition import ClusterInfo
+from .condition import ClusterInfo, judge_cluster_health
 
 CHECK_INTERVAL = 10.0  # seconds between two checks
 # Seconds until a problem is checked again. If a node has only answered late, it is no problem.

@@ -68,7 +68,8 @@ def derive_options_from_cluster(found_cluster: ForeignCluster, requested: Option
 
     The options in `requested` take precedence.
     """
-    container, spec = found_cluster.find_database_container, found_cluster.statefulset["spec"]
+    container = found_cluster.find_database_container
+    spec = found_cluster.statefulset["spec"]
     command = start_command.parse_start_command(container)
     flags, subcommand = (command.flags, command.subcommand) if command else ((), "")
     program = start_command.parse_start_settings(container).binary
@@ -167,7 +168,8 @@ def _derive_pod_options(found_cluster: ForeignCluster, container: Object) -> Opt
 
     Probes and stop hooks have no options. Pods get those of the collection when a changed option restarts them.
     """
-    pod, own_labels = found_cluster.pod_template["spec"], build_collection_pod_labels(found_cluster)
+    pod = found_cluster.pod_template["spec"]
+    own_labels = build_collection_pod_labels(found_cluster)
     anti_affinity = (pod.get("affinity") or {}).get("podAntiAffinity") or {}
     is_required = bool(anti_affinity.get("requiredDuringSchedulingIgnoredDuringExecution"))
     variables = {
@@ -217,7 +219,8 @@ def _find_extra_mounts(container: Object) -> list[Object]:
 def _derive_pod_overrides(found_cluster: ForeignCluster, container: Object) -> Options:
     """Return the parts of the pod template that no other option covers, for option `pod_overrides`."""
     pod = found_cluster.pod_template["spec"]
-    account, mounts = pod.get("serviceAccountName"), _find_extra_mounts(container)
+    account = pod.get("serviceAccountName")
+    mounts = _find_extra_mounts(container)
     subdirectory = _find_store_subdirectory(container)
     replaced = {item["name"] for item in container.get("volumeMounts") or ()} - {item["name"] for item in mounts}
     database = drop_empty_fields(
@@ -286,7 +289,8 @@ def _find_adoption_obstacles(
     found_cluster: ForeignCluster, flags: t.Sequence[start_command.Flag], options: Options
 ) -> t.Iterator[str]:
     """Yield the reasons why the cluster cannot be adopted, each with what to do."""
-    names, spec = found_cluster.names, found_cluster.statefulset["spec"]
+    names = found_cluster.names
+    spec = found_cluster.statefulset["spec"]
     new_cluster_advice = (
         "This cannot be changed: create a new cluster (playbook deploy) and move the data there "
         "(playbooks backup and restore)."

@@ -360,7 +360,9 @@ def parse_requested_options(params: Options) -> dict[str, t.Any]:
 
 
 def _refuse_conflicting_options(requested: Options) -> None:
-    replicas, engine, is_single_node = requested.get("replicas"), requested.get("engine"), requested.get("single_node")
+    replicas = requested.get("replicas")
+    engine = requested.get("engine")
+    is_single_node = requested.get("single_node")
     single_node = f"{user_option_name('single_node')}=true"
     if is_single_node and replicas not in (None, 1):
         raise InputError("replicas", f"{replicas} is not allowed with {single_node}. Use 1, or leave it out")

@@ -68,7 +68,9 @@ def fill_query_placeholders(query: str, namespace: str = "", name: str = "", kub
 
     `kubernetes` limits the query to the Kubernetes cluster with this value of the label `cluster`.
     """
-    series, owner, backup = 'app_kubernetes_io_name="kaiwudb"', "", 'lease=~".+-kaiwudb-backup"'
+    series = 'app_kubernetes_io_name="kaiwudb"'
+    owner = ""
+    backup = 'lease=~".+-kaiwudb-backup"'
     cron = 'cronjob=~".+-backups"'
     if name:
         series += f',namespace="{namespace}",app_kubernetes_io_instance="{name}"'
@@ -76,7 +78,8 @@ def fill_query_placeholders(query: str, namespace: str = "", name: str = "", kub
         backup = f'namespace="{namespace}",lease="{name}-kaiwudb-backup"'
         cron = f'namespace="{namespace}",cronjob="{name}-backups"'
     if kubernetes:
-        series, owner = f'{series},cluster="{kubernetes}"', f'{owner},cluster="{kubernetes}"'.lstrip(",")
+        series = f'{series},cluster="{kubernetes}"'
+        owner = f'{owner},cluster="{kubernetes}"'.lstrip(",")
     labels = {"SERIES": series, "{SET}": f"{{{owner}}}", "{BACKUP}": f"{{{backup}}}", "CRON": cron, "CLUSTER": _CLUSTER}
     for word, replacement in labels.items():
         query = query.replace(word, replacement)
@@ -365,11 +368,13 @@ def _build_panel(index: int, panel: Panel, namespace: str, name: str) -> dict[st
         "color": {"mode": "thresholds" if panel.stat else "palette-classic"},
         "thresholds": {"mode": "absolute", "steps": [{"value": value, "color": color} for value, color in panel.steps]},
     }
-    options = (
-        {"reduceOptions": {"calcs": ["lastNotNull"]}, "colorMode": "background", "graphMode": "none"}
-        if panel.stat
-        else {"legend": {"displayMode": "list", "placement": "bottom"}, "tooltip": {"mode": "multi", "sort": "desc"}}
-    )
+    if panel.stat:
+        options = {"reduceOptions": {"calcs": ["lastNotNull"]}, "colorMode": "background", "graphMode": "none"}
+    else:
+        options = {
+            "legend": {"displayMode": "list", "placement": "bottom"},
+            "tooltip": {"mode": "multi", "sort": "desc"},
+        }
     return {
         "id": index + 1,
         "type": "stat" if panel.stat else "timeseries",

@@ -752,7 +752,9 @@ def argument_spec(*names: str) -> ArgumentSpec:
     chosen = [BY_NAME[name] for name in names] if names else OPTIONS
     spec: ArgumentSpec = {}
     for option in chosen:
-        kind = "list" if option.kind in _LISTS else "raw" if option.kind in _RAW else "str"
+        kind = "raw" if option.kind in _RAW else "str"
+        if option.kind in _LISTS:
+            kind = "list"
         entry: dict[str, t.Any] = {"type": kind}
         if kind == "list":
             entry["elements"] = "str"

@@ -9,14 +9,12 @@ import typing as t
 from functools import partial
 
 from ..._common.errors import Reason
+from ..._common.types import Object
 from ..._engine.errors import EngineError, NoSession
+from ..._engine.parse import Row
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..._sql.engine_queries import QueryRunner
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.parse import Row
-    from ..._kube.client import Client
 
 _RETRY_AFTER = 60.0  # seconds after which a node that did not answer is queried again
 

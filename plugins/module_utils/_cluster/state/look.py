@@ -75,9 +75,10 @@ def read_cluster_objects(
     """
     namespace = fallback_if_forbidden(lambda: client.get("Namespace", names.namespace), {})
     objects: dict[str, dict[str, Object]] = {kind: {} for kind in ALL_KINDS}
-    for kind in NAMESPACED_KINDS if namespace is not None else ():
-        labels = names.pod_selector if kind == "Pod" else names.selector
-        objects[kind] = _index_own_objects_by_name(client.list(kind, names.namespace, labels=labels)[0], names)
+    if namespace is not None:
+        for kind in NAMESPACED_KINDS:
+            labels = names.pod_selector if kind == "Pod" else names.selector
+            objects[kind] = _index_own_objects_by_name(client.list(kind, names.namespace, labels=labels)[0], names)
     journal = Journal.from_configmap(objects["ConfigMap"].get(names.journal))
     if journal.recreate and names.name not in objects["StatefulSet"]:
         # A run was killed while it recreated the StatefulSet. It counts as existing, and the step template creates it.
@@ -96,7 +97,9 @@ def read_cluster_objects(
             )
             observed = observed.with_replaced_objects(PersistentVolume=volumes)
         except KubeError as error:
-            storage = options.get("storage", "local") if options else "local" if needs_volumes else ""
+            storage = "local" if needs_volumes else ""
+            if options:
+                storage = options.get("storage", "local")
             if error.status != 403 or storage == "local":
                 raise
             observed = replace(observed, volumes_denied=error)

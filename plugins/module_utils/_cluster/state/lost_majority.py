@@ -4,19 +4,15 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import Reason
 from ..._common.wording import user_option_name
 from ..spec.names import ordinal_in_name
 from . import pods, store_identity
 from .not_serving import explain_pod_outage, find_kube_node_and_problem
+from .observed import Observed
 from .releases import explain_stuck_upgrade
 from .scheduling import GONE
 from .verdict import DONE, Verdict
-
-if t.TYPE_CHECKING:
-    from .observed import Observed
 
 # Seconds for which a Kubernetes node must be missing, because some clouds re-register a restarted machine.
 MISSING_NODE_PATIENCE = 10.0

@@ -281,7 +281,8 @@ class Observed:
 
     def kube_node_of(self, pod: str) -> str | None:
         """Return the Kubernetes node on which a pod runs, else that of its local volume; None if neither is known."""
-        live_pod, ordinal = self.pods.get(pod), ordinal_in_name(pod)
+        live_pod = self.pods.get(pod)
+        ordinal = ordinal_in_name(pod)
         volume = self.volume(ordinal) if ordinal is not None else None
         return (live_pod or {}).get("spec", {}).get("nodeName") or kube_node_of(volume)
 
@@ -310,7 +311,8 @@ class Observed:
 
     def is_serving(self, pod: str) -> bool:
         """Return whether the pod is ready and its database node is live. Each can be true without the other."""
-        live_pod, node = self.pods.get(pod), self.database_node_of(pod)
+        live_pod = self.pods.get(pod)
+        node = self.database_node_of(pod)
         return live_pod is not None and is_pod_ready(live_pod) and node is not None and node.is_up
 
     def is_certainly_down(self, pod: str) -> bool:

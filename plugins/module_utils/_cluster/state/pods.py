@@ -13,14 +13,12 @@ import typing as t
 
 from ..._common.errors import Reason
 from ..._common.times import to_unix_time
+from ..._common.types import Object
 from ..._engine.start_command import (  # pylint: disable=useless-import-alias
     find_database_container as find_database_container,  # other modules import it from here
 )
 from ..spec.names import CLAIM_TEMPLATE_NAME
 from .verdict import DONE, Verdict
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
 
 
 def data_mount_path(pod: Object | None) -> str:
@@ -102,8 +100,10 @@ def is_in_crash_loop(pod: Object, now: float) -> bool:
 
     Between two crashes a pod can be ready for some seconds.
     """
-    last, current = _last_termination_state(pod), _container_state(pod, "running")
-    began, ended = to_unix_time(last.get("startedAt")), to_unix_time(last.get("finishedAt"))
+    last = _last_termination_state(pod)
+    current = _container_state(pod, "running")
+    began = to_unix_time(last.get("startedAt"))
+    ended = to_unix_time(last.get("finishedAt"))
     began_again = to_unix_time(current.get("startedAt"))
     has_crashed_early = last.get("exitCode") and began and ended and ended - began < _SHORT_LIFE_SECONDS
     is_young = began_again and abs(now - began_again) < _SHORT_LIFE_SECONDS
@@ -189,7 +189,8 @@ def _find_container_that_cannot_start(pod: Object, statuses: t.Iterable[Object])
     name = pod["metadata"]["name"]
     for status in statuses:
         state = status.get("state") or {}
-        waiting, ended = state.get("waiting") or {}, state.get("terminated") or {}
+        waiting = state.get("waiting") or {}
+        ended = state.get("terminated") or {}
         reason = waiting.get("reason", "")
         if reason in _HOPELESS:
             code, patience = _HOPELESS[reason]
@@ -260,7 +261,8 @@ def describe_pod_stuck_terminating(pods: t.Iterable[Object], now: float) -> str:
     """
     for pod in pods:
         if _is_stuck_terminating(pod, now):
-            meta, node = pod["metadata"], pod["spec"].get("nodeName")
+            meta = pod["metadata"]
+            node = pod["spec"].get("nodeName")
             return (
                 f"pod {meta['name']} should have ended by {meta['deletionTimestamp']}, but Kubernetes node "
                 f"{node} does not report it. Start {node} again. If the machine is certainly off, delete the pod: "

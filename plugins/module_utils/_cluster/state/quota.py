@@ -10,10 +10,8 @@ from collections import defaultdict
 from decimal import Decimal
 
 from ..._common.quantities import format_bytes, parse_quantity
+from ..._common.types import Object
 from . import scheduling
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
 
 # The API server's message about a pod that exceeds a quota (k8s.io/apiserver, plugin/resourcequota). It lists only the
 # exceeded resources.

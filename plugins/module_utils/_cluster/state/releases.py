@@ -4,17 +4,12 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.wording import format_playbook_command
+from ..._engine.profiles import Version
 from ..._engine.release_pairs import parse_build, parse_release_in_tag
-from .observed import are_all_pods_serving
+from .observed import Observed, are_all_pods_serving
 from .pods import is_in_crash_loop, was_database_ever_started
 from .revisions import requested_image_of
-
-if t.TYPE_CHECKING:
-    from ..._engine.profiles import Version
-    from .observed import Observed
 
 
 def format_version(version: Version | None) -> str:

@@ -9,10 +9,8 @@ import typing as t
 from dataclasses import asdict, dataclass, field
 
 from ..._common import stored_format
+from ..._common.types import Object
 from ..spec.names import AT_WORK, annotations_of
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
 
 # A Lease is written every few seconds, and the API server refuses annotations of more than 256 KiB.
 _MAX_LATER_STEPS = 40  # maximum number of later steps

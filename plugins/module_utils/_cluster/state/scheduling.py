@@ -15,10 +15,8 @@ from dataclasses import dataclass
 from decimal import Decimal
 
 from ..._common.quantities import format_bytes, parse_quantity
+from ..._common.types import Object
 from .pods import find_condition
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
 
 HOSTNAME_LABEL = "kubernetes.io/hostname"
 CORDON_TAINT = "node.kubernetes.io/unschedulable"  # the taint of a cordoned node

@@ -10,10 +10,8 @@ import typing as t
 from dataclasses import asdict, dataclass, replace
 
 from ..._common import stored_format
+from ..._common.types import Object
 from ..spec.names import CLUSTER_ID, STORE, STORE_IDENTITY, annotations_of
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
 
 FORMAT = 1
 # What the pod that checks a directory prints if there is no identity file.

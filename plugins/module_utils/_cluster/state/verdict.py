@@ -7,8 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
+from ..._common.types import Object
 
 
 @dataclass(frozen=True)

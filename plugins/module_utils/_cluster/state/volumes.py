@@ -8,11 +8,9 @@ import typing as t
 
 from ..._common import quantities
 from ..._common.times import to_unix_time
+from ..._common.types import Object
 from ..spec.names import NODE, RETIRED, WIPING, annotations_of, ordinal_in_name
 from .scheduling import HOSTNAME_LABEL
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
 
 
 def is_retired(volume: Object) -> bool:

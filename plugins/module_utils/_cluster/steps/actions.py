@@ -83,7 +83,8 @@ def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
 
     `batch` is one step, or several steps of the same kind that run together.
     """
-    step, handover = batch[0], ctx.handover
+    step = batch[0]
+    handover = ctx.handover
     for part in PARTS[step.kind]:
         if part.gates:
             wait_for_gates(ctx, partial(part.gates, ctx, step), step)

@@ -155,11 +155,13 @@ def _delete_unless_recreated(ctx: Context, obj: Object, grace: int | None = None
 
 def _check_object_gone(ctx: Context, obj: Object) -> Verdict:
     """Return the verdict on whether the object is gone. A new object with the same name does not count."""
-    kind, meta = obj["kind"], obj["metadata"]
+    kind = obj["kind"]
+    meta = obj["metadata"]
     live = ctx.client.get(kind, meta["name"], meta.get("namespace"))
     if live is None or live["metadata"].get("uid") != meta["uid"]:
         return DONE
-    why, finalizers = f"{kind} {meta['name']} is still being deleted", live["metadata"].get("finalizers")
+    why = f"{kind} {meta['name']} is still being deleted"
+    finalizers = live["metadata"].get("finalizers")
     return Verdict(False, f"{why} (finalizers {', '.join(finalizers)})" if finalizers else why)
 
 
@@ -172,8 +174,11 @@ def _end_pod_and_check_claim_gone(ctx: Context, step: ReplaceStep, claim: Object
 
 def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, claim_verdict: Verdict) -> Verdict:
     """Delete the pod, by force if no kubelet will end it. Return a verdict that says what the run is waiting for."""
-    loss, meta, node_name = step.loss, pod["metadata"], pod["spec"].get("nodeName")
-    name, is_stopping = meta["name"], meta.get("deletionTimestamp")
+    loss = step.loss
+    meta = pod["metadata"]
+    node_name = pod["spec"].get("nodeName")
+    name = meta["name"]
+    is_stopping = meta.get("deletionTimestamp")
     can_read_node = node_name and loss.kind != "unknown"
     node = ctx.client.get("Node", node_name) if can_read_node else None
     stopping_seconds = ctx.handover.timers.ending.count_seconds_true(meta["uid"]) if is_stopping else 0.0
@@ -186,9 +191,11 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
             ctx.report_progress(f"pod {name} on {node_name} is deleted by force")
         return Verdict(False, f"pod {name} is being deleted", pod=name)
     if node is not None and not scheduling.is_kube_node_ready(node):
-        cause, patience = "its Kubernetes node does not answer", _SILENT_NODE_PATIENCE
+        cause = "its Kubernetes node does not answer"
+        patience = _SILENT_NODE_PATIENCE
     elif is_stuck:
-        cause, patience = "its kubelet does not end it, perhaps because a disk hangs", 0.0
+        cause = "its kubelet does not end it, perhaps because a disk hangs"
+        patience = 0.0
     else:
         return Verdict(False, f"{claim_verdict.why}; pod {name} is stopping", pod=name)
     remedy = f"If {node_name} will never run it again, set {user_option_name('lost')}=true"
@@ -201,7 +208,8 @@ def _archive_or_erase_directory(ctx: Context, step: ReplaceStep, volume: Object)
 
     Leave it as it is with other values of the option, or if no pod can run on its Kubernetes node any more.
     """
-    directory, policy = DataDirectory.from_volume(step.ordinal, volume), ctx.spec.volumes
+    directory = DataDirectory.from_volume(step.ordinal, volume)
+    policy = ctx.spec.volumes
     place = f"{directory.path} on {directory.node}"
     if policy not in _DIRECTORY_ACTIONS:
         return f"{place} is left as it is"
@@ -240,7 +248,8 @@ def _has_old_store_or_refuse(ctx: Context, step: ReplaceStep, directory: DataDir
     content = run_script_in_directories(ctx, [directory], "look", step.id)[directory]
     if content in (store_identity.MISSING, store_identity.EMPTY):
         return False
-    identity, place = store_identity.parse_identity(content), f"directory {directory.path} on {directory.node}"
+    identity = store_identity.parse_identity(content)
+    place = f"directory {directory.path} on {directory.node}"
     if ctx.spec.volumes not in _DIRECTORY_ACTIONS:
         cause = f"{place} is not empty: it has {identity or 'old data'}"
         remedy = f"Mount the new disk, if there is one, or choose another {user_option_name('kubernetes_node')}."
