@@ -28,6 +28,7 @@ from ansible.utils.vars import load_extra_vars
 from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Reason, Refusal
 from ..module_utils._common.paths import parse_local_path
+from ..module_utils._modules.module import Module
 from ..module_utils._page.files import load_page_files
 from . import (
     in_process,
@@ -39,9 +40,6 @@ from . import (
     unsaved_extra_vars,
     variable_checks,
 )
-
-if t.TYPE_CHECKING:
-    from ..module_utils._modules.module import Module
 
 Result = dict[str, t.Any]
 # Durations in seconds of the calls of one run over a remote connection. The first ones are short, because progress only

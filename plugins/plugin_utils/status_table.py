@@ -19,11 +19,9 @@ from ..module_utils._common.values import parse_boolean
 from ..module_utils._common.wording import pluralize
 from ..module_utils._page import health, report
 from ..module_utils._page.language import Translator
+from ..module_utils._page.model import ClusterData
 from ..module_utils._page.operation_data import build_current_operation
 from .run_table import name_clusters_not_begun
-
-if t.TYPE_CHECKING:
-    from ..module_utils._page.model import ClusterData
 
 Result = t.Mapping[str, t.Any]
 

@@ -96,16 +96,11 @@ def _parse(path: Path) -> ast.Module:
 
 
 def _checked_by_imported_roles(specs: Path) -> Facts:
-    """Return the variables that another role checks, because the role's first tasks import it."""
-    options: Facts = {}
-    for task in _read_yaml(specs.parents[1] / "tasks/main.yml") or ():
-        imported = task.get("ansible.builtin.import_role", {})
-        if imported and "when" not in task and imported.get("rolespec_validate", True):
-            name = imported["name"].rpartition(".")[2]
-            options |= _read_yaml(specs.parents[2] / name / "meta/argument_specs.yml")["argument_specs"]["main"][
-                "options"
-            ]
-    return options
+    """Return the variables of the role cluster, if this role gives all variables to the same module."""
+    task = _read_yaml(specs.parents[1] / "tasks/main.yml")[0]
+    if "kaiwudb.kubernetes.kaiwudb_cluster" not in task or "*" not in task["vars"]["__kaiwudb_reads"]:
+        return {}
+    return _read_yaml(specs.parents[2] / "cluster/meta/argument_specs.yml")["argument_specs"]["main"]["options"]
 
 
 def _parse_documentation(body: list[ast.stmt]) -> Iterator[tuple[str, Any]]:

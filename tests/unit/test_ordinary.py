@@ -13,7 +13,7 @@ ADAPTER = PLUGINS / "plugin_utils" / "in_process.py"
 PLUGIN_API = {
     "_connection", "_diff", "_display", "_execute_module", "_flatten", "_handle_warnings", "_loader", "_result", "_task",
     "_templar", "_read_config_data", "_set_composite_vars", "_add_host_to_composed_groups", "_add_host_to_keyed_groups",
-    "_cache",
+    "_cache", "_populate_host_vars", "_sanitize_group_name",
 }  # fmt: skip
 NOT_OF_ANSIBLE = {"_asdict", "_fields", "_replace", "_new_conn", "_prepare_proxy"}  # named tuples and urllib3
 

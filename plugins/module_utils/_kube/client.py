@@ -87,7 +87,8 @@ class Client:
             except KubeError as error:
                 if error.status != 410 or "continue" not in query:
                     raise
-                items, _expired = [], query.pop("continue")  # the continue token has expired: start again
+                query.pop("continue")  # the continue token has expired: start again
+                items = []
                 continue
             for item in page.get("items") or []:
                 items.append({"apiVersion": KINDS[kind].api_version, "kind": kind} | item)

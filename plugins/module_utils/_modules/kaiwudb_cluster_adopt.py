@@ -18,12 +18,12 @@ from .._cluster.plan.adopt import (
     refuse_unadoptable_cluster,
     refuse_unready_cluster,
 )
+from .._cluster.plan.adopted_options import Adoption, build_inventory_variables, derive_options_from_cluster
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.step import Changes
 from .._cluster.run import dry_run, missing_rights, planning
 from .._cluster.run.run import run_task
 from .._cluster.run.task import Task
-from .._cluster.spec.adopted_options import Adoption, build_inventory_variables, derive_options_from_cluster
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options, argument_spec

@@ -18,7 +18,6 @@ from ..._common.wording import pluralize, user_option_name
 from ..._engine import start_command
 from ..._engine.errors import EngineError
 from ..spec import certificates, diff, manifests
-from ..spec.adopted_options import Adoption, build_collection_pod_labels, find_services_that_would_lose_pods
 from ..spec.names import ADOPTED, FORMER, NAMESPACE, OPTIONS, ordinal_in_name
 from ..spec.spec import Spec
 from ..state.adopt import ForeignCluster
@@ -26,6 +25,7 @@ from ..state.look import index_volumes_by_generated_name
 from ..state.observed import Observed
 from ..state.pods import is_pod_ready
 from ..state.volumes import claim_template_size
+from .adopted_options import Adoption, build_collection_pod_labels, find_services_that_would_lose_pods
 from .step import AdoptionPatch, AdoptStep, Changes, LabelStep, ObjectStep, Step
 from .volumes import resize
 

@@ -4,14 +4,10 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import InputError
+from ..context.context import Context
+from ..plan.plan import Plan
 from ..state.look import list_objects_if_allowed
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.plan import Plan
 
 
 def refuse_missing_backup_claim(ctx: Context, plan: Plan) -> None:

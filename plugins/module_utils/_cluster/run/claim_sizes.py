@@ -5,20 +5,17 @@
 from __future__ import annotations
 
 import typing as t
+from decimal import Decimal
 
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._kube.errors import KubeError
+from ..context.context import Context
+from ..plan.plan import Plan
 from ..plan.step_kinds import Trait
 from ..plan.volumes import resize
 from ..state import look, quota, volumes
 from ..steps.volumes.resize import request_larger_size
-
-if t.TYPE_CHECKING:
-    from decimal import Decimal
-
-    from ..context.context import Context
-    from ..plan.plan import Plan
 
 
 def quota_needed_for_size(ctx: Context, size: str) -> dict[str, Decimal]:

@@ -4,18 +4,15 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 from shlex import quote
 
 from ..._common.wording import user_option_name
 from ..._engine.start_command import CERTS_DIR
+from ..context.context import Context
 from ..spec import manifests
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
+from ..spec.spec import Spec
+from ..state.observed import Observed
 
 _WHILE_FORWARDING = "while the command above forwards the ports"
 

@@ -7,14 +7,12 @@ from __future__ import annotations
 import json
 import typing as t
 
+from ..._common.types import Object
 from ..._kube import masking
+from ..plan.plan import Plan
 from ..spec import diff
 from ..spec.names import MANAGER
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..plan.plan import Plan
-    from ..state.observed import Observed
+from ..state.observed import Observed
 
 # Controllers of Kubernetes itself. They write the status of objects, but no settings, except for the size, which an
 # autoscaler may change.

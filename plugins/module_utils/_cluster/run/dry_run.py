@@ -13,27 +13,24 @@ from dataclasses import replace
 from functools import partial
 
 from ..._common.errors import Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
 from ..._kube.errors import KubeError
-from ..plan.step import AdoptStep, ObjectStep, PullImageStep, RestartStep, VolumeStep
+from ..context.context import Context
+from ..plan.plan import Plan
+from ..plan.step import AdoptStep, ObjectStep, PullImageStep, RestartStep, Step, VolumeStep
 from ..plan.step_kinds import Trait
 from ..spec import manifests, volume_manifests
 from ..spec.names import COMPONENT
 from ..spec.options import OPTIONS
+from ..spec.spec import Spec
 from ..state import quota
 from ..steps import helper_pods, objects, pod_dry_run
 from ..steps.pod_dry_run import NAME_SUFFIX
 from ..steps.rollout import pre_pull, statefulset
 from ..steps.volumes import directories
 from . import claim_sizes
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
-    from ..plan.plan import Plan
-    from ..plan.step import Step
-    from ..spec.spec import Spec
 
 # Renders an object for the given options; returns None if there is nothing to check.
 ObjectBuilder = t.Callable[["Spec"], "Object | None"]

@@ -13,16 +13,14 @@ from ..._common.quantities import format_bytes
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_exact_duration, format_rounded_duration, format_utc
 from ..._common.wording import pluralize
+from ..context.context import Context
 from ..state import failed_statements, growth, series
 from ..state.each_node import NodeSessions
+from ..state.engine_health import EngineHealth
 from ..state.failed_statements import ERROR_LABELS
+from ..state.observed import Observed
+from ..state.series import SilenceLimits
 from ..state.streams import StreamState, read_streams_if_possible
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
-    from ..state.series import SilenceLimits
 
 # Seconds for the queries about errors, and again for those about time series. The user only waits once, and tables that
 # receive nothing must be found even if the database is slow.

@@ -8,17 +8,14 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.times import format_utc
+from ..context.context import Context
+from ..plan.plan import Plan
+from ..plan.step import Step
 from ..plan.step_kinds import Trait
-from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Operation, Outcome
+from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Journal, Operation, Outcome
 from ..steps.close import build_journal_without_stale_pods
 from ..steps.rollout import release_gates, rollback
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.plan import Plan
-    from ..plan.step import Step
-    from ..state.journal import Journal
-    from .task import Task
+from .task import Task
 
 
 def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Step) -> None:

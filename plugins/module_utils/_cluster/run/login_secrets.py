@@ -8,18 +8,16 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._kube.errors import KubeError
+from ..context.context import Context
 from ..plan.login_secrets import GRANT_RIGHTS
+from ..plan.plan import Plan
 from ..plan.step import CertificateStep, LoginStep
 from ..spec.certificates import DISTRUST, TRUST
 from ..spec.login_secrets import split_address
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..context.context import Context
-    from ..plan.plan import Plan
-    from ..state.login_secrets import LoginSecrets
+from ..state.login_secrets import LoginSecrets
 
 _CA_PHASES = (TRUST.name, DISTRUST.name)  # they change ca.crt
 

@@ -7,12 +7,8 @@ Each time series table needs eight of them (measured with KWDB 3.2.1), and no po
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._kube.errors import KubeError
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
+from ..context.context import Context
 
 _READ_COMMAND = ["timeout", "-s", "KILL", "5", "sh", "-c", "cat /proc/sys/vm/max_map_count; wc -l < /proc/1/maps"]
 _WARN_SHARE = 0.5  # share of the limit from which the user is warned

@@ -5,26 +5,23 @@
 from __future__ import annotations
 
 import time
-import typing as t
 
 from ..._common.call import FirstPlan
 from ..._common.times import format_duration
 from ..._tls import expiry
+from ..context.context import Context
 from ..plan.exposure import warn_of_open_insecure_cluster
+from ..plan.plan import Plan
+from ..plan.step import Step
 from ..plan.step_kinds import STEP_KINDS, Trait, format_step_summary, kind_of_step
 from ..plan.volumes.resize import warn_of_small_file_systems
+from ..state.engine_health import EngineHealth
+from ..state.journal import Operation
+from ..state.observed import Observed
 from ..state.rebuild import warn_of_waiting_options
 from ..state.stuck_ranges import find_stuck_ranges
 from .connection_commands import format_sql_shell_command
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..plan.plan import Plan
-    from ..plan.step import Step
-    from ..state.engine_health import EngineHealth
-    from ..state.journal import Operation
-    from ..state.observed import Observed
-    from .task import Result
+from .task import Result
 
 
 def build_plan_result(plan: Plan) -> FirstPlan:

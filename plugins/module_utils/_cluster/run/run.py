@@ -18,15 +18,18 @@ import time
 import typing as t
 from dataclasses import replace
 
+from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
+from ..._kube.client import Client
 from ..context.context import POLL_SECONDS, CallTimeOver, Context
 from ..plan import kept_options
 from ..plan.deferred import build_result_without_cluster
+from ..plan.plan import Plan
 from ..plan.rollout import list_outdated_pods, restart_id_to_continue
-from ..plan.step import PullImageStep, RestartStep
+from ..plan.step import PullImageStep, RestartStep, Step
 from ..plan.step_kinds import Kind, Trait, kind_of_step
 from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
@@ -46,14 +49,8 @@ from .growth import increase_storage_size_if_nearly_full
 from .lock import Lock, hold_lock
 from .planning import is_namespace_usable
 from .result import build_plan_result, build_run_result, classify_replication_state, list_standing_warnings
+from .task import Result, Task
 from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_temporary_error
-
-if t.TYPE_CHECKING:
-    from ..._common.call import ModuleCall
-    from ..._kube.client import Client
-    from ..plan.plan import Plan
-    from ..plan.step import Step
-    from .task import Result, Task
 
 # How many temporary errors in a row a run tolerates.
 MAX_TEMPORARY_ERRORS = 2

@@ -10,8 +10,12 @@ from copy import copy
 from dataclasses import asdict, replace
 from types import MappingProxyType
 
+from ..._common.call import ModuleCall
 from ..._common.errors import Reason, TaskError
+from ..._common.types import Object
 from ..._engine.errors import NO_SPACE, find_crash_cause
+from ..._engine.parse import NodeRow
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..context import stuck_pods
 from ..context.context import Context
@@ -20,27 +24,19 @@ from ..plan.volumes import growth, placement
 from ..spec.names import RETIRED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import resolve_spec
 from ..state import backups, look, pods, releases, sleep, store_identity
-from ..state.engine_health import may_hold_replicas
+from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.no_cluster import explain_missing_cluster
 from ..state.not_serving import describe_kube_node_problem, describe_start_failure_and_restarts
+from ..state.observed import Observed
 from ..state.rebuild import omit_options_that_wait
+from ..state.series import SilenceLimits
 from ..state.volumes import kube_node_of
 from . import figures, lock, memory_maps, planning
 from .growth import increase_storage_size_if_nearly_full
 from .result import classify_replication_state, summarize_cluster, summarize_ranges
 from .status_lines import format_data_kept_after_removal, format_status_lines
-
-if t.TYPE_CHECKING:
-    from ..._common.call import ModuleCall
-    from ..._common.types import Object
-    from ..._engine.parse import NodeRow
-    from ..._kube.client import Client
-    from ..state.engine_health import EngineHealth
-    from ..state.observed import Observed
-    from ..state.series import SilenceLimits
-    from .task import Options, Result
-
+from .task import Options, Result
 
 NO_PLAN: Result = {"steps": [], "remaining": [], "gates": [], "kept": []}
 

@@ -11,22 +11,20 @@ from ..._common.errors import TaskError
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_duration
 from ..._common.wording import pluralize
+from ..context.context import Context
 from ..plan import single_replica
 from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_certificates
 from ..plan.volumes import claims
 from ..state import backups, sleep, zone_loss
+from ..state.engine_health import EngineHealth
+from ..state.journal import Operation
 from ..state.lost_majority import explain_lost_majority
 from ..state.not_serving import describe_pods_that_lost_their_data
+from ..state.observed import Observed
 from ..state.way_back import describe_kube_node_remedy
 from . import connection_commands
 from .condition import judge_cluster_health
 from .result import classify_replication_state, list_standing_warnings, summarize_cluster, summarize_ranges
-
-if t.TYPE_CHECKING:
-    from ..context.context import Context
-    from ..state.engine_health import EngineHealth
-    from ..state.journal import Operation
-    from ..state.observed import Observed
 
 NodeEntry = t.Mapping[str, t.Any]  # a node in the result of `kaiwudb_cluster_info`
 _NODE_COLUMNS = ("pod", "id", "kubernetes_node", "zone", "volume", "size", "build", "live", "replicas", "started_at")

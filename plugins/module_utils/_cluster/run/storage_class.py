@@ -4,23 +4,18 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
+from ..._kube.client import Client
 from ..._kube.errors import fallback_if_forbidden
+from ..context.context import Context
 from ..plan.new_cluster import is_requested_storage_class
-from ..plan.step import OldStoreStep
+from ..plan.plan import Plan
+from ..plan.step import OldStoreStep, Step
 from ..plan.step_kinds import Trait
 from ..plan.volumes.old_stores import find_reusable_claim
 from ..state.look import list_objects_if_allowed
-
-if t.TYPE_CHECKING:
-    from ..._kube.client import Client
-    from ..context.context import Context
-    from ..plan.plan import Plan
-    from ..plan.step import Step
-    from ..state.observed import Observed
+from ..state.observed import Observed
 
 
 def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:

@@ -6,16 +6,14 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.errors import TaskError
+from ..._kube.client import Client
+from ..context.context import Context
+from ..plan.plan import Plan
+from ..plan.step import Step
 from ..spec.names import Names
-
-if t.TYPE_CHECKING:
-    from ..._common.errors import TaskError
-    from ..._kube.client import Client
-    from ..context.context import Context
-    from ..plan.plan import Plan
-    from ..plan.step import Step
-    from ..spec.spec import Spec
-    from ..state.observed import Observed
+from ..spec.spec import Spec
+from ..state.observed import Observed
 
 Result = dict[str, t.Any]
 Options = t.Mapping[str, t.Any]  # options that were given, in the form of the options table

@@ -30,7 +30,7 @@ def describe_costs_of_stopped_cluster(observed: Observed) -> str:
     costs = [
         pluralize(len(sizes), "volume") + (f" ({format_bytes(total)})" if total else ""),
         *(f"the load balancer of Service {name}" for name in balancers),
-        "backups, if you keep any",
+        "any backups",
     ]
     warning = ""
     if kube_nodes := sorted({node for volume in observed.volumes.values() if (node := kube_node_of(volume))}):

@@ -65,6 +65,14 @@ def test_user_module_refuses_a_password_for_an_insecure_cluster(session, option)
     assert run_module(kaiwudb_user, user="ann", **{option: "s3cret"})["reason"] == "security"
 
 
+def test_role_that_an_earlier_task_would_create_is_missed_only_in_a_real_run(session):
+    member = {"user": "newcomer", "member_of": ["new_role"]}
+    checked = run_module(kaiwudb_user, **member, _ansible_check_mode=True)
+    assert checked["changed"]
+    assert "new_role does not exist" in str(checked["warnings"])
+    assert run_module(kaiwudb_user, **member)["reason"] == "not_found"
+
+
 def test_setting_module_needs_a_value_or_reset(session):
     assert run_module(kaiwudb_setting, setting="audit.enabled")["option"] == "value"
     result = run_module(kaiwudb_setting, setting="audit.enabled", reset=True)

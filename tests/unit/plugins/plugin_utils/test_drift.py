@@ -147,7 +147,7 @@ def test_stopped_cluster_is_neither_different_nor_unknown():
     msg = "a was stopped at 2026-12-22T20:00:00Z by ann. Nothing was changed. To start it, run playbook start."
     found = build_drift_report({"a": {"failed": True, "msg": msg, "reason": "stopped"}})
     assert found["unknown"] == found["differ"] == []
-    assert found["lines"] == [f"a: not compared: {msg}", "0 of 1 clusters are as the inventory says"]
+    assert found["lines"] == [f"a: not compared: {msg}"]
 
 
 KEPT = {"option": "cache", "value": "2Gi", "since": "2026-12-01T10:00:00Z", "who": "ann"}

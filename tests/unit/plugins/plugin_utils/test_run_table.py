@@ -103,6 +103,7 @@ PLAY = """
   connection: local
   gather_facts: false
   serial: 2
+  vars_files: [PLAYBOOKS/vars/controller.yml, PLAYBOOKS/vars/batches.yml]
   tasks:
     - block:
         - ansible.builtin.set_fact:
@@ -110,15 +111,15 @@ PLAY = """
         - kaiwudb.kubernetes.kaiwudb_show:
             failure: "{{ 'broken' if inventory_hostname == 'a' else '' }}"
       always:
-        - ansible.builtin.import_tasks: SUMMARY
+        - ansible.builtin.import_tasks: PLAYBOOKS/tasks/summary.yml
           vars: {kaiwudb_asked: deploy}
 """
 
 
 @pytest.mark.parametrize(("may_fail", "begun"), [("0", "ab"), ("49%", "ab"), ("50", "abcdef"), ("", "abcdef")])
 def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_percentage(tmp_path, may_fail, begun):
-    summary = Path(__file__).resolve().parents[4] / "playbooks/tasks/summary.yml"
-    (tmp_path / "play.yml").write_text(PLAY.replace("SUMMARY", str(summary)))
+    playbooks = Path(__file__).resolve().parents[4] / "playbooks"
+    (tmp_path / "play.yml").write_text(PLAY.replace("PLAYBOOKS", str(playbooks)))
     hosts, limit = "a,b,c,d,e,f,", f"kaiwudb_max_fail_percentage={may_fail}"
     done = run_playbook(tmp_path, "-i", hosts, "-e", limit, "play.yml")
     assert re.findall(r"(?m)^(\w) +deploy +done by", done.stdout) == list(begun), done.stdout + done.stderr

@@ -12,11 +12,11 @@ from contextlib import suppress
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import pod_template
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.adopted_options import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.adopted_options import (
     build_inventory_variables,
     derive_options_from_cluster,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import pod_template
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )

@@ -90,3 +90,10 @@ def test_check_mode_on_an_empty_kubernetes_shows_all_roles_and_what_they_need(wo
 def test_real_run_of_a_role_still_needs_the_cluster(world):
     with refused("no_cluster", untouched=world):
         run_once(world, options={"operations": ("upgrade",), "defer": True, "image": NEWER})
+
+
+def test_diff_of_a_role_has_nothing_that_it_leaves_to_another(clock):
+    options = {**SHARED, "security": "generated", "operations": OPERATIONS["statefulset"], "defer": True}
+    diff = run_once(LivingWorld(clock), options=options, check=True)["diff"]["after"]
+    assert "StatefulSet/kw" in diff
+    assert "Secret/kw-app" not in diff

@@ -65,3 +65,4 @@ def test_status_advises_sslmode_verify_full_only_if_the_certificate_has_the_outs
         pod["status"]["hostIP"] = "2001:db8::1"
     lines = connection_commands.format_connection_commands(context(Client(Clock()), state, options))
     assert lines[lines.index("  from outside Kubernetes") + 1].startswith(f"    {address}")
+    assert any(line.endswith("> ca.crt") for line in lines) is ("ca.crt" in address)

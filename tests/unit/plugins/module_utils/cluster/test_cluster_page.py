@@ -14,9 +14,9 @@ from pathlib import Path
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import document, drawing, health, words
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.files import load_page_files
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language import Translator, format_number
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.step_words import STEP_WORDS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.style import STYLE
 
 from . import pages
 
@@ -150,7 +150,7 @@ def test_markup_in_names_is_escaped(live, language):
 def test_saved_page_loads_nothing_and_served_page_only_from_its_server():
     saved, served = (document.render_document(pages.page_of_four_clusters(live=live)) for live in (False, True))
     assert all(link == "data:," or link.startswith("#") for link in Parsed(saved).links)
-    assert "url(" not in saved and "default-src &#x27;none&#x27;" in saved
+    assert "url(" not in saved and "default-src &#39;none&#39;" in saved
     assert all(link.startswith(("./", "?", "#", "data:,")) for link in Parsed(served).links)
     for permission in ("script-src", "connect-src"):
         assert permission in served and permission not in saved
@@ -263,6 +263,14 @@ def test_pod_stopped_by_the_current_step_is_shown_as_work(down, is_kube_node_dow
     assert states == (("warning", "bad") if problems else ("work", "work"))
 
 
+def test_pods_that_an_offline_upgrade_has_stopped_need_no_attention():
+    work = pages.running_upgrade()
+    health.find_current_step(work)["id"] = "full_stop/orders"
+    text = page_text(pages.info(down=4, away=False), work=work)
+    assert "All nodes start again, as planned" in text
+    assert "Needs attention" not in text
+
+
 @pytest.mark.parametrize(("count", "pieces"), [(40, 40), (41, 0)])
 def test_long_operation_shows_three_steps_around_the_current_one_and_folds_the_others(count, pieces):
     work = pages.running_upgrade(stopped=True)
@@ -330,7 +338,7 @@ def test_page_shows_the_volume_size_and_no_node_id_for_a_pod_that_has_not_joined
     info = pages.info(nodes=3)
     info["nodes"][1]["id"] = None
     assert "orders-1</strong>  <small>volume of 500Gi</small>" in page_html(info)
-    assert ".pod small { display: block; }" in STYLE
+    assert ".pod small { display: block; }" in load_page_files()["page.css"]
 
 
 def test_page_shows_why_slow_statements_cannot_be_read():

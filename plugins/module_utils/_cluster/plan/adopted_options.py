@@ -7,18 +7,15 @@ from __future__ import annotations
 import posixpath
 import typing as t
 
+from ..._common.types import Object
 from ..._engine import start_command
-from ..._engine.profiles import PROFILES, START_SINGLE_REPLICA, choose_profile
-from . import certificates
-from .names import ADOPTED, CLAIM_TEMPLATE_NAME, CONTAINER, annotations_of, drop_empty_fields
-from .options import OPTIONS, Options, default_options
-from .pod_template import NO_REPORTS
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.profiles import Profile
-    from ..state.adopt import ForeignCluster
-    from .spec import Spec
+from ..._engine.profiles import PROFILES, START_SINGLE_REPLICA, Profile, choose_profile
+from ..spec import certificates
+from ..spec.names import ADOPTED, CLAIM_TEMPLATE_NAME, CONTAINER, annotations_of, drop_empty_fields
+from ..spec.options import OPTIONS, Options, default_options
+from ..spec.pod_template import NO_REPORTS
+from ..spec.spec import Spec
+from ..state.adopt import ForeignCluster
 
 PROVISIONED = "pv.kubernetes.io/provisioned-by"
 # Prefixes of labels and annotations that kubectl and Helm set for themselves.
