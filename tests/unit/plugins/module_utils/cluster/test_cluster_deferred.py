@@ -94,6 +94,6 @@ def test_real_run_of_a_role_still_needs_the_cluster(world):
 
 def test_diff_of_a_role_has_nothing_that_it_leaves_to_another(clock):
     options = {**SHARED, "security": "generated", "operations": OPERATIONS["statefulset"], "defer": True}
-    diff = run_once(LivingWorld(clock), options=options, check=True)["diff"]["after"]
+    diff = run_once(LivingWorld(clock, empty=True), options=options, check=True)["diff"]["after"]
     assert "StatefulSet/kw" in diff
     assert "Secret/kw-app" not in diff
