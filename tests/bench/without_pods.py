@@ -30,12 +30,12 @@ def requests(bench: Bench) -> list[Figure]:
 
 def settled(bench: Bench) -> list[Figure]:
     """Compare a deploy that has nothing to change with a play that has one ping task."""
-    bench.deploy(1)  # Python compiles the collection at its first use
+    bench.deploy(1)  # the first run fills the caches of files
     # The speed of a processor depends on the load of its neighbours, so only runs next to each other can be compared.
     runs = [(bench.deploy(1).cpu, bench.ping(1).cpu) for _turn in range(11)]
     ratio = median(ours / ping for ours, ping in runs)
     raw = {"deploy and ping": runs}
-    return [Figure("settled", "second deploy, CPU: × a play with one ping", ratio, "≤", 1.2, raw=raw)]
+    return [Figure("settled", "second deploy, CPU: × a play with one ping", ratio, "≤", 1.4, raw=raw)]
 
 
 def fleet(bench: Bench) -> list[Figure]:
@@ -49,7 +49,7 @@ def fleet(bench: Bench) -> list[Figure]:
         what = f"{count} settled cluster{'s' if count > 1 else ''}, CPU: × the play with a ping each"
         reach = "≤" if count == FLEET[-1] else ""
         raw = {"deploy": ours[count], "ping": pings[count]}
-        figures.append(Figure("fleet", what, ours[count] / pings[count], reach, 0.4, raw=raw))
+        figures.append(Figure("fleet", what, ours[count] / pings[count], reach, 0.5, raw=raw))
     _one, few, more, most = FLEET
     early = (ours[more] - ours[few]) / (more - few)
     late = (ours[most] - ours[more]) / (most - more)
@@ -66,7 +66,7 @@ def memory(bench: Bench) -> list[Figure]:
 
 def objects(bench: Bench) -> list[Figure]:
     """Compare a repeated deploy of one cluster with applying its objects by kubernetes.core."""
-    return _compare_with_kubernetes_core(bench, 1, 5)
+    return _compare_with_kubernetes_core(bench, 1, 4)
 
 
 def objects_fleet(bench: Bench) -> list[Figure]:

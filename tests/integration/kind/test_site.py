@@ -17,7 +17,7 @@ def test_five_roles_follow_the_inventory(place):
         return place.playbook("-i", inventory, REPO / "examples/site.yml", *words, fails=fails, seconds=900)
 
     def list_changed_roles(output):
-        tasks = [task for task in output.split("TASK [") if re.match(r"\S+ : Create", task)]
+        tasks = [task for task in output.split("TASK [") if re.match(r"\S+ : (?!Validating)", task)]
         return [number for number, task in enumerate(tasks) if "changed: [site]" in task]
 
     assert list_changed_roles(play("--check")) == [0, 1, 2, 3, 4]
