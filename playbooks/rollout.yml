@@ -99,7 +99,9 @@
     - name: Keep the results
       ansible.builtin.import_tasks: tasks/artifacts.yml
       vars:
-        __kaiwudb_failed_hosts: "{{ ansible_play_hosts_all | zip(__kaiwudb_failures) | selectattr('1') | map('first') }}"
+        __kaiwudb_failed_hosts: >-
+          {{ (groups.kaiwudb_left_out | default([]) + ansible_play_hosts_all) | map('extract', hostvars)
+          | selectattr('__kaiwudb_failure', 'defined') | map(attribute='inventory_hostname') }}
 
     - name: Show the results
       kaiwudb.kubernetes.kaiwudb_show:

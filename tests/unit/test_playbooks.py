@@ -2,10 +2,13 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """All playbooks work the same with every ansible_become and strategy of their users, and without PWD."""
 
+import json
 import re
 from pathlib import Path
 
+import pytest
 import yaml
+from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
 ROOT = Path(__file__).resolve().parents[2]
 PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
@@ -30,3 +33,12 @@ def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
     texts = [path.read_text(encoding="utf-8") for path in (ROOT / "playbooks").rglob("*.yml")]
     places = [found for text in texts for found in re.findall(r"'PWD'\)([^,]{0,40})", text)]
     assert len(places) == 5 and all("".join(place.split()).startswith("|default('.'") for place in places)
+
+
+@pytest.mark.parametrize("playbook", ["status", "drift", "rollout"])
+def test_artifact_names_the_clusters_that_cannot_be_read(tmp_path, playbook):
+    arguments = ("-i", "a,b", "-e", f"kaiwudb_namespace=db kaiwudb_kubeconfig={tmp_path}/missing")
+    done = run_playbook(
+        tmp_path, *arguments, f"kaiwudb.kubernetes.{playbook}", JOB_ID="1", ANSIBLE_SHOW_CUSTOM_STATS="1"
+    )
+    assert json.loads(done.stdout.partition("RUN:")[2])["kaiwudb_job"]["failed"] == ["a", "b"]

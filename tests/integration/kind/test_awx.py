@@ -181,6 +181,12 @@ class Awx:
         self.options.update(job.noted)
         return done
 
+    def read_last_artifact(self):
+        job = max((self.home / "artifacts").iterdir(), key=lambda path: path.stat().st_mtime)
+        events = (json.loads(path.read_text()) for path in job.glob("job_events/*.json"))
+        (stats,) = (event for event in events if event.get("event") == "playbook_on_stats")
+        return stats["event_data"]["artifact_data"]["kaiwudb_job"]
+
     def _write_inventory(self):
         """Write the inventory as AWX passes it to a job: as a program that prints it."""
         variables = {f"kaiwudb_{name}": value for name, value in self.options.items()}
@@ -228,6 +234,8 @@ def test_awx_job_ends_with_the_expected_exit_code_and_output(awx, job):
     done = awx.run(job)
     assert (done.returncode == 0) == job.good, done.stdout[-4000:]
     assert re.search(job.says, done.stdout), done.stdout[-4000:]
+    if job.template in ("scale", "rollout", "rebuild"):
+        assert awx.read_last_artifact()["failed"] == ([] if job.good else [CLUSTER])
 
 
 @pytest.mark.thorough
