@@ -12,7 +12,7 @@ from ansible.errors import AnsibleAction
 from ansible.utils.display import Display
 
 Result = dict[str, t.Any]
-_SHORT_FIELDS = ("changed", "failed", "msg", "reason", "warnings")
+_SHORT_FIELDS = ("changed", "msg", "reason", "warnings")
 
 
 class Failure(AnsibleAction):  # type: ignore[misc]  # Ansible ships no types

@@ -14,7 +14,6 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from .._common.errors import Reason
 from .._engine.errors import EngineError, NoSession
 from .._engine.parse import Row
 from .._engine.timeouts import AdaptiveTimeout
@@ -61,9 +60,9 @@ class QueryRunner:
             outcome = session.run_internal_sql(statement, arguments)
         except SqlError as error:
             reason = _RETRIED_REASONS.get(error.reason, "sql")
-            if reason == Reason.TIMEOUT:
+            if reason == "timeout":
                 self._timeout.double_after_timeout()
-            if reason != Reason.SQL:
+            if reason != "sql":
                 self.close()
                 if may_retry:
                     return self(statement, arguments, may_retry=False)

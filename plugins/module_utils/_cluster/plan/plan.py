@@ -136,9 +136,8 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
         raise _build_prerequisite_refusal(spec, requested_step, initialization)
     allowed = tuple(step for step in plan.steps[:end] if step not in disallowed_steps)
     excluded = [step for step in plan.steps if step not in allowed]
-    untouched = {_name_changed_object(step, spec) for step in excluded} - {
-        _name_changed_object(step, spec) for step in allowed
-    }
+    untouched = {_name_changed_object(step, spec) for step in excluded}
+    untouched -= {_name_changed_object(step, spec) for step in allowed}
     untouched.discard(f"StatefulSet/{spec.name}")  # steps for pods change it, too
     changes = {path: change for path, change in plan.changes.items() if path.partition(" ")[0] not in untouched}
     return replace(plan, steps=allowed, changes=changes, remaining=(*excluded, *plan.remaining))

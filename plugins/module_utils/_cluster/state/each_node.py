@@ -8,7 +8,6 @@ import time
 import typing as t
 from functools import partial
 
-from ..._common.errors import Reason
 from ..._common.types import Object
 from ..._engine.errors import EngineError, NoSession
 from ..._engine.parse import Row
@@ -59,7 +58,7 @@ class NodeSessions:
             except (EngineError, NoSession, KubeError) as error:
                 self.last_error = str(error)
                 # A node that rejects one query may still answer others.
-                if not isinstance(error, EngineError) or error.reason != Reason.SQL:
+                if not isinstance(error, EngineError) or error.reason != "sql":
                     self._silent_pods[name] = time.monotonic() + _RETRY_AFTER, str(error)
         return answers
 

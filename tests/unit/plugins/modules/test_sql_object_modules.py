@@ -69,7 +69,7 @@ def test_role_that_an_earlier_task_would_create_is_missed_only_in_a_real_run(ses
     member = {"user": "newcomer", "member_of": ["new_role"]}
     checked = run_module(kaiwudb_user, **member, _ansible_check_mode=True)
     assert checked["changed"]
-    assert "new_role does not exist" in str(checked["warnings"])
+    assert "new_role does not exist" in checked["msg"]
     assert run_module(kaiwudb_user, **member)["reason"] == "not_found"
 
 
