@@ -18,8 +18,8 @@ class ActionModule(ModuleAction):
 
     MODULE = kaiwudb_backup_info.MODULE
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
-        result = super().run(tmp, task_vars)
+    def _run_module(self) -> dict[str, t.Any]:
+        result = super()._run_module()
         if "backups" in result:
             result["table"] = backups_table.format_backups_table(
                 result["backups"], datetime.now(timezone.utc), bool(result.get("others"))
