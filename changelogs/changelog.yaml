@@ -373,6 +373,8 @@ releases:
         For an unknown pair, waive ``rolling_proven`` or ``series_readable``.
       minor_changes:
       - all modules - they no longer write their arguments to the system log.
+      - all playbooks - the advice to save a value of ``-e`` in the inventory is no
+        longer given for hosts from inventory plugins.
       - all playbooks - they no longer change Ansible's default callback. With that
         callback a failure has only ``msg`` and ``reason``; ``-v``, other callbacks,
         AWX and your own plays get the whole result. In AWX, the artifact ``kaiwudb_job``

@@ -113,6 +113,8 @@ minor_changes:
     and your own plays get the whole result. In AWX, the artifact ``kaiwudb_job`` tells the next job which clusters changed or failed.
   - >-
     ui and report - the page needs ``jinja2``. Ansible's own Python has it; on a jump host, install ``requirements.txt`` again.
+  - >-
+    all playbooks - the advice to save a value of ``-e`` in the inventory is no longer given for hosts from inventory plugins.
 release_summary: >-
   An upgrade does only what is proven for its two releases. Clusters with time series need ``kaiwudb_upgrade_offline=true``: read ``docs/en/upgrade.md``
   first.

@@ -5,7 +5,7 @@
     name: "{{ kaiwudb_name | default(inventory_hostname, true) }}"
     namespace: "{{ kaiwudb_namespace | default('') }}"
     operations: "{{ __kaiwudb_operations | default(kaiwudb_operations | default(omit)) }}"
-    state: "{{ 'present' if __kaiwudb_operations is defined else kaiwudb_state | default('present', true) }}"
+    state: "{{ 'present' if __kaiwudb_operations | default(none) != none else kaiwudb_state | default('present', true) }}"
   vars:
     __kaiwudb_reads: ["*"]
   register: kaiwudb_result

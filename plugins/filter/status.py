@@ -41,10 +41,11 @@ _value:
 import typing as t
 from datetime import datetime, timezone
 
-from ..plugin_utils import status_table
 
+def format_current_status(results: t.Mapping[str, t.Any], details: t.Any = False) -> list[str]:
+    # Ansible loads all filters of a collection to use one. Only this one needs the code of the page.
+    from ..plugin_utils import status_table
 
-def format_current_status(results: t.Mapping[str, status_table.Result], details: t.Any = False) -> list[str]:
     return status_table.format_status(results, details, datetime.now(timezone.utc))
 
 

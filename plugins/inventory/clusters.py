@@ -108,6 +108,8 @@ import typing as t
 from hashlib import sha256
 
 from ansible.errors import AnsibleParserError
+from ansible.inventory.data import InventoryData
+from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable
 
 from ..module_utils._cluster.state import cluster_list
@@ -116,10 +118,6 @@ from ..module_utils._kube.client import Client
 from ..module_utils._kube.errors import KubeError
 from ..plugin_utils import contexts
 from ..plugin_utils.contexts import Cluster, KubeContext
-
-if t.TYPE_CHECKING:
-    from ansible.inventory.data import InventoryData
-    from ansible.parsing.dataloader import DataLoader
 
 GROUP = "kaiwudb"
 

@@ -51,14 +51,12 @@ import typing as t
 from ansible import context
 from ansible.errors import AnsibleError
 from ansible.inventory.manager import InventoryManager, split_host_pattern
+from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
 
 from ..plugin_utils import inventory_files
-
-if t.TYPE_CHECKING:
-    from ansible.parsing.dataloader import DataLoader
 
 GROUP = "kaiwudb"
 NODES = "kaiwudb_kubernetes_nodes"

@@ -70,7 +70,9 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
                 raise ValueError(f"{NAME}: {problem}; give all hosts the same list")
         except ValueError as error:
             raise AnsibleError(Refusal(str(error), "invalid_option").msg) from None
-        return ["100%"] if context.CLIARGS.get("check") else sizes[0] if sizes else list(waves.WAVES)
+        if context.CLIARGS.get("check"):
+            return ["100%"]
+        return sizes[0] if sizes else list(waves.WAVES)
 
     def _render_rollout_variables(self, variables: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         """Return a host's rollout variables, such as `kaiwudb_waves`, with their templates rendered."""

@@ -22,9 +22,7 @@ from ansible.module_utils import basic
 from ansible.module_utils.common import warnings
 
 from ..module_utils._modules.discreet_module import DiscreetModule
-
-if t.TYPE_CHECKING:
-    from ..module_utils._modules.module import Module
+from ..module_utils._modules.module import Module
 
 # Import these once in the main process, not in each worker. Create no clients, threads or connections here: they would
 # not survive the fork, or two workers would share them. If a library is missing, the tasks that need it fail, and other

@@ -116,9 +116,11 @@ def explain_ignored_variable_files(
     inventory_directories = [
         path if path.is_dir() else path.parent for path in _select_path_sources(sources) if path.exists()
     ]
+    if not inventory_directories:
+        return []
     searched = {Path(playbook_directory).resolve(), *(path.resolve() for path in inventory_directories)}
     messages = []
-    for directory in sorted({*searched, Path.cwd()}) if inventory_directories else ():
+    for directory in sorted({*searched, Path.cwd()}):
         for kind, names in (("group_vars", dict.fromkeys(groups)), ("host_vars", dict.fromkeys(hosts))):
             files = {
                 path: (path.name, "") if path.is_dir() else (path.stem, path.suffix)

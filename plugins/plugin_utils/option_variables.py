@@ -40,9 +40,10 @@ _UNDEFINED = re.compile(r"'[\w.]+' is undefined|has no attribute '[\w.-]+'")
 
 def find_written_arguments(task_yaml: t.Any, action: str) -> Values:
     """Return the module's arguments as they are written in a task's YAML, before templates are rendered."""
-    for key, value in task_yaml.items() if isinstance(task_yaml, t.Mapping) else ():
-        if isinstance(value, t.Mapping) and str(key).rpartition(".")[2] == action.rpartition(".")[2]:
-            return value
+    if isinstance(task_yaml, t.Mapping):
+        for key, value in task_yaml.items():
+            if isinstance(value, t.Mapping) and str(key).rpartition(".")[2] == action.rpartition(".")[2]:
+                return value
     return {}
 
 

@@ -115,7 +115,9 @@ def format_result_cells(result: Result) -> list[str]:
     total = cluster.get("replicas") or ready  # without a StatefulSet, count the pods
     # For some seconds after a pod has ended, the database still counts its node as live.
     is_outdated = live is not None and ready is not None and ready < live
-    note = "continues" if result.get("in_progress") else "held" if result.get("held") else ""
+    note = "held" if result.get("held") else ""
+    if result.get("in_progress"):
+        note = "continues"
     return [
         result.get("did") or ("failed" if failed else "nothing to do"),
         "" if live is None or not total else f"{ready if is_outdated else live}/{total}",

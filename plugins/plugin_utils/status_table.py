@@ -90,13 +90,17 @@ def _format_detail_cells(cluster: ClusterData, result: Result, language: Transla
         live = 0 if stopped else "?"
     operation = f"{language.translate_operation(work['name'])} {pod}".strip() if work else ""
     drift = pluralize(len(result["drift"]), "step") if result["drift"] and not work else ""
+    unserved = "kept" if stopped else "?"
+    certificates = summary["security"]
+    if days is not None:
+        certificates = pluralize(days, "day") if days >= 0 else "ended"
     return [
         health.format_running_versions(cluster_report),
         f"{live}/{summary['replicas']}",
-        language(served) if served else "kept" if stopped else "?",
+        language(served) if served else unserved,
         operation or ("paused" if summary["paused"] else ""),
         health.format_last_backup_age(result["backup"], language) or "none",
-        summary["security"] if days is None else pluralize(days, "day") if days >= 0 else "ended",
+        certificates,
         "unknown" if (result.get("plan") or {}).get("unknown") else drift,
     ]
 

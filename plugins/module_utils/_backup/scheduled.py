@@ -91,7 +91,7 @@ def build_session_opener(settings: t.Mapping[str, t.Any]) -> OpenSession:
         host, _colon, port = (address or f"{service_host}:{settings['port']}").rpartition(":")
         target = DatabasePod(host, int(port), not settings["secure"], True, "", None, None, host)
         return open_logged_in_session(
-            t.cast("Client", client), client, target, Login(database="system"), statement_timeout=STATEMENT_TIMEOUT
+            t.cast(Client, client), client, target, Login(database="system"), statement_timeout=STATEMENT_TIMEOUT
         )
 
     return open_session

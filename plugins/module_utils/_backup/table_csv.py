@@ -372,12 +372,11 @@ def build_insert_statements(
     rows: list[Sequence[str | None]] = []
     size = 0
     most_rows = count_rows_per_insert(table)
-    positions = [(number, is_bare) for (number, _column), is_bare in zip(stored, bare, strict=True)]
+    positions = [
+        (number, str if is_bare else quote_literal) for (number, _column), is_bare in zip(stored, bare, strict=True)
+    ]
     for row in values:
-        constants = [
-            "NULL" if (value := row[number]) is None else value if is_bare else quote_literal(value)
-            for number, is_bare in positions
-        ]
+        constants = ["NULL" if (value := row[number]) is None else to_sql(value) for number, to_sql in positions]
         texts.append(f"({', '.join(constants)})")
         rows.append(row)
         size += len(texts[-1])

@@ -66,10 +66,11 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
     if "grants" in plan.include:
         left_out |= _grant_privileges(session, plan, existing | {"public"})
     left_out |= _apply_cluster_settings(session, _list_settings_to_restore(plan))
-    for row in catalogue.zones if "zones" in plan.include else ():
-        if sql := _build_zone_statement(row, plan.databases):
-            with catch_and_record_refusal(left_out, f"zone of {row['target']}"):
-                session.run_sql(sql)
+    if "zones" in plan.include:
+        for row in catalogue.zones:
+            if sql := _build_zone_statement(row, plan.databases):
+                with catch_and_record_refusal(left_out, f"zone of {row['target']}"):
+                    session.run_sql(sql)
     return left_out
 
 

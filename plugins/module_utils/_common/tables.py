@@ -42,8 +42,9 @@ def measure_display_width(text: str) -> int:
     if text.isascii():
         return len(text)
     return sum(
-        0 if unicodedata.combining(character) else 2 if unicodedata.east_asian_width(character) in "WF" else 1
+        2 if unicodedata.east_asian_width(character) in "WF" else 1
         for character in text
+        if not unicodedata.combining(character)
     )
 
 

@@ -53,6 +53,7 @@ def format_exact_duration(seconds: int) -> str:
 _UNITS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 0.001, "mo": 2592000.0}
 _UNITS |= {"s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0, "w": 604800.0, "y": 31536000.0}
 _DURATION_PART = r"(\d{1,15}(?:\.\d{1,15})?) ?([nuµm]s|mon|months?|s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?|y|years?)(?![a-z])"
+_DURATION = re.compile(rf"{_DURATION_PART}(?: ?{_DURATION_PART})*", re.ASCII)
 _CLOCK = re.compile(r"(\d{1,15}):([0-5]\d):([0-5]\d(?:\.\d+)?)", re.ASCII)
 
 
@@ -64,7 +65,7 @@ def parse_duration(text: object) -> float | None:
     typed = str(text).strip().lower()
     if clock := _CLOCK.fullmatch(typed):
         return int(clock[1]) * 3600 + int(clock[2]) * 60 + float(clock[3])
-    if not re.fullmatch(rf"{_DURATION_PART}(?: ?{_DURATION_PART})*", typed, re.ASCII):
+    if not _DURATION.fullmatch(typed):
         return None
     return sum(
         float(number) * next(size for name, size in _UNITS.items() if unit.startswith(name))

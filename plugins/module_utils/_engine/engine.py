@@ -15,17 +15,15 @@ import contextlib
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
+from .._kube.client import Client
 from .._kube.errors import CONNECTION, EXEC_CUT, EXEC_FAILED, EXEC_TIMEOUT, ExecResult, KubeError
 from . import parse, start_command
 from .errors import RETRY_IN_OTHER_POD, EngineError, NoSession, find_command_error, was_killed_by_timeout
 from .parse import DecommissionReport, InitOutcome, NodeRow, Row
 from .profiles import Profile
 from .timeouts import AdaptiveTimeout
-
-if TYPE_CHECKING:
-    from .._kube.client import Client
 
 RunInPod = Callable[[str, Sequence[str], float], ExecResult]  # (pod, argv, seconds) -> result; may raise KubeError
 T = TypeVar("T")

@@ -89,7 +89,9 @@ def build_start_command(
     """
     sql = sql_port or profile.sql_port
     host, _colon, port = advertise.partition(":")
-    subcommand = profile.start_single if single_node else START_SINGLE_REPLICA if single_replica else "start"
+    subcommand = START_SINGLE_REPLICA if single_replica else "start"
+    if single_node:
+        subcommand = profile.start_single
     arguments = [binary or profile.binary, subcommand, "--logtostderr"]
     arguments.append(f"--certs-dir={certs_dir}" if certs_dir else "--insecure")
     arguments += [f"--listen-addr=0.0.0.0:{sql}", f"--advertise-addr={host}:{port or sql}"]

@@ -55,8 +55,10 @@ def _find_kubeconfig_secrets(kubeconfig: Any) -> set[str]:
     """Return the secret values in a kubeconfig that was given as a dictionary; none for a path."""
     if isinstance(kubeconfig, list):
         return set().union(*map(_find_kubeconfig_secrets, kubeconfig))
+    if not isinstance(kubeconfig, dict):
+        return set()
     secrets: set[str] = set()
-    for key, item in kubeconfig.items() if isinstance(kubeconfig, dict) else ():
+    for key, item in kubeconfig.items():
         if key in _SECRET_KEYS and isinstance(item, (str, int)) and item != "":
             secrets.add(str(item))
         elif key == "args" and isinstance(item, list):  # arguments of a credential plugin (exec)

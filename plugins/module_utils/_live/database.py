@@ -50,11 +50,12 @@ def build_table_summaries(
     }
     table_by_name = {f"{database}.{name}": (database, name) for database, name in size_by_table}
     ranges_by_table: defaultdict[tuple[str, str], list[Range]] = defaultdict(list)
-    for item in health.ranges if health else ():
-        database, dot, name = item.name.partition(".")
-        key = table_by_name.get(item.name, (database, name))  # names can contain dots
-        if dot and key[0] != "system":
-            ranges_by_table[key].append(item)
+    if health:
+        for item in health.ranges:
+            database, dot, name = item.name.partition(".")
+            key = table_by_name.get(item.name, (database, name))  # names can contain dots
+            if dot and key[0] != "system":
+                ranges_by_table[key].append(item)
     replication = health.assess_replication(observed) if health is not None and observed.nodes is not None else None
     unavailable = {item.id for item in replication.unavailable} if replication else set()
     underreplicated = {item.id for item in replication.underreplicated} if replication else set()
@@ -66,6 +67,7 @@ def build_table_summaries(
             continue
         size, ranges, series = size_by_table.get(key), ranges_by_table.get(key, []), series_by_table.get(key)
         newest = series.newest if series else None
+        newest_text = None if newest is None else format_utc(newest)
         if series and series.size is not None:  # ranges only tell the size before compression
             size = series.size // max([1, *(len(item.replicas) for item in ranges)])
         tables.append(
@@ -76,7 +78,7 @@ def build_table_summaries(
                 "ranges": len(ranges),
                 "underreplicated": sum(item.id in underreplicated for item in ranges),
                 "unavailable": sum(item.id in unavailable for item in ranges),
-                "newest": "" if series and series.empty else None if newest is None else format_utc(newest),
+                "newest": "" if series and series.empty else newest_text,
                 "age": None if newest is None else max(0.0, report.queried_at - newest),
                 "rate": series.rate if series else None,
                 "silent": series is not None and series.name in silent,

@@ -83,9 +83,10 @@ def without_no_log_for_mixed_options(spec: ArgumentSpec) -> ArgumentSpec:
 def find_secrets(params: t.Mapping[str, t.Any]) -> set[str]:
     """Return the secrets in a module's arguments, which may have any form because they are not checked yet."""
     parts: list[t.Any] = [find_connection_secrets(params), _list_secrets_of_users(params.get("users"))]
-    for cluster in params["clusters"] if isinstance(params.get("clusters"), list) else ():
-        connection = cluster.get("connection") if isinstance(cluster, dict) else None
-        parts.append(find_connection_secrets(connection) if isinstance(connection, dict) else connection)
+    if isinstance(params.get("clusters"), list):
+        for cluster in params["clusters"]:
+            connection = cluster.get("connection") if isinstance(cluster, dict) else None
+            parts.append(find_connection_secrets(connection) if isinstance(connection, dict) else connection)
     for option, is_public in _IS_PUBLIC.items():
         entries = params.get(option)
         if isinstance(entries, dict):

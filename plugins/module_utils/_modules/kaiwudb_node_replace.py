@@ -102,7 +102,7 @@ class ReplaceTask(Task):
 
     def _save_loss_for_result(self, ctx: Context, plan: Plan, loss: lost_node.PodDiagnosis) -> None:
         """Save the first diagnosis of this replacement for the module's result, even if an earlier run made it."""
-        kind, text, kube_node = loss.kind, loss.explanation, loss.kube_node
+        kind, text, kube_node = str(loss.kind), loss.explanation, loss.kube_node
         if plan.lost_node and plan.lost_node.kind:
             kind, text, kube_node = plan.lost_node.kind, plan.lost_node.why, plan.lost_node.on
         ctx.handover.notes.setdefault("loss", {"kind": kind, "text": text, "kubernetes_node": kube_node or None})

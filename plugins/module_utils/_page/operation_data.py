@@ -53,8 +53,9 @@ def build_current_operation(
         waits = current.waits or format_replicas_left_to_move(operation)
         add_step(operation.step, "now", max(0.0, round(now - began, 1)), waits, current.gates)
     order = [last_report.step, *last_report.later]
-    for step_id in order[order.index(operation.step) + 1 :] if operation.step in order else ():
-        add_step(step_id, "next")
+    if operation.step in order:
+        for step_id in order[order.index(operation.step) + 1 :]:
+            add_step(step_id, "next")
     return {
         "name": operation.name,
         "change": format_operation_change(operation),

@@ -22,7 +22,9 @@ def read_statements(query: Any, src: str | None) -> list[Statement]:
     They are numbered from 1. Raise SqlError (input) if there are none or they cannot be read.
     """
     source = src or user_option_name("query")
-    texts = [_read_sql_file(src)] if src else query if isinstance(query, list) else [query]
+    if src:
+        query = _read_sql_file(src)
+    texts = query if isinstance(query, list) else [query]
     all_statements: list[Statement] = []
     for text in texts:
         if not isinstance(text, str):

@@ -13,14 +13,17 @@ from functools import cached_property, lru_cache
 # The rules of the engine's scanner (KWDB 3.2.1, kwbase/pkg/sql/parser/scan.go): a doubled quote escapes a quote, a backslash escapes only in
 # e'..' and b'..', a string continues in a string on the next line, and every character beyond ASCII may be part of a name.
 _BLANKS = " \t\r\n\f"
-_LETTER = r"A-Za-z_\x80-\U0010ffff"
+# All characters beyond ASCII are letters to the engine. A pattern that lists them takes long to compile.
+_ENDS_WORD = r"\x00-\x20\x7f" + re.escape("!\"#%&'()*+,-./:;<=>?@[\\]^`{|}~")
+_LETTER = f"[^{_ENDS_WORD}0-9$]"
+_IN_WORD = f"[^{_ENDS_WORD}]"
 _TOKEN = rf"""
       (?P<blank> [{_BLANKS}]+ | --[^\n]* )
     | (?P<string> '[^']*'(?!['{_BLANKS}]) )
-    | (?P<opening> [eEb]?' | " | /\*(?!\+) | \$[{_LETTER}]*\$ )
-    | (?P<word> [{_LETTER}][{_LETTER}0-9$]* )
+    | (?P<opening> [eEb]?' | " | /\*(?!\+) | \${_LETTER}*\$ )
+    | (?P<word> {_LETTER}{_IN_WORD}* )
     | (?P<number> [0-9]+(?:[eE][-+]?[0-9]+|[xX][0-9A-Fa-f]+)? )
-    | (?P<sign> // | \#- | \$(?:[0-9]+|[{_LETTER}]*) | . )
+    | (?P<sign> // | \#- | \$(?:[0-9]+|{_LETTER}*) | . )
     """
 _CONTINUED = rf"(?=[ \t\r\f]*\n)[{_BLANKS}]+"  # between a string and its continuation on another line
 _QUOTES = {
@@ -115,7 +118,7 @@ class Statement:
 @lru_cache(maxsize=8)
 def _compile_token_pattern(delimiter: str) -> re.Pattern[str]:
     """Return the regular expression for one token. `delimiter`, if not empty, ends a statement like a semicolon."""
-    token = _TOKEN.replace("0-9$]", "0-9]") if "$" in delimiter else _TOKEN  # otherwise END$$ would be one word
+    token = _TOKEN.replace(_IN_WORD, f"[^{_ENDS_WORD}$]") if "$" in delimiter else _TOKEN  # END$$ is not one word
     return re.compile(f"(?P<mark>{re.escape(delimiter)})|{token}" if delimiter else token, re.VERBOSE | re.DOTALL)
 
 
@@ -197,8 +200,10 @@ def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int
             if delimiter_line:
                 return start, delimiter_line.end(), "" if delimiter_line[1] == ";" else delimiter_line[1]
             is_routine = is_routine or (previous_word == "CREATE" and word in ("PROCEDURE", "TRIGGER"))
-            if is_routine:
-                depth += 1 if word in ("BEGIN", "CASE") else -1 if depth and word in ("END", "ENDHANDLER") else 0
+            if is_routine and word in ("BEGIN", "CASE"):
+                depth += 1
+            elif is_routine and depth and word in ("END", "ENDHANDLER"):
+                depth -= 1
             previous_word = word
         elif kind != "blank":
             previous_word = ""

@@ -83,8 +83,9 @@ def collect_support_bundle(
     objects = _read_objects(reader, names, cluster_info)
     secrets = _read_secret_names_and_keys(reader, names, objects)
     logs: dict[str, str] = {}
-    for pod in objects["Pod"] if log_lines else ():
-        logs |= _read_pod_logs(reader, names.namespace, pod, log_lines)
+    if log_lines:
+        for pod in objects["Pod"]:
+            logs |= _read_pod_logs(reader, names.namespace, pod, log_lines)
     mask = masking.Masker(text for secret in reader.secrets for text in masking.list_secret_values_to_mask(secret))
 
     def format_json(value: t.Any) -> str:

@@ -56,7 +56,9 @@ class Gate:
 
     def format_gate_line(self) -> str:
         """Return the gate for a list in the plan, such as `nodes_live 2 of 3 (all) REFUSES`."""
-        failure = " (waived)" if self.waived else " waited for" if self.makes_run_wait else " REFUSES"
+        failure = " waited for" if self.makes_run_wait else " REFUSES"
+        if self.waived:
+            failure = " (waived)"
         return f"{self.name} {self.value} ({self.limit}){'' if self.holds else failure}"
 
 

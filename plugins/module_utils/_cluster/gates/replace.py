@@ -9,7 +9,7 @@ from dataclasses import replace
 from ..._common.wording import user_option_name
 from ..state.engine_health import EngineHealth
 from ..state.lost_majority import check_majority
-from ..state.lost_node import PodDiagnosis, Replacement
+from ..state.lost_node import Loss, PodDiagnosis, Replacement
 from ..state.observed import Observed
 from .disruption import check_before_disruption, check_replicas_can_move
 from .gate import UNKNOWN, Gate, build_minimum_duration_gate
@@ -49,7 +49,7 @@ def _check_lost_node_dead(
         row
         for row in observed.all_database_nodes_of(replacement.pod)
         if row.is_live
-        and (row.id in replacement.before or diagnosis.kind == "none")
+        and (row.id in replacement.before or diagnosis.kind == Loss.NONE)
         and (not row.is_decommissioning or any(row.id in item.replicas for item in health.ranges))
     ]
     if not live_rows:
@@ -61,7 +61,7 @@ def _check_lost_node_dead(
             "It is leaving. Wait until it has no replicas, or keep it (playbook decommission, "
             f"kaiwudb_node=id={live_rows[0].id}, kaiwudb_node_state=active)."
         )
-    elif diagnosis.kind in ("none", "left"):
+    elif diagnosis.kind in (Loss.NONE, Loss.LEFT):
         remedy = "To move a live node, decommission it first (playbook decommission)."
     else:
         # Kubernetes already says that the pod does not run. The database notices it some seconds later.

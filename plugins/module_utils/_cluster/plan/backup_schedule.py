@@ -145,10 +145,8 @@ def list_schedule_objects_to_delete(observed: Observed) -> list[str]:
     """
     name = observed.names.scheduled_backups
     existing = {kind for kind in _KINDS if name in observed.objects[kind]}
-    unreadable_kinds = (
-        ("CronJob", "Secret") if observed.schedule_denied else ("Secret",) if observed.secret_denied else ()
-    )
-    return [f"{kind}/{name}" for kind in _KINDS if kind in existing or (existing and kind in unreadable_kinds)]
+    is_unreadable = {"CronJob": observed.schedule_denied, "Secret": observed.schedule_denied or observed.secret_denied}
+    return [f"{kind}/{name}" for kind in _KINDS if kind in existing or (existing and is_unreadable.get(kind))]
 
 
 def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:

@@ -21,6 +21,7 @@ from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.lost_majority import check_majority
 from ..state.lost_node import (
+    Loss,
     PodDiagnosis,
     Replacement,
     build_directory_cleanup_entry,
@@ -82,7 +83,7 @@ def plan_replacement(
         step_id = f"{kind}/{pod}"
         return ReplaceStep(step_id, title, OPERATION, pod=pod, local=local, lost_node=lost_node, loss=loss, **fields)
 
-    if loss.kind == "none" and target_kube_node not in ("", loss.kube_node) and continued is None:
+    if loss.kind == Loss.NONE and target_kube_node not in ("", loss.kube_node) and continued is None:
         # The node is not lost, so this step's gate refuses the plan and says what to do first.
         refused_step = build_step("decommission_lost", loss.explanation)
         return Plan(f"{spec.name}: replace {pod}", (refused_step,), lost_node=lost_node)

@@ -178,6 +178,8 @@ class StepKind:
     corrected_drift: str = ""  # the row of playbook drift that it corrects
 
 
+_INTERRUPTS_NODES = {Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_STREAMS}
+
 # The keys are also looked up with texts from journals, in which another release may have written other kinds.
 STEP_KINDS: t.Mapping[str, StepKind] = {
     # Objects, and steps that wait, or end or pause the work.
@@ -205,7 +207,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
     ),
     Kind.ACCOUNT: StepKind(traits={Trait.HARMLESS}, permissions=(_FORWARD, *_SECRETS), corrected_drift="account"),
     Kind.SECURITY: StepKind(
-        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_STREAMS},
+        traits=_INTERRUPTS_NODES,
         permissions=(*_RESTART, *_SWITCH_SECURITY),
         corrected_drift="security",
     ),
@@ -228,7 +230,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
     ),
     Kind.DROP: StepKind(permissions=(_DELETE_CLAIM,)),
     Kind.RECLAIM: StepKind(
-        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_STREAMS, Trait.REPLACES_CLAIM},
+        traits=_INTERRUPTS_NODES | {Trait.REPLACES_CLAIM},
         permissions=(_EXEC, _DELETE_POD, _PATCH_CLAIM, _PATCH_VOLUME),
         resumes=Resume.WHILE_POD_STAYS,
         corrected_drift="volumes",
@@ -246,29 +248,13 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         corrected_drift="volumes",
     ),
     Kind.REBIND: StepKind(
-        traits={
-            Trait.DISRUPTIVE,
-            Trait.REFRESHES_STATE,
-            Trait.WAITS,
-            Trait.STOPS_STREAMS,
-            Trait.REPLACES_CLAIM,
-            Trait.ENLARGES_CLAIMS,
-            Trait.OUTAGE_WITHOUT_COPIES,
-        },
+        traits=_INTERRUPTS_NODES | {Trait.REPLACES_CLAIM, Trait.ENLARGES_CLAIMS, Trait.OUTAGE_WITHOUT_COPIES},
         permissions=(_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM, _PATCH_VOLUME),
         resumes=Resume.WHILE_POD_STAYS,
         corrected_drift="volumes",
     ),
     Kind.RENEW: StepKind(
-        traits={
-            Trait.DISRUPTIVE,
-            Trait.REFRESHES_STATE,
-            Trait.WAITS,
-            Trait.STOPS_STREAMS,
-            Trait.DISCARDS_VOLUME,
-            Trait.ENLARGES_CLAIMS,
-            Trait.NEEDS_COPIES,
-        },
+        traits=_INTERRUPTS_NODES | {Trait.DISCARDS_VOLUME, Trait.ENLARGES_CLAIMS, Trait.NEEDS_COPIES},
         permissions=(_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM),
         resumes=Resume.WHILE_POD_STAYS,
         corrected_drift="volumes",
@@ -291,14 +277,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         corrected_drift="nodes",
     ),
     Kind.SCALE_IN: StepKind(
-        traits={
-            Trait.DISRUPTIVE,
-            Trait.REFRESHES_STATE,
-            Trait.WAITS,
-            Trait.REMOVES_NODE,
-            Trait.STOPS_STREAMS,
-            Trait.NEEDS_COPIES,
-        },
+        traits=_INTERRUPTS_NODES | {Trait.REMOVES_NODE, Trait.NEEDS_COPIES},
         permissions=(_EXEC, _PATCH_SET, _DELETE_CLAIM),
         resumes=Resume.ONCE_POD_IS_GONE,
         corrected_drift="nodes",
@@ -316,28 +295,14 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
     Kind.SETTING: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
     Kind.PRESERVE: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
     Kind.UPGRADE: StepKind(
-        traits={
-            Trait.DISRUPTIVE,
-            Trait.REFRESHES_STATE,
-            Trait.WAITS,
-            Trait.RESTARTS_PODS,
-            Trait.STARTS_PODS,
-            Trait.STOPS_STREAMS,
-        },
+        traits=_INTERRUPTS_NODES | {Trait.RESTARTS_PODS, Trait.STARTS_PODS},
         permissions=_RESTART,
         included_in=Kind.FULL_STOP,
         resumes=Resume.WITH_SAME_IMAGE,
         corrected_drift="image",
     ),
     Kind.RECONFIGURE: StepKind(
-        traits={
-            Trait.DISRUPTIVE,
-            Trait.REFRESHES_STATE,
-            Trait.WAITS,
-            Trait.RESTARTS_PODS,
-            Trait.STARTS_PODS,
-            Trait.STOPS_STREAMS,
-        },
+        traits=_INTERRUPTS_NODES | {Trait.RESTARTS_PODS, Trait.STARTS_PODS},
         permissions=_RESTART,
         included_in=Kind.FULL_STOP,
         resumes=Resume.WITH_SAME_IMAGE,
@@ -351,15 +316,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         corrected_drift="template",
     ),
     Kind.FULL_STOP: StepKind(
-        traits={
-            Trait.DISRUPTIVE,
-            Trait.REFRESHES_STATE,
-            Trait.WAITS,
-            Trait.STARTS_PODS,
-            Trait.STOPS_ALL_PODS,
-            Trait.STOPS_STREAMS,
-            Trait.OUTAGE_WITHOUT_COPIES,
-        },
+        traits=_INTERRUPTS_NODES | {Trait.STARTS_PODS, Trait.STOPS_ALL_PODS, Trait.OUTAGE_WITHOUT_COPIES},
         permissions=_RESTART,
         corrected_drift="template",
     ),

@@ -12,17 +12,14 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_lease_time, to_unix_time
+from ..._common.types import Object
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
+from ..context.context import Context
 from ..spec import manifests
-from ..spec.names import AT_WORK
+from ..spec.names import AT_WORK, Names
 from ..state.journal import Journal
 from .result import format_current_operation
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._kube.client import Client
-    from ..context.context import Context
-    from ..spec.names import Names
 
 # Seconds without renewal after which the run that holds the lock counts as dead.
 LEASE_SECONDS = 20

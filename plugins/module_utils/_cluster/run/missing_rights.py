@@ -8,14 +8,11 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal
 from ..._kube.answers import list_rbac_verbs_for_exec
+from ..._kube.client import Client
 from ..._kube.resources import KINDS
+from ..plan.plan import Plan
 from ..plan.step import VolumeStep
-from ..plan.step_kinds import STEP_KINDS, VOLUME_PERMISSIONS
-
-if t.TYPE_CHECKING:
-    from ..._kube.client import Client
-    from ..plan.plan import Plan
-    from ..plan.step_kinds import Permission
+from ..plan.step_kinds import STEP_KINDS, VOLUME_PERMISSIONS, Permission
 
 _RIGHTS_OF_EVERY_RUN: tuple[Permission, ...] = (
     ("create", "leases", "coordination.k8s.io", True),

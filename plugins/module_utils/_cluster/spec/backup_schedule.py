@@ -17,12 +17,9 @@ from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._kube import secrets
 from . import certificates, cron, helper_pods
 from .allowed_values import parse_option
-from .names import EXCERPT, IDENTITY, PROGRAM, drop_empty_fields
+from .names import EXCERPT, IDENTITY, PROGRAM, Manifest, drop_empty_fields
 from .options import Option, Options
-
-if t.TYPE_CHECKING:
-    from .names import Manifest
-    from .spec import Spec
+from .spec import Spec
 
 CONTAINER, IMAGE = "backup", "python:3.13"
 SETTINGS, CA_FILE = "settings.json", "s3-ca.crt"

@@ -12,11 +12,9 @@ import typing as t
 
 from ..._tls.certificates import join_certificates
 from . import certificates
+from .certificates import Files
 from .names import Names
-
-if t.TYPE_CHECKING:
-    from .certificates import Files
-    from .spec import Spec
+from .spec import Spec
 
 GROUP = "cert-manager.io"
 KINDS = ("Issuer", "Certificate")

@@ -24,9 +24,7 @@ from ..._tls.certificates import (
     join_certificates,
     parse_certificates,
 )
-
-if t.TYPE_CHECKING:
-    from .spec import Spec
+from .spec import Spec
 
 Files = t.Mapping[str, str]  # the database's certificate files: name and PEM text
 

@@ -101,7 +101,9 @@ def _expand_cron_field(text: str, field: tuple[int, int, t.Sequence[str]]) -> se
 
 def _parse_number_or_name(text: str, low: int, names: t.Sequence[str]) -> int:
     """Parse a number or a name such as `mon`. Return -1 if the text is neither."""
-    return names.index(text) + low if text in names else int(text) if text.isdecimal() else -1
+    if text in names:
+        return names.index(text) + low
+    return int(text) if text.isdecimal() else -1
 
 
 def _convert_words_to_cron(text: str, default_minute: int) -> str | None:

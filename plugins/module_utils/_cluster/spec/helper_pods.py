@@ -10,11 +10,8 @@ from ..._common.quantities import parse_quantity
 from ..._engine.profiles import PROFILES
 from ..._engine.start_command import find_database_container
 from . import pod_template
-from .names import COMPONENT, MANAGER, RESTART, drop_empty_fields
-
-if t.TYPE_CHECKING:
-    from .names import Manifest
-    from .spec import Spec
+from .names import COMPONENT, MANAGER, RESTART, Manifest, drop_empty_fields
+from .spec import Spec
 
 # The resources of a pod with a short task, if the database's pods have requests or limits. Quotas demand such values.
 # They are small, so that the pod fits beside all others.

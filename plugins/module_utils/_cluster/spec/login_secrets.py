@@ -4,17 +4,13 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._sql.objects.declared import parse_declared_objects
+from ..._sql.objects.users import User
 from . import manifests
-from .names import MANAGED_BY, MANAGER, OPENS
-
-if t.TYPE_CHECKING:
-    from ..._sql.objects.users import User
-    from .names import Manifest
-    from .spec import Spec
+from .names import MANAGED_BY, MANAGER, OPENS, Manifest
+from .spec import Spec
 
 
 def split_address(address: str) -> tuple[str, str]:

@@ -9,6 +9,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.times import format_lease_time
+from ..._engine.profiles import Profile
 from ..._kube import secrets
 from . import backup_schedule, cert_manager, certificates, monitoring, pod_template
 from .connection_secret import AppConnection
@@ -20,14 +21,11 @@ from .names import (
     KEPT_BY_ARGO,
     MADE_FOR,
     OPTIONS,
+    Manifest,
     Names,
     drop_empty_fields,
 )
-
-if t.TYPE_CHECKING:
-    from ..._engine.profiles import Profile
-    from .names import Manifest
-    from .spec import Spec
+from .spec import Spec
 
 
 def build_namespace(cluster: Spec | Names) -> Manifest:

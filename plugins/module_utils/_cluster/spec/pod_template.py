@@ -7,14 +7,10 @@ from __future__ import annotations
 import typing as t
 
 from ..._engine import start_command
+from ..._engine.profiles import Profile
 from .diff import merge_overrides
-from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, ZONE_LABEL, drop_empty_fields
-
-if t.TYPE_CHECKING:
-    from ..._engine.profiles import Profile
-    from .names import Manifest
-    from .spec import Spec
-
+from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, ZONE_LABEL, Manifest, drop_empty_fields
+from .spec import Spec
 
 TMP_VOLUME = "kaiwudb-tmp"  # a name that no volume in pod_overrides is likely to have
 _TMP = "/tmp"  # noqa: S108 - inside the pod

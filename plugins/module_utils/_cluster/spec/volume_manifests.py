@@ -8,13 +8,21 @@ import json
 import typing as t
 
 from ..._common.stored_format import parse_json_dict
-from .names import CLUSTER_ID, KEPT_BY_ARGO, NAMESPACE, NODE, OPTIONS, WIPING, Names, annotations_of, drop_empty_fields
+from ..._common.types import Object
+from .names import (
+    CLUSTER_ID,
+    KEPT_BY_ARGO,
+    NAMESPACE,
+    NODE,
+    OPTIONS,
+    WIPING,
+    Manifest,
+    Names,
+    annotations_of,
+    drop_empty_fields,
+)
 from .options import BY_NAME
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from .names import Manifest
-    from .spec import Spec
+from .spec import Spec
 
 # The options of a volume that its fields do not show. A cluster that is created on the volume takes them over.
 _UNSEEN_OPTIONS = ("local_nodes", "local_pv_prepare")

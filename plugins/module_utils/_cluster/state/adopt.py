@@ -8,16 +8,14 @@ import typing as t
 from dataclasses import dataclass
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.types import Object
 from ..._engine import start_command
 from ..._engine.profiles import PROFILES
+from ..._kube.client import Client
 from ..._kube.errors import fallback_if_forbidden
 from ..._kube.secrets import decode_secret
 from ..spec.names import ADOPTED, Names
 from .pods import find_database_container
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._kube.client import Client
 
 # Kinds that are listed completely, because their objects can have any name.
 LISTED_KINDS = ("Service", "PodDisruptionBudget", "ServiceAccount")

@@ -15,19 +15,16 @@ from dataclasses import asdict, dataclass
 from ..._common import stored_format
 from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration, format_utc, to_unix_time
+from ..._common.types import Object
 from ..._common.wording import pluralize
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..spec import backup_schedule, cron
 from ..spec.backup_schedule import CONTAINER
-from ..spec.names import BACKUP, EXCERPT, IDENTITY, PROVED, annotations_of
+from ..spec.names import BACKUP, EXCERPT, IDENTITY, PROVED, Names, annotations_of
+from ..spec.spec import Spec
+from .observed import Observed
 from .pods import find_condition
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._kube.client import Client
-    from ..spec.names import Names
-    from ..spec.spec import Spec
-    from .observed import Observed
 
 
 @dataclass(frozen=True)

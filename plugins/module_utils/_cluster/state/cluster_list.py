@@ -10,16 +10,14 @@ from datetime import datetime, timezone
 
 from ..._common.errors import TaskError
 from ..._common.times import to_unix_time
+from ..._common.types import Object
 from ..._engine.profiles import parse_image_version
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..spec.names import APP, INSTANCE, MANAGED_BY, MANAGER, Names
 from .journal import Journal
 from .observed import Observed
 from .volumes import claim_template_size
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._kube.client import Client
 
 LABELS = {APP: "kaiwudb", MANAGED_BY: MANAGER}
 HEALTH_STATES = ("ready", "degraded", "down", "stopped", "new")

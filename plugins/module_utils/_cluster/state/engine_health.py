@@ -8,11 +8,8 @@ import typing as t
 from dataclasses import dataclass, field, replace
 
 from . import ranges
-
-if t.TYPE_CHECKING:
-    from .observed import Observed
-    from .ranges import Constraint, Range, Replication
-
+from .observed import Observed
+from .ranges import Constraint, Range, Replication
 
 MAX_FILL_PERCENT = 85  # per cent: a disk may be filled so far with the data of a leaving node
 # Per cent: a disk that is already fuller than `MAX_FILL_PERCENT` may still receive 1 % of its size, up to this limit. The database

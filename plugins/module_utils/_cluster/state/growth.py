@@ -11,11 +11,8 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ..._common.times import format_utc
-from .series import DAY
-
-if t.TYPE_CHECKING:
-    from .engine_health import Store
-    from .series import SeriesTable
+from .engine_health import Store
+from .series import DAY, SeriesTable
 
 MAX_FORECAST = 10 * 365 * DAY  # seconds; a later time is not reported
 

@@ -6,15 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.types import Object
 from ..._engine.profiles import PROFILES
 from ..spec import pod_template
 from ..spec.names import ZONE_LABEL
+from ..spec.spec import Spec
 from . import scheduling
 from .scheduling import HOSTNAME_LABEL
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.spec import Spec
 
 REGION_LABEL = "topology.kubernetes.io/region"
 

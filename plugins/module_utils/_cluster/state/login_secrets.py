@@ -11,17 +11,15 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, replace
 
+from ..._common.types import Object
+from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..._kube.secrets import decode_secret
 from ..spec.login_secrets import list_declared_secrets, split_address
 from ..spec.names import OPENS, annotations_of
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._kube.client import Client
-    from ..spec.spec import Spec
-    from .journal import Journal
-    from .observed import Observed
+from ..spec.spec import Spec
+from .journal import Journal
+from .observed import Observed
 
 
 @dataclass(frozen=True)

@@ -11,25 +11,21 @@ from dataclasses import replace
 from datetime import datetime, timezone
 from types import MappingProxyType
 
+from ..._common.types import Object
+from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
+from ..._engine.parse import Row
+from ..._kube.client import Client
 from ..._kube.errors import KubeError, fallback_if_forbidden
 from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..spec import cert_manager
 from ..spec.monitoring import MONITORS
-from ..spec.names import has_cluster_labels, ordinal_in_name
+from ..spec.names import Names, has_cluster_labels, ordinal_in_name
 from . import ranges, stuck_ranges, zones
 from .engine_health import EngineHealth, Job, Store
 from .journal import Journal
 from .observed import Observed
-from .ranges import Range
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.engine import Engine
-    from ..._engine.parse import Row
-    from ..._kube.client import Client
-    from ..spec.names import Names
-    from .ranges import Constraint
+from .ranges import Constraint, Range
 
 # Kinds that are listed by the cluster's labels in its namespace. PersistentVolumes are cluster-scoped and listed
 # separately. Secrets are read by name, because an account that may list Secrets may read all of them. Only secure

@@ -8,39 +8,50 @@ import typing as t
 from dataclasses import asdict, dataclass
 
 from ..._common.errors import Reason, Refusal
+from ..._common.types import Object, StrEnum
+from ..._engine.parse import NodeRow
 from ..spec.names import annotations_of, ordinal_in_name
 from . import pods, store_identity, volumes
-from .engine_health import may_hold_replicas
+from .engine_health import EngineHealth, may_hold_replicas
+from .observed import Observed
 from .pods import is_being_deleted
 from .revisions import differs_from_statefulset_image
 from .scheduling import find_scheduling_obstacle, is_kube_node_ready
 
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.parse import NodeRow
-    from .engine_health import EngineHealth
-    from .observed import Observed
-
 # Annotation of a claim: the Kubernetes node that the scheduler chose for its volume.
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
 OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"  # taint of a Kubernetes node that is shut down for good
+
+
+class Loss(StrEnum):
+    """Why a pod does not serve with its data."""
+
+    NONE = "none"  # the pod serves
+    EMPTIED = "emptied"  # it serves with a new store, and the old one is still listed
+    LEFT = "left"  # its database node was decommissioned
+    STORE = "store"  # its Kubernetes node answers, but the database does not run there
+    UNSTARTED = "unstarted"  # image or configuration prevents the start
+    UNPLACED = "unplaced"  # neither pod nor volume has a Kubernetes node
+    NODE_GONE = "node_gone"  # its Kubernetes node does not exist any more
+    OUT_OF_SERVICE = "out_of_service"  # the node has the taint of this name
+    NODE_SILENT = "node_silent"  # the node is not ready
+    UNKNOWN = "unknown"  # nodes may not be read
+    CORDONED = "cordoned"  # the node is cordoned
+    KEPT_OFF = "kept_off"  # a taint, a label or its size keeps the pod off the node
+    UNSCHEDULABLE = "unschedulable"  # the scheduler has another reason
+
+
 # Kinds of loss that the user must confirm before the pod is given up, because its data may come back.
-_NEEDS_CONFIRMATION = ("node_silent", "unknown", "cordoned", "kept_off", "unstarted")
+_NEEDS_CONFIRMATION = (Loss.NODE_SILENT, Loss.UNKNOWN, Loss.CORDONED, Loss.KEPT_OFF, Loss.UNSTARTED)
 # Kinds of loss in which no kubelet answers, so that none can end the pod.
-_UNREACHABLE = ("node_gone", "out_of_service", "node_silent", "unknown")
+_UNREACHABLE = (Loss.NODE_GONE, Loss.OUT_OF_SERVICE, Loss.NODE_SILENT, Loss.UNKNOWN)
 
 
 @dataclass(frozen=True)
 class PodDiagnosis:
     """The diagnosis of one pod: whether it serves, and if not, why."""
 
-    # `node_gone`: its Kubernetes node does not exist any more. `out_of_service`: the node has the taint of this name.
-    # `node_silent`: the node is not ready. `unknown`: nodes may not be read. `cordoned`: the node is cordoned.
-    # `kept_off`: a taint, a label or its size keeps the pod off the node. `unschedulable`: the scheduler has another
-    # reason. `unplaced`: neither pod nor volume has a node. `unstarted`: image or configuration prevents the start.
-    # `store`: the node answers, but the database does not run there. `left`: the database node was decommissioned.
-    # `emptied`: the pod serves with a new store, and the old one is still listed. `none`: the pod serves.
-    kind: str
+    kind: Loss
     explanation: str
     kube_node: str = ""  # its Kubernetes node; "" when none is known
     is_confirmed_lost: bool = False  # whether the user has confirmed that it is lost
@@ -67,7 +78,7 @@ class Replacement:
     claim: str = ""  # uid of the claim to delete; "" for none
     volume: str = ""  # uid of the volume to delete; "" for none
     away: tuple[str, ...] = ()  # Kubernetes nodes where it was lost, which are not chosen again
-    kind: str = ""  # as in `PodDiagnosis`, at the first diagnosis
+    kind: str = ""  # a value of `Loss`, at the first diagnosis
     why: str = ""  # the reason as text, at the first diagnosis
     on: str = ""  # its Kubernetes node at that time
 
@@ -101,14 +112,14 @@ def diagnose_pod(observed: Observed, ordinal: int, kube_nodes: t.Sequence[Object
     where = f"Kubernetes node {node_name}" if node_name else "no Kubernetes node"
     start_failure = pods.find_start_failure(pod) if pod is not None else None
 
-    def build_diagnosis(kind: str, text: str) -> PodDiagnosis:
+    def build_diagnosis(kind: Loss, text: str) -> PodDiagnosis:
         return PodDiagnosis(kind, text, node_name, is_kube_node_ready=node is not None and is_kube_node_ready(node))
 
     if node_name and kube_nodes is not None and node is None:
-        return build_diagnosis("node_gone", f"{where} does not exist any more")
+        return build_diagnosis(Loss.NODE_GONE, f"{where} does not exist any more")
     if pod is not None and pods.is_pod_ready(pod) and row is not None and row.is_live:
         if row.is_decommissioning:
-            return build_diagnosis("left", f"node {row.id} on {where} was decommissioned")
+            return build_diagnosis(Loss.LEFT, f"node {row.id} on {where} was decommissioned")
         former_ids = [
             str(item.id)
             for item in observed.all_database_nodes_of(name)
@@ -116,34 +127,32 @@ def diagnose_pod(observed: Observed, ordinal: int, kube_nodes: t.Sequence[Object
         ]
         if former_ids:
             before = f"was node {', '.join(former_ids)} before it lost its data"
-            return build_diagnosis("emptied", f"it serves as node {row.id}, but {before}")
-        return build_diagnosis("none", f"it serves as node {row.id} on {where}")
+            return build_diagnosis(Loss.EMPTIED, f"it serves as node {row.id}, but {before}")
+        return build_diagnosis(Loss.NONE, f"it serves as node {row.id} on {where}")
     if not node_name:
-        return build_diagnosis("unplaced", "neither the pod nor its volume has a Kubernetes node")
+        return build_diagnosis(Loss.UNPLACED, "neither the pod nor its volume has a Kubernetes node")
     if node is None:
-        return build_diagnosis("unknown", f"it is not known whether {where} exists")
+        return build_diagnosis(Loss.UNKNOWN, f"it is not known whether {where} exists")
     if any(taint["key"] == OUT_OF_SERVICE for taint in node["spec"].get("taints") or ()):
-        return build_diagnosis("out_of_service", f"{where} is out of service")
+        return build_diagnosis(Loss.OUT_OF_SERVICE, f"{where} is out of service")
     if not is_kube_node_ready(node):
-        return build_diagnosis("node_silent", f"{where} does not answer, but the pod may still run there")
+        return build_diagnosis(Loss.NODE_SILENT, f"{where} does not answer, but the pod may still run there")
     if node["spec"].get("unschedulable"):
-        return build_diagnosis("cordoned", f"{where} is cordoned; if you uncordon it, its data may come back")
+        return build_diagnosis(Loss.CORDONED, f"{where} is cordoned; if you uncordon it, its data may come back")
     if pod is not None and not pod["spec"].get("nodeName"):
         if why := find_scheduling_obstacle(node, pod):
-            return build_diagnosis("kept_off", f"{where} {why}; once that is corrected, its data comes back")
+            return build_diagnosis(Loss.KEPT_OFF, f"{where} {why}; once that is corrected, its data comes back")
         fallback = f"pod {name} cannot be scheduled, because its volume is on {node_name}"
-        return build_diagnosis("unschedulable", start_failure.why if start_failure else fallback)
+        return build_diagnosis(Loss.UNSCHEDULABLE, start_failure.why if start_failure else fallback)
     data_hint = f"its data on {node_name} may be intact"
     if pod is not None and differs_from_statefulset_image(observed, pod):  # it may crash, or fail to be pulled
         why = f"somebody edited the image of {name}, which playbook deploy corrects"
-        return build_diagnosis("unstarted", f"{why}; {data_hint}")
-    if start_failure and start_failure.never in (
-        Reason.IMAGE_PULL,
-        Reason.CONTAINER_CONFIG,
-    ):  # another node would not help
-        return build_diagnosis("unstarted", f"{start_failure.why}; {data_hint}")
+        return build_diagnosis(Loss.UNSTARTED, f"{why}; {data_hint}")
+    # Another Kubernetes node would not help with these.
+    if start_failure and start_failure.never in (Reason.IMAGE_PULL, Reason.CONTAINER_CONFIG):
+        return build_diagnosis(Loss.UNSTARTED, f"{start_failure.why}; {data_hint}")
     why = f"{where} answers, but the database does not run there"
-    return build_diagnosis("store", f"{why}: {start_failure.why}" if start_failure else why)
+    return build_diagnosis(Loss.STORE, f"{why}: {start_failure.why}" if start_failure else why)
 
 
 def _kube_node_of_volume_or_claim(observed: Observed, ordinal: int) -> str:
@@ -185,7 +194,7 @@ def build_replacement(
 ) -> Replacement:
     """Return the claim, volume and database nodes that the replacement of this pod removes if it begins now."""
     name = observed.names.pod_name(ordinal)
-    serving_node = observed.database_node_of(name) if diagnosis.kind in ("none", "emptied") else None
+    serving_node = observed.database_node_of(name) if diagnosis.kind in (Loss.NONE, Loss.EMPTIED) else None
     rows = _list_former_database_nodes(observed, ordinal, serving_node)
     return Replacement(
         name,
@@ -230,14 +239,14 @@ def find_replacement_to_continue(
             why = f"the replacement of {pod} is incomplete"
             raise Refusal(why, Reason.REPLACE_INTERRUPTED, f"Run playbook replace_node for {pod} first.", node=pod)
     lost = find_replacement_in_journal(observed, name)
-    if lost is None or diagnosis.kind == "none" or not is_old_storage_deleted(observed, lost):
+    if lost is None or diagnosis.kind == Loss.NONE or not is_old_storage_deleted(observed, lost):
         return lost
-    if diagnosis.kind == "left":  # the new place had the store of a decommissioned node
+    if diagnosis.kind == Loss.LEFT:  # the new place had the store of a decommissioned node
         return None
     has_joined_and_died = any(
         row.id not in lost.before and not row.is_live for row in _list_former_database_nodes(observed, ordinal, None)
     )
-    if diagnosis.kind == "emptied":
+    if diagnosis.kind == Loss.EMPTIED:
         return None if has_joined_and_died else lost
     new_kube_node, row = _kube_node_of_volume_or_claim(observed, ordinal), observed.database_node_of(lost.pod)
     if new_kube_node and (

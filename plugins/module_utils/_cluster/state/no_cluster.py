@@ -8,16 +8,13 @@ import typing as t
 from collections import defaultdict
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._kube.client import Client
 from ..._kube.errors import KubeError, fallback_if_forbidden
-from ..spec.names import INSTANCE
+from ..spec.names import INSTANCE, Names
 from . import sleep
 from .cluster_list import LABELS
 from .journal import Journal
 from .observed import Observed
-
-if t.TYPE_CHECKING:
-    from ..._kube.client import Client
-    from ..spec.names import Names
 
 _MAX_NAMES = 10  # maximum number of names in a list
 

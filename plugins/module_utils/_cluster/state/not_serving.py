@@ -4,17 +4,13 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import Reason
 from ..._common.wording import pluralize
+from ..._engine.parse import NodeRow
 from ..spec.names import ordinal_in_name
 from . import pods
+from .observed import Observed
 from .scheduling import GONE, NOT_READY, find_scheduling_obstacle, is_kube_node_ready
-
-if t.TYPE_CHECKING:
-    from ..._engine.parse import NodeRow
-    from .observed import Observed
 
 
 def describe_kube_node_problem(observed: Observed, pod: str) -> str:

@@ -14,22 +14,19 @@ from datetime import datetime, timezone
 from ..._common import stored_format
 from ..._common.errors import Reason, TaskError
 from ..._common.identity_secrets import ENDINGS, fingerprint
+from ..._common.types import Object
+from ..._engine.parse import NodeRow
 from ..._engine.profiles import START_SINGLE_REPLICA
+from ..._kube.errors import KubeError
 from ..._kube.masking import restore_env_secrets
 from ..._kube.secrets import decode_secret
-from ..spec.names import MADE_FOR, OPTIONS, PAUSED, STOPPED, annotations_of, ordinal_in_name
+from ..spec.names import MADE_FOR, OPTIONS, PAUSED, STOPPED, Names, annotations_of, ordinal_in_name
+from ..spec.spec import Spec
 from . import store_identity
+from .journal import Journal
 from .pods import find_database_container, is_pod_ready, may_database_be_running
 from .rebuild import Phase, Rebuild
 from .volumes import kube_node_of, ordinals_of
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..._engine.parse import NodeRow
-    from ..._kube.errors import KubeError
-    from ..spec.names import Names
-    from ..spec.spec import Spec
-    from .journal import Journal
 
 
 @dataclass(frozen=True)

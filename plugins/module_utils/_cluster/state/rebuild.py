@@ -10,11 +10,8 @@ from dataclasses import asdict, dataclass, field
 
 from ..._common import stored_format
 from ..._common.times import format_rounded_duration
-from ..._common.types import StrEnum
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from ..spec.names import Manifest, Names
+from ..._common.types import Object, StrEnum
+from ..spec.names import Manifest, Names
 
 _FORMAT = 1
 _KEY = "rebuild"

@@ -5,15 +5,12 @@
 from __future__ import annotations
 
 import json
-import typing as t
 
+from ..._common.types import Object
 from ..spec.names import FORMER, annotations_of
+from .journal import Journal
+from .observed import Observed
 from .pods import find_database_container
-
-if t.TYPE_CHECKING:
-    from ..._common.types import Object
-    from .journal import Journal
-    from .observed import Observed
 
 
 def is_processed_by_controller(statefulset: Object) -> bool:

@@ -147,7 +147,9 @@ def _parse_quantities(quantities: t.Mapping[str, t.Any]) -> ResourceAmounts:
 def _explain_resource_shortage(node: Object, requested: ResourceAmounts, used_resources: ResourceAmounts) -> str | None:
     """Return a text that says which resource the Kubernetes node has too little of; None if it has enough of all."""
     allocatable = node.get("status", {}).get("allocatable")
-    for name, amount in requested.items() if allocatable else ():
+    if not allocatable:
+        return None
+    for name, amount in requested.items():
         total, used = parse_quantity(allocatable.get(name, 0)), used_resources.get(name, Decimal(0))
         if amount and amount > total - used:
             total_text, used_text, wanted_text = (_format_resource_amount(name, each) for each in (total, used, amount))
@@ -273,7 +275,9 @@ class SpreadRules:
             why = "already has a pod of this cluster"
             why = why if key == HOSTNAME_LABEL else f"has the same {key} as a Kubernetes node that {why}"
             reasons.update({node: why for node in candidates if label_value(node, key) in occupied})
-        for key, max_skew in self.max_skews if nodes else ():
+        if not nodes:
+            return reasons
+        for key, max_skew in self.max_skews:
             counts = Counter(label_value(node, key) for node in nodes_with_pods)
             least = min(
                 (counts[label] for node in candidates if (label := label_value(node, key)) is not None), default=0

@@ -16,11 +16,9 @@ from fnmatch import fnmatchcase
 
 from ..._common.errors import InputError
 from ..._common.times import format_utc, parse_duration
+from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_identifier
-
-if t.TYPE_CHECKING:
-    from ..._engine.engine import Engine
 
 QUERY_TIME_LIMIT = 5.0  # seconds for all queries together
 HOUR, DAY = 3600, 86400
@@ -171,15 +169,16 @@ def _query_row_rate(item: SeriesTable, query_numbers: QueryNumbers, now: float) 
         last_minute = f"{column} > now() - '{_COUNT_FROM}s'::INTERVAL AND {column} <= now() - '{_COUNT_TO}s'::INTERVAL"
         count = query_numbers(f"SELECT count(*) AS count FROM {table} WHERE {last_minute}", "count", 0.8)  # noqa: S608
         return replace(item, rate=round(count[0] / (_COUNT_FROM - _COUNT_TO), 2) if count else None)
-    steady = HOUR < silence < DAY
-    for hour in range(0, 24, 4) if steady else ():  # every fourth hour, to notice a pause of one shift
+    if not HOUR < silence < DAY:
+        return replace(item, rate=0.0, steady=False)
+    for hour in range(0, 24, 4):  # every fourth hour, to notice a pause of one shift
         end = item.newest - hour * HOUR
         span = f"{column} > '{format_utc(end - HOUR)}' AND {column} <= '{format_utc(end)}'"
         any_row = f"SELECT count(*) AS count FROM (SELECT 1 AS one FROM {table} WHERE {span} LIMIT 1)"  # noqa: S608
         count = query_numbers(any_row, "count", 0.8)
         if not count or not count[0]:
             return replace(item, rate=0.0, steady=False if count else None)
-    return replace(item, rate=0.0, steady=steady)
+    return replace(item, rate=0.0, steady=True)
 
 
 def _query_rows_and_size(item: SeriesTable, query_numbers: QueryNumbers) -> SeriesTable:
@@ -201,7 +200,9 @@ def parse_silence_limits(value: t.Any) -> dict[str, float]:
     The option is one duration for all tables, such as `10m`, or a dictionary such as `{"lab.*": never}`.
     `never` becomes 0.
     """
-    given = value if isinstance(value, dict) else {"*": value} if value not in (None, "") else {}
+    if value in (None, ""):
+        return {}
+    given = value if isinstance(value, dict) else {"*": value}
     limits = {}
     for name, text in given.items():
         seconds = 0.0 if str(text).strip().lower() in ("never", "none", "off", "false", "0") else parse_duration(text)

@@ -4,15 +4,11 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.errors import Reason, Refusal
 from ..._common.quantities import format_bytes, parse_quantity
 from ..._common.wording import pluralize
+from .observed import Observed
 from .volumes import actual_size, kube_node_of, requested_size
-
-if t.TYPE_CHECKING:
-    from .observed import Observed
 
 
 def build_stopped_refusal(observed: Observed) -> Refusal:

@@ -9,19 +9,15 @@ rows that arrive through a node that comes later (KWDB/KWDB, sql/streamreader.go
 from __future__ import annotations
 
 import re
-import typing as t
 from dataclasses import dataclass
 
 from ..._common.stored_format import parse_json_dict
+from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
+from ..._engine.parse import Row
 from ..._sql.table_names import TableName, list_table_names
 from .not_serving import format_node_with_pod
-from .observed import are_all_pods_serving
-
-if t.TYPE_CHECKING:
-    from ..._engine.engine import Engine
-    from ..._engine.parse import Row
-    from .observed import Observed
+from .observed import Observed, are_all_pods_serving
 
 _STREAMS = "SELECT name, options, query, status, error_message FROM kwdb_internal.kwdb_streams"
 _JOBS = """SELECT s.name, j.status,

@@ -16,11 +16,9 @@ from collections import defaultdict
 from dataclasses import dataclass
 
 from ..._engine.profiles import START_SINGLE_REPLICA
-
-if t.TYPE_CHECKING:
-    from .engine_health import EngineHealth
-    from .observed import Observed
-    from .ranges import Range
+from .engine_health import EngineHealth
+from .observed import Observed
+from .ranges import Range
 
 # The database splits a range that begins with a time series table only if half of its hash points are at least this
 # number. Until then, the range also holds tables that are created later.

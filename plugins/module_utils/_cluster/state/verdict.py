@@ -43,10 +43,10 @@ def check_each_pod(
 ) -> Verdict:
     """Check each of these pods, and return the worst verdict, with a progress text such as `2 of 3 pods ready`.
 
-    `check` gets each pod, or None if it does not exist, and its name. `state` is the last word of the progress text.
+    `check` gets each pod, or None if it does not exist, and its name. `state` ends the progress text.
     """
     verdicts = [check(pods.get(name), name) for name in names]
     worst = worst_verdict(verdicts)
     if worst.done or len(verdicts) == 1:
         return worst
-    return replace(worst, progress=f"{sum(verdict.done for verdict in verdicts)} of {len(verdicts)} pods {state}")
+    return replace(worst, progress=f"{sum(verdict.done for verdict in verdicts)} of {len(verdicts)} {state}")

@@ -4,14 +4,10 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ..._common.wording import user_option_name
 from .not_serving import find_kube_node_and_problem
+from .observed import Observed
 from .scheduling import CORDONED, GONE, NOT_READY, TAINTED
-
-if t.TYPE_CHECKING:
-    from .observed import Observed
 
 
 def describe_kube_node_remedy(observed: Observed, pod: str) -> str:

@@ -11,13 +11,10 @@ import typing as t
 from collections import Counter
 
 from ..._common.wording import pluralize, user_option_name
-from .ranges import find_ranges_lacking_replicas, format_ranges, needed_replicas
-
-if t.TYPE_CHECKING:
-    from ..._engine.parse import NodeRow
-    from ..spec.spec import Spec
-    from .observed import Observed
-    from .ranges import Range
+from ..._engine.parse import NodeRow
+from ..spec.spec import Spec
+from .observed import Observed
+from .ranges import Range, find_ranges_lacking_replicas, format_ranges, needed_replicas
 
 _SYSTEM_REPLICAS = 5  # of the database's own ranges, if there are enough nodes
 _SINGLE_COPY = "it keeps only one copy of its data"

@@ -7,8 +7,7 @@ from __future__ import annotations
 import re
 import typing as t
 
-if t.TYPE_CHECKING:
-    from ..._engine.parse import Row
+from ..._engine.parse import Row
 
 # Zones of ranges that belong to no table, by the beginning of the range's first key. The first match counts.
 _SYSTEM_ZONES = {

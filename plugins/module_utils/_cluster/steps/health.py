@@ -25,7 +25,7 @@ def wait_until_containers_run(ctx: Context, pods: t.Sequence[str], step_id: str)
     """Wait until the database containers of these pods run. They need not be ready."""
 
     def check_containers_run() -> Verdict:
-        return check_each_pod(ctx.refresh_pods(), pods, check_database_container_running, "running")
+        return check_each_pod(ctx.refresh_pods(), pods, check_database_container_running, "pods running")
 
     wait_until_done(ctx, check_containers_run, step_id, poll_seconds=5.0)
 
@@ -34,7 +34,7 @@ def check_pods_serve(ctx: Context, ignored: t.Collection[str] = ()) -> Verdict:
     """Check whether every pod, except those in `ignored`, is ready and its database node is live."""
     pods = ctx.refresh_pods()
     expected = [pod for pod in ctx.observed.expected_pods() if pod not in ignored]
-    readiness = check_each_pod(pods, expected, check_pod_ready, "ready")
+    readiness = check_each_pod(pods, expected, check_pod_ready, "pods ready")
     if readiness.done:
         return check_nodes_live(ctx, expected)
     majority = check_majority(ctx.observed)

@@ -48,7 +48,8 @@ def run_helper_pods(
             results.update({name: read_result(name) for name in done})
             _delete_helper_pods_of_this_run(ctx, done)
             _create_pods_within_quota(ctx, pending, must_fit=len(pending) + len(results) == len(manifests))
-        return check_each_pod(live_pods, [name for name in manifests if name not in results], check_pod, "done")
+        unfinished = [name for name in manifests if name not in results]
+        return check_each_pod(live_pods, unfinished, check_pod, "helper pods done")
 
     try:
         _create_pods_within_quota(ctx, pending, must_fit=True)
@@ -108,11 +109,13 @@ def send_pod_within_limit_range(ctx: Context, send: t.Callable[[Manifest], Objec
     and then with those of the database's pods.
     """
     main_container = manifest["spec"]["containers"][0]
+    if "resources" not in main_container:
+        return send(manifest)
     fallbacks: list[Object | None] = [
         {},
         find_database_container(build_database_pod_template(ctx.spec)).get("resources"),
     ]
-    for fallback in fallbacks if "resources" in main_container else ():
+    for fallback in fallbacks:
         try:
             return send(manifest)
         except KubeError as error:

@@ -23,6 +23,7 @@ from ..plan.step_kinds import Kind
 from ..spec.names import RETIRED
 from ..spec.volume_manifests import default_volume_directory
 from ..state import lost_node, scheduling, store_identity
+from ..state.lost_node import Loss
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
 from . import decommission, health
@@ -179,7 +180,7 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
     node_name = pod["spec"].get("nodeName")
     name = meta["name"]
     is_stopping = meta.get("deletionTimestamp")
-    can_read_node = node_name and loss.kind != "unknown"
+    can_read_node = node_name and loss.kind != Loss.UNKNOWN
     node = ctx.client.get("Node", node_name) if can_read_node else None
     stopping_seconds = ctx.handover.timers.ending.count_seconds_true(meta["uid"]) if is_stopping else 0.0
     is_stuck = stopping_seconds > float(meta.get("deletionGracePeriodSeconds") or 0) + _STUCK_AFTER_SECONDS

@@ -94,9 +94,10 @@ def plan_grant_changes(desired: Sequence[Grant], run_query: RunQuery) -> list[Ch
             held = current.setdefault(place, {}).setdefault(row["grantee"], set())
             held.update(PRIVILEGES if privilege == "ALL" else [privilege])
     for grant in desired:
-        for table in (grant.tables or ()) if grant.present and grant.database in existing else ():
-            names = {".".join(known[1:]) for known in _list_tables_of_database(current, grant.database)}
-            refuse_unknown_name("table", ".".join(table), names, f"grant on database {grant.database}")
+        if grant.present and grant.database in existing:
+            for table in grant.tables or ():
+                names = {".".join(known[1:]) for known in _list_tables_of_database(current, grant.database)}
+                refuse_unknown_name("table", ".".join(table), names, f"grant on database {grant.database}")
     return _plan_differences(_merge_grants(desired, current), current)
 
 

@@ -209,7 +209,8 @@ def build_directory_pod(spec: Spec, ordinal: int, node: str, path: str, action: 
     mounted = path if action == "make" else path.rsplit("/", 1)[0]
     is_made_by_pod = spec.local_pv_prepare == "pod"  # otherwise an administrator made it, and it stays
     script = "archive_content" if action == "archive" and not is_made_by_pod else action
-    last_argument = (path if is_made_by_pod else "") if action == "erase" else suffix
+    directory_to_remove = path if is_made_by_pod else ""
+    last_argument = directory_to_remove if action == "erase" else suffix
     container = {
         "name": VOLUME_CONTAINER,
         "command": ["/bin/sh", "-c", SCRIPTS[script], "sh", path, last_argument],

@@ -17,6 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.declared import parse_declared_objects
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import build_drift_report
 
 from .factories import NAMES, live, spec
 from .runs import failure, refused, run_once
@@ -58,6 +59,14 @@ def test_login_secret_is_created_only_once(world):
     assert decode_secret(made)["uri"] == uri
     assert "app.kubernetes.io/instance" not in made["metadata"]["labels"], "another cluster may use this name"
     assert not run_once(world, options=requested)["changed"]
+
+
+def test_drift_lists_a_deleted_login_secret_in_one_row(world):
+    requested = {"users": [WRITER]}
+    run_once(world, options=requested)
+    world.delete("Secret", "plant-writer", "devices")
+    report = build_drift_report({"kw": run_once(world, options=requested, check=True)})
+    assert [row["what"] for row in report["clusters"]["kw"]["differences"]] == ["Secret/devices/plant-writer"]
 
 
 def test_login_secret_does_not_overwrite_a_foreign_secret(world):

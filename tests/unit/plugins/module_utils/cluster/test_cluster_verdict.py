@@ -21,7 +21,7 @@ def test_worst_verdict_is_the_first_for_which_waiting_cannot_help():
 
 
 def test_verdict_of_several_pods_counts_those_that_are_done():
-    ready, running = (pods.check_pod_ready, "ready"), (pods.check_database_container_running, "running")
+    ready, running = (pods.check_pod_ready, "pods ready"), (pods.check_database_container_running, "pods running")
     found = {"kw-0": pod(0), "kw-1": pod(1, ready=False), "kw-2": pod(2, phase="Pending")}
     assert check_each_pod(found, ["kw-0", "kw-1"], *running) is DONE
     assert check_each_pod(found, list(found), *running).progress == "2 of 3 pods running"
