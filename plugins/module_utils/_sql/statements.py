@@ -13,7 +13,7 @@ from functools import cached_property, lru_cache
 # The rules of the engine's scanner (KWDB 3.2.1, kwbase/pkg/sql/parser/scan.go): a doubled quote escapes a quote, a backslash escapes only in
 # e'..' and b'..', a string continues in a string on the next line, and every character beyond ASCII may be part of a name.
 _BLANKS = " \t\r\n\f"
-# All characters beyond ASCII are letters to the engine. A pattern that lists them takes long to compile.
+# Letters are given by what they are not, because a pattern that lists all of them takes long to compile.
 _ENDS_WORD = r"\x00-\x20\x7f" + re.escape("!\"#%&'()*+,-./:;<=>?@[\\]^`{|}~")
 _LETTER = f"[^{_ENDS_WORD}0-9$]"
 _IN_WORD = f"[^{_ENDS_WORD}]"
