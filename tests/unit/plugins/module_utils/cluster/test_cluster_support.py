@@ -6,6 +6,7 @@ import base64
 import io
 import json
 import re
+import sys
 import tarfile
 from dataclasses import replace
 from types import SimpleNamespace
@@ -21,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_support_bundle
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.document import load_templates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.words import WORDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._support.collect import collect_support_bundle
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._support.reading import TolerantClient
@@ -174,6 +176,15 @@ def test_html_report_in_the_support_bundle_shows_running_and_completed_steps_wit
     html = create_bundle(world).files["report.html"]
     assert "upgrade kw-1 (node 2)" in html and "upgrade kw-0 (node 1)" in html and "3 ranges left, says " in html
     assert world.known not in html and ">42 s<" in html
+
+
+def test_support_bundle_lacks_only_its_page_on_a_host_without_jinja2(world, monkeypatch):
+    whole = create_bundle(world)
+    load_templates.cache_clear()
+    monkeypatch.setitem(sys.modules, "jinja2", None)
+    bundle = create_bundle(world)
+    assert whole.files.keys() - bundle.files.keys() == {"report.html"}
+    assert "pip install jinja2" in bundle.missing["report.html"]
 
 
 def test_support_bundle_lists_objects_that_cannot_be_read(world):
