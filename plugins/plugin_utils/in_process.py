@@ -17,8 +17,7 @@ import os
 import tempfile
 import typing as t
 
-from ansible import release
-from ansible.module_utils import basic
+from ansible.module_utils import ansible_release, basic
 from ansible.module_utils.common import warnings
 
 from ..module_utils._modules.discreet_module import DiscreetModule
@@ -39,7 +38,7 @@ _KNOWN_RELEASES = ("2.16.", "2.17.", "2.18.", "2.19.", "2.20.", "2.21.", "2.22."
 
 
 def is_known_release() -> bool:
-    return str(release.__version__).startswith(_KNOWN_RELEASES)
+    return str(ansible_release.__version__).startswith(_KNOWN_RELEASES)
 
 
 def prepare_call(action: t.Any, variables: t.Mapping[str, t.Any]) -> tuple[Result, dict[str, str]]:

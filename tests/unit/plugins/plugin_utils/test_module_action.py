@@ -111,7 +111,7 @@ def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local, 
 
 
 def test_module_runs_as_usual_with_an_unknown_release_of_ansible(local, monkeypatch):
-    monkeypatch.setattr(module_action.in_process.release, "__version__", "2.99.0")
+    monkeypatch.setattr(module_action.in_process.ansible_release, "__version__", "2.99.0")
     assert local().run_with_this_python()["as"] == "module"
 
 
