@@ -91,7 +91,7 @@ PARTS = (
     faults("upgrading", MISTAKES, *THREE_AT_ONCE, "-k", "upgrading/"),
     faults("mistakes", MISTAKES, *THREE_AT_ONCE, "-k", "not (scaling/ or upgrading/)"),
     faults("control", stages.FAULTS, *THREE_AT_ONCE, *(f"--ignore={path}" for path in (KILL, MATRIX, MISTAKES))),
-    Part("modules", (partial(stages.modules, which="newer"),)),
+    on_cluster("modules", partial(stages.modules, which="newer")),
     Part("local", tuple(partial(stage, marker="thorough") for stage in (stages.units, stages.harness, stages.backup))),
     Part("histories-api-server", (partial(stages.histories, site="api_server"),)),
     on_cluster("histories-kind", partial(stages.histories, site="kind")),
