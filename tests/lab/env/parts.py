@@ -101,10 +101,8 @@ PARTS = (
     on_cluster("cert-manager", stages.cert_manager),
     *(Part(f"cloud-{name}", (partial(stages.cloud, name=name),)) for name in ("walk", "zones", "services")),
     on_cluster("flux", stages.flux, not_by_commit=COMPILES),
-    *(
-        Part(name, (partial(stages.modules, kubernetes=version), partial(stages.lab_on, version=version)), COMPILES)
-        for name, version in (("oldest-kubernetes", OLDEST), ("newest-kubernetes", NEWEST))
-    ),
+    Part("oldest-kubernetes", (partial(stages.lab_on, version=OLDEST),), COMPILES),
+    Part("newest-kubernetes", (partial(stages.lab_on, version=NEWEST),), COMPILES),
     *(
         Part(f"backups-{name}", (partial(stages.backup_on_product, words=words),), BINARY)
         for name, words in (

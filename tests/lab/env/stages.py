@@ -152,11 +152,8 @@ def _list_test_files(folder: Path, first: Sequence[str], without: Sequence[str] 
     return [folder / f"test_{name}.py" for name in dict.fromkeys((*first, *names)) if name not in without]
 
 
-def modules(job: Job, which: str = "first", kubernetes: str = "") -> None:
+def modules(job: Job, which: str = "first", env: dict[str, str] | None = None) -> None:
     """Test the modules against an API server without nodes. Tests marked as thorough run only on the newer Python."""
-    env = {"KAIWUDB_LAB_KUBERNETES": kubernetes} if kubernetes else {}
-    if kubernetes:
-        job.require(f"build Kubernetes {kubernetes}", ws.KIND / "node-image", "kube", env=env, seconds=3600)
     install(job)
     job.install_package("jq", "jq")
     options = ["-n", "2", *FILE_BY_FILE, "-p", "plain_api", *(QUICK if which == "first" else ())]
@@ -266,17 +263,16 @@ def demo(job: Job, env: Mapping[str, str] | None = None) -> None:
 
 
 def lab_on(job: Job, version: str) -> None:
-    """Test the demo and an upgrade on another version of Kubernetes. Then create the usual cluster again."""
+    """Test the modules, the demo and an upgrade on another Kubernetes. It stays until a stage needs the usual one."""
     env = {"KAIWUDB_LAB_KUBERNETES": version}
-    try:
-        job.require(f"create Kubernetes {version}", ws.KIND / "up", env=env, seconds=4800)
-        if (found := ws.kubernetes_version()) != f"v{version}":
-            raise ws.StageError(f"the cluster has Kubernetes {found}")
-        images(job)
-        demo(job, env)
-        job.pytest(KIND_TESTS / "test_lower_pod.py", env=ws.cluster_env())
-    finally:
-        lab(job)
+    job.require(f"build Kubernetes {version}", ws.KIND / "node-image", "kube", env=env, seconds=3600)
+    job.require(f"create Kubernetes {version}", ws.KIND / "up", env=env, seconds=2400)
+    if (found := ws.kubernetes_version()) != f"v{version}":
+        raise ws.StageError(f"the cluster has Kubernetes {found}")
+    images(job)
+    modules(job, env=env)
+    demo(job, env)
+    job.pytest(KIND_TESTS / "test_lower_pod.py", env=ws.cluster_env())
 
 
 def molecule(job: Job, scenarios: Sequence[str]) -> None:
