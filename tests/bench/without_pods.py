@@ -66,17 +66,17 @@ def memory(bench: Bench) -> list[Figure]:
 
 def objects(bench: Bench) -> list[Figure]:
     """Compare a repeated deploy of one cluster with applying its objects by kubernetes.core."""
-    return _compare_with_kubernetes_core(bench, 1, 4)
+    return _compare_with_kubernetes_core(bench, clusters=1, turns=5, target=4)
 
 
 def objects_fleet(bench: Bench) -> list[Figure]:
     """Compare repeated deploys of 50 clusters with applying their objects by kubernetes.core."""
-    return _compare_with_kubernetes_core(bench, 50, 20)
+    return _compare_with_kubernetes_core(bench, clusters=50, turns=1, target=20)
 
 
-def _compare_with_kubernetes_core(bench: Bench, clusters: int, target: float) -> list[Figure]:
+def _compare_with_kubernetes_core(bench: Bench, clusters: int, turns: int, target: float) -> list[Figure]:
     made = ("ServiceAccount", "Service", "PodDisruptionBudget", "PersistentVolume", "StatefulSet")
-    ours = cheapest(bench.deploy(clusters) for _turn in range(3 if clusters == 1 else 1))
+    bench.deploy(clusters)  # the first run fills the caches of files
     tasks: list[object] = []
     for item in bench.fleet.objects(0):
         if item["kind"] in made:
@@ -89,11 +89,11 @@ def _compare_with_kubernetes_core(bench: Bench, clusters: int, target: float) ->
     play = bench.play("objects", tasks)
     both = f"{bench.fleet.env['ANSIBLE_COLLECTIONS_PATH']}:{bench.kubernetes_core}"
     with mock.patch.dict(bench.fleet.env, ANSIBLE_COLLECTIONS_PATH=both):
-        theirs = bench.run(play, clusters)
+        runs = [(bench.run(play, clusters).cpu, bench.deploy(clusters).cpu) for _turn in range(turns)]
     where = f"{clusters} settled clusters" if clusters > 1 else "one settled cluster"
-    raw = {"kubernetes.core": theirs.cpu, "deploy": ours.cpu, "tasks": len(tasks)}
+    raw = {"kubernetes.core and deploy": runs, "tasks": len(tasks)}
     what = f"{where}, CPU: kubernetes.core with a task for each of {len(tasks)} objects × ours"
-    return [Figure("objects", what, theirs.cpu / ours.cpu, "≥", target, raw=raw)]
+    return [Figure("objects", what, median(theirs / ours for theirs, ours in runs), "≥", target, raw=raw)]
 
 
 def sql(bench: Bench) -> list[Figure]:
