@@ -3,6 +3,7 @@
 """What users install: the README's commands in an empty environment, with the newest libraries that pip serves."""
 
 import os
+import random
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
@@ -104,7 +105,16 @@ def test_arguments_of_a_statement_are_not_blanked_out_in_later_output(quick_star
     assert "localhost says al" in reader.types("ansible-playbook -i inventory.yml own.yml")
 
 
-def test_scheduled_backup_reaches_a_bucket(quick_start, reader, python_image, place, tmp_path):
+def enlarge_boto3(venv):
+    """Add more to the library than one ConfigMap holds, as its future releases may."""
+    (library,) = venv.glob("lib/*/site-packages/boto3")
+    for number in range(3):
+        (library / f"ballast-{number}.json").write_bytes(random.Random(number).randbytes(400_000))
+
+
+def test_scheduled_backup_reaches_a_bucket(age, quick_start, reader, python_image, place, tmp_path):
+    if age == "oldest":  # the other installation stays as pip made it
+        enlarge_boto3(reader.desk / "venv")
     gateway = "{{range .NetworkSettings.Networks}}{{.Gateway}}{{end}}"  # this machine's address in kind's network
     node = place.pods("orders")["orders-0"]["spec"]["nodeName"]
     with served(tmp_path, host=output_of("docker", "inspect", f"--format={gateway}", node).strip()) as bucket:
@@ -119,3 +129,5 @@ def test_scheduled_backup_reaches_a_bucket(quick_start, reader, python_image, pl
         pod = until("the first backup has ended", find_ended_pods, 240, 1)[0]
         assert pod["status"]["phase"] == "Succeeded", place.kubectl("logs", pod["metadata"]["name"])
         assert "1 backup in s3://lab/backups" in reader.types(f"{PLAYBOOK}backups {options}")
+    if age == "oldest":
+        assert place.get("configmap", "orders-backups-s3-2")
