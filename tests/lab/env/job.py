@@ -79,6 +79,8 @@ class Job:
         """Run pytest, with a check for each test. It tests the installed collection, unless ``from_source`` is set."""
         python, junit, lab = python or ws.first(), self.log.with_suffix(".xml"), ws.HERE.parent
         cwd, collections = (ws.sync_tree(), ws.TREE) if from_source else (ws.REPO, ws.COLLECTIONS)
+        if not from_source:
+            ws.install(ws.first(), self.log)
         junit.unlink(missing_ok=True)
         variables = {
             **ws.ansible_env(python),

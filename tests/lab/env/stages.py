@@ -154,7 +154,6 @@ def _list_test_files(folder: Path, first: Sequence[str], without: Sequence[str] 
 
 def modules(job: Job, which: str = "first", env: dict[str, str] | None = None) -> None:
     """Test the modules against an API server without nodes. Tests marked as thorough run only on the newer Python."""
-    install(job)
     job.install_package("jq", "jq")
     options = ["-n", "2", *FILE_BY_FILE, "-p", "plain_api", *(QUICK if which == "first" else ())]
     without = () if which == "first" else ("fleet",)  # only the first has ansible-runner; `slices` runs the whole file
@@ -166,7 +165,6 @@ def slices(job: Job) -> None:
     module = "github.com/ansible/receptor"
     version = f"-ldflags=-X {module}/internal/version.Version=1.4.4"  # receptorctl compares the versions
     job.build_go_program("receptor", LAB / "awx" / "receptor", version, f"{module}/cmd/receptor-cl")
-    install(job)
     env = {"KAIWUDB_SLICES": "200/4", "KAIWUDB_RECEPTOR": str(ws.BIN / "receptor")}
     job.pytest(INTEGRATION / "test_fleet.py", "-p", "plain_api", "-s", env=env, seconds=3600)
 
@@ -195,7 +193,6 @@ def images(job: Job, *wanted: str) -> None:
 
 def behaviour(job: Job) -> None:
     """Test the modules on the cluster."""
-    install(job)
     job.install_go_program(S3_SERVER)
     files = _list_test_files(KIND_TESTS, LONG_BEHAVIOUR, without=ALONE)
     job.pytest(*files, "-n", "4", *FILE_BY_FILE, *QUICK, env=ws.cluster_env(), seconds=2400)
@@ -203,7 +200,6 @@ def behaviour(job: Job) -> None:
 
 def long_behaviour(job: Job, names: Sequence[str]) -> None:
     """Run all tests of these files on the cluster."""
-    install(job)
     for program, package in (("busybox", "busybox-static"), ("psql", "postgresql-client")):  # for images of Python
         job.install_package(program, package)
     job.install_go_program(S3_SERVER)
@@ -219,14 +215,12 @@ def long_behaviour(job: Job, names: Sequence[str]) -> None:
 
 def behaviour_nodes(job: Job, thorough: bool = False) -> None:
     """Run the tests that change the cluster's nodes, one at a time."""
-    install(job)
     files = [KIND_TESTS / f"test_{name}.py" for name in ALONE]
     job.pytest(*files, *(() if thorough else QUICK), env=ws.cluster_env(), seconds=PART_SECONDS)
 
 
 def laptop(job: Job) -> None:
     """Test the quick start on a Kubernetes of one node, which takes the place of the usual one meanwhile."""
-    install(job)
     try:
         name, kubeconfig = os.environ.get("KAIWUDB_LAB_CLUSTER", "kaiwudb"), ws.LAB / "kubeconfig"
         job.require(
@@ -244,7 +238,6 @@ def faults(job: Job) -> None:
 
 def fault_matrix(job: Job, arguments: Sequence[object]) -> None:
     """Run operations under a workload while they are killed or disturbed, and write tables and figures."""
-    install(job)
     job.install_package("faketime", "faketime")
     record = ws.RESULTS / f"{job.name}.jsonl"
     record.unlink(missing_ok=True)
@@ -291,7 +284,6 @@ def rulebook(job: Job) -> None:
     """Test examples/eda with the real ansible-rulebook, in an environment of its own, and the real Alertmanager."""
     job.install_package("java", "default-jre-headless")
     job.install_package("prometheus-alertmanager", "prometheus-alertmanager")
-    install(job)
     tool = ws.LAB / "venv-rulebook" / "bin"
     packages = ["ansible-rulebook~=1.3", f"ansible-core=={ws.first().core}", "-r", ws.REPO / "requirements.txt"]
     job.require("create an environment", ws.first().bin / "python", "-m", "venv", tool.parent)
@@ -302,7 +294,6 @@ def rulebook(job: Job) -> None:
 def cert_manager(job: Job) -> None:
     """Test certificates from cert-manager's own controllers, with only an API server and with pods."""
     job.build_go_program("cert-manager", LAB / "cert_manager" / "controller", ".")
-    install(job)
     job.pytest(INTEGRATION / "cert_manager", "-n", "2", "--dist", "loadfile", "-p", "plain_api", env=ws.cluster_env())
 
 
@@ -319,7 +310,6 @@ def flux(job: Job) -> None:
         for file in source.glob("config/crd/bases/*.yaml"):
             shutil.copyfile(file, source.parent / file.name)
     job.install_package("busybox", "busybox-static")  # for the image of the Job
-    install(job)
     job.pytest(INTEGRATION / "flux", env=ws.cluster_env(), seconds=2400)
 
 
@@ -338,7 +328,6 @@ def cloud(job: Job, name: str) -> None:
         job.install_package(program, package)
     job.require("create the cloud", ws.KIND / "up", env={"KAIWUDB_LAB_CLOUD": 1}, seconds=2400)
     images(job, *(env[variable] for variable in database.VARIABLES))
-    install(job)
     job.pytest(LAB / "cloud" / f"test_{name}.py", "-x", "-s", env=env, seconds=PART_SECONDS)
 
 
