@@ -80,7 +80,7 @@ def test_random_table_comes_back_after_corrections(product, place, name, seed):
 
 @pytest.mark.thorough
 def test_sparse_table_of_20000_columns_comes_back_within_ordinary_memory(product, place, name):
-    if re.search(r"\b3\.2\.1\b", product.value("SELECT version()")):
+    if re.search(r"\bV?3\.2\.1\b", product.value("SELECT version()")):
         pytest.skip("sparse tables need KWDB 3.2.2")
     columns = ", ".join(f"c{number} FLOAT8" for number in range(19_998))
     product.run(
