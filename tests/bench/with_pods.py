@@ -13,7 +13,8 @@ from typing import Any
 
 import workspace as ws
 from bench import Bench
-from kindlab import IMAGE, UPGRADE_IMAGE, Place, is_ready, kubectl, on_node, read, until, workers
+from database import ROLLING_STAND_IN
+from kindlab import IMAGE, Place, is_ready, kubectl, on_node, read, until, workers
 from life import NAME, PATIENCE, Life, Pods
 from measure import Unmeasured
 from table import Figure
@@ -95,9 +96,11 @@ def _deploy_by_hand(home: Path) -> float:
 
 def upgrade(bench: Bench) -> list[Figure]:
     """Compare the duration of a rolling upgrade with the time that its pods need to restart."""
-    assert bench.life.deployed
-    with Pods(bench.life.place) as pods:
-        bench.life.play("upgrade", image=UPGRADE_IMAGE)
+    old, new = ROLLING_STAND_IN
+    with Life(bench.home, bench.env) as life:
+        life.play("deploy", image=old, replicas=3)
+        with Pods(life.place) as pods:
+            life.play("upgrade", image=new)
     spans = pods.restarts()
     if len(spans) < 3:
         raise Unmeasured(f"{len(spans)} restarts were seen")
@@ -140,12 +143,13 @@ def scale_in(bench: Bench) -> list[Figure]:
 
 def together(bench: Bench) -> list[Figure]:
     """Compare a restart of twelve nodes zone by zone with a restart node by node."""
+    image = ROLLING_STAND_IN[0]
     before = {node: read(f"/api/v1/nodes/{node}")["metadata"]["labels"].get(ZONE) for node in list(workers())[:3]}
     try:
         for node, zone in zip(before, "abc", strict=True):
             kubectl("label", "--overwrite", "node", node, f"{ZONE}={zone}")
         with Life(bench.home, bench.env) as life:
-            life.play("deploy", image=IMAGE, replicas=12, profile="trial", storage="local", local_nodes=list(before))
+            life.play("deploy", image=image, replicas=12, profile="trial", storage="local", local_nodes=list(before))
             one, zones = (life.play("restart", restart_together=count).wall for count in (1, "zone"))
     finally:
         for node, zone in before.items():
@@ -161,5 +165,5 @@ def remove(bench: Bench) -> list[Figure]:
     return [Figure("remove", "removal of three nodes and their data", cost.wall, "≤", 15, "s")]
 
 
-# The order matters: the last row removes the cluster.
-ROWS = {"deploy": deploy, "upgrade": upgrade, "scale-in": scale_in, "together": together, "remove": remove}
+# The order matters: the last three rows share a cluster, which the last one removes.
+ROWS = {"upgrade": upgrade, "together": together, "deploy": deploy, "scale-in": scale_in, "remove": remove}
