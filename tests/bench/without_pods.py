@@ -51,10 +51,11 @@ def fleet(bench: Bench) -> list[Figure]:
         raw = {"deploy": ours[count], "ping": pings[count]}
         figures.append(Figure("fleet", what, ours[count] / pings[count], reach, 0.5, raw=raw))
     _one, few, more, most = FLEET
-    early = (ours[more] - ours[few]) / (more - few)
-    late = (ours[most] - ours[more]) / (most - more)
-    what = f"linear: CPU of one cluster more beyond {more}, × beyond {few}"
-    figures.append(Figure("fleet", what, late / early, "≤", 1.2, raw={"early": early, "late": late}))
+    for play, cpu, reach in (("deploy", ours, "≤"), ("ping", pings, "")):
+        early = (cpu[more] - cpu[few]) / (more - few)
+        late = (cpu[most] - cpu[more]) / (most - more)
+        what = f"linear, {play}: CPU of one cluster more beyond {more}, × beyond {few}"
+        figures.append(Figure("fleet", what, late / early, reach, 1.2, raw={"early": early, "late": late}))
     return figures
 
 
