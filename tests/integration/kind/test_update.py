@@ -67,9 +67,9 @@ def count_rows(place):
     return int(place.first_row(NAME, "SELECT count(*) FROM kept"))
 
 
-def test_cluster_of_the_last_release_needs_only_more_keys_in_its_secret(then):
+def test_cluster_of_the_last_release_needs_no_change(then):
     before = then.uids(NAME)
-    assert then.good(NAME).steps == [f"repair/Secret/{NAME}-app"]
+    assert then.good(NAME).steps == []
     then.assert_settled(NAME)
     assert then.uids(NAME) == before
 

@@ -63,7 +63,7 @@ def test_configure_playbook_creates_all_awx_objects_for_a_new_organization(colle
     kubeconfig = tmp_path / "kubeconfig"
     kubeconfig.write_text(f"users: [{{name: ansible, user: {{token: {SECRET}}}}}]\n")
     said = {
-        "kaiwudb_awx_organization": "Databases", "kaiwudb_awx_create_organization": True, "kaiwudb_awx_image": "kaiwudb-ee:1.3.0",
+        "kaiwudb_awx_organization": "Databases", "kaiwudb_awx_create_organization": True, "kaiwudb_awx_image": "kaiwudb-ee:1.4.0",
         "kaiwudb_awx_project_url": (EXAMPLES / "project").as_uri(), "kaiwudb_awx_kubeconfig_file": str(kubeconfig),
         # Each object takes two seconds, so use only one template and the beginning of the workflow.
         "kaiwudb_awx_job_templates": [each for each in DATA["kaiwudb_awx_job_templates"] if each["playbook"] in ("upgrade.yml", "backup.yml")],

@@ -72,7 +72,12 @@ def test_backups_are_refused_until_the_history_is_back(other, place, name, plan)
 
 @pytest.mark.parametrize(
     ("release", "database", "table"),
-    [("d5d7d12", "bank", "log"), ("911faa0", "plant", "meters"), ("9149474", "plant", "meters")],
+    [
+        ("d5d7d12", "bank", "log"),
+        ("911faa0", "plant", "meters"),
+        ("9149474", "plant", "meters"),
+        ("3316a73", "plant", "meters"),
+    ],
 )
 def test_backup_of_an_earlier_release_gives_the_same_rows_as_a_restore(other, tmp_path, name, release, database, table):
     place = unpack_backups(release, tmp_path)
@@ -81,3 +86,10 @@ def test_backup_of_an_earlier_release_gives_the_same_rows_as_a_restore(other, tm
     plan = other.open_without_history(place, backup, **{database: f"{name}_new"})
     assert other.load_history(place, plan).failed == {}
     assert read_rows(other, f"{name}_new.{table}") == read_rows(other, f"{name}.{table}") != []
+
+
+def test_parts_have_the_order_in_which_the_rebuild_of_an_earlier_release_has_counted_them(other, tmp_path, name):
+    place = unpack_backups("3316a73", tmp_path)
+    plan = other.open_without_history(place, read_all_backups(place, "orders")[0], plant=name)
+    numbers = [int(Path(item.part.file).name[:6]) for item in history.list_newest_parts_first(plan)]
+    assert numbers == list(range(11, 0, -1))

@@ -7,6 +7,7 @@ The folder `released` has these archives:
   comments, a sequence, a foreign key, and views that also use another database.
 - 911faa0.zip has two backups with a time series. Between them a device was moved, so its rows have two places.
 - 9149474.zip has two backups in format 3 from KWDB 3.2.1. The second has a changed row and a further hour of values.
+- 3316a73.zip has two such backups from the stand-in, each with an encrypted identity.
 - kwdb-3.1.0.zip has two backups of time series from KWDB 3.1.0, whose tables have names that 3.2 refuses without
   quotes. Its expected.json has the rows that the database returned for the newest one.
 """
@@ -15,6 +16,7 @@ import json
 import zipfile
 from pathlib import Path
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
@@ -57,14 +59,17 @@ def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(othe
         assert [device["place"] for device in devices][:2] == [hall, "hall-2"]
 
 
-def test_both_backups_in_format_3_are_restored(other, tmp_path):
-    place = unpack_backups("9149474", tmp_path)
+@pytest.mark.parametrize("release", ["9149474", "3316a73"])
+def test_both_backups_in_format_3_are_restored(other, tmp_path, release):
+    place = unpack_backups(release, tmp_path)
     newest, first = read_all_backups(place, "orders")
     for backup, hours, text in ((newest, 2, "changed"), (first, 1, "row 7")):
-        compared = other.restore(place, backup, databases={name: f"{name}_{hours}h" for name in ("plant", "store")})
+        compared = other.restore(
+            place, backup, databases={name: f"{name}_{release}_{hours}h" for name in ("plant", "store")}
+        )
         assert all(item.same for item in compared)
-        assert other.value(f"SELECT text FROM store_{hours}h.items WHERE id = 7") == text
-        watts = sorted(row["watt"] for row in other.run(f"SELECT watt FROM plant_{hours}h.meters"))
+        assert other.value(f"SELECT text FROM store_{release}_{hours}h.items WHERE id = 7") == text
+        watts = sorted(row["watt"] for row in other.run(f"SELECT watt FROM plant_{release}_{hours}h.meters"))
         assert watts == [minute + 0.5 for minute in range(60) for _device in range(4 * hours)]
 
 

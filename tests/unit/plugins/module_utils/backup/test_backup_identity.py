@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import identity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.tests.tools.interface import RELEASED
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
 KEY = "a key with enough 字符 in it"
@@ -33,3 +35,7 @@ def test_short_key_is_refused_without_repeating_it():
     with refuses_option("key") as error:
         identity.refuse_short_key("key", "s3cret")
     assert "s3cret" not in str(error.value)
+
+
+def test_identity_in_format_1_is_opened():
+    assert identity.read_identity(Directory(str(RELEASED)), "1.3.0-3316a73", KEY) == SAVED

@@ -65,11 +65,13 @@ def test_settled_cluster_of_an_earlier_release_needs_no_restart(release, objects
     """The first run only adds what the earlier release did not have.
 
     Before 1.2.0, these are a field of the PodDisruptionBudget and a database setting for the ranges of time series.
-    The first release 1.0.0 also lacks the connection Secret, and all others its key username.
+    The first release 1.0.0 also lacks the connection Secret, and all others before 1.3.0 its key username.
     """
     world = restore_world(release, objects, state, monkeypatch)
     world.rights = None
-    expected = ["create/Secret/kw-app" if release == "1.0.0-9442649" else "repair/Secret/kw-app"]
+    expected = []
+    if release < "1.3":
+        expected += ["create/Secret/kw-app" if release == "1.0.0-9442649" else "repair/Secret/kw-app"]
     if release < "1.2":
         expected += ["repair/PodDisruptionBudget/kw-budget", "spread"]
     before = world.uids()

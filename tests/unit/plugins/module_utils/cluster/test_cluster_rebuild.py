@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A rebuild: its logins, its record, what waits for it, and an old cluster that still answers."""
 
+import json
 import socketserver
 import threading
 import time
@@ -25,6 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.logins
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.old_cluster import (
     refuse_answering_old_cluster,
 )
+from ansible_collections.kaiwudb.kubernetes.tests.tools.interface import RELEASED
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
 
@@ -120,3 +122,8 @@ def test_database_at_the_address_of_the_devices_prevents_a_rebuild(world, answer
         outside = {"outside_hosts": ["127.0.0.1"], "outside_port": server.server_address[1]}
         with fails_with("exists", "still answers at 127.0.0.1") if is_database else nullcontext():
             refuse_answering_old_cluster(world, BACKUP, outside)
+
+
+def test_record_in_format_1_is_read():
+    configmap = json.loads((RELEASED / "1.3.0-3316a73/rebuild.json").read_text(encoding="utf-8"))
+    assert Rebuild.from_configmap(configmap) == replace(LOADING, seconds_left=7200.5, recorded=1790000000.5)
