@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 #
-#   make test                       the tests of every commit; ends with their counts
+#   make test                       linters, mypy, unit tests and generated histories; needs only Python; ends with their counts
+#   make e2e                        the tests that need a cluster or other programs, with the five Molecule scenarios
 #   make demo                       a cluster's whole life on the kind cluster
 #   make thorough PART=3            one part of the long tests; without PART all of them; `make parts` lists them
 #   make faults                     the parts with kills, misoperations and faults under a workload; ends with their figures
@@ -12,7 +13,7 @@
 #   make molecule SCENARIO=scale    one scenario; without SCENARIO all of them
 #   make bench                      times and costs as ratios of one run beside their targets; ROWS="settled fleet" chooses (tests/bench/README.md)
 #   make lab-up / lab-images        the kind cluster / the database's images in it
-#   make lint | typing | units | histories | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
+#   make lint | workflows | typing | units | histories | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
 #   make docs                       the documentation as a site: open .lab/site/index.html
 #   make snapshot                   what users of the coming release may rely on, for the tests of all later ones (CONTRIBUTING.md, A release)
 #   make install                    the collection from its tarball into .lab/collections
@@ -24,16 +25,13 @@
 
 PART ?= all
 run = tests/lab/env/run
-stages = lint typing units histories sanity engine conformance modules behaviour behaviour-nodes harness backup
+stages = lint workflows typing units histories sanity engine conformance modules behaviour behaviour-nodes harness backup
 
-.PHONY: test bench demo crowd devices pair docs snapshot thorough parts faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
+.PHONY: test e2e bench demo crowd devices pair docs snapshot thorough parts faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
 .DEFAULT_GOAL := test
 .NOTPARALLEL:
 
-test:
-	@$(run) all
-
-$(stages):
+test e2e $(stages):
 	@$(run) $@
 
 molecule: lab-up install

@@ -33,7 +33,7 @@ jobs:
       - id: list
         run: |
           if [ "$GITHUB_EVENT_NAME" = schedule ]; then parts=$(make -s parts | awk '{print $2}'); else parts=commit; fi
-          echo "targets=$(jq -Rnc '["test", "demo", "molecule", "thorough PART=" + inputs]' <<<"$parts")" >>"$GITHUB_OUTPUT"
+          echo "targets=$(jq -Rnc '["test", "e2e", "demo", "molecule", "thorough PART=" + inputs]' <<<"$parts")" >>"$GITHUB_OUTPUT"
 
   cluster: # demo, molecule and the parts that need it pull the product's image, kwdb/kwdb; the others inject faults into the stand-in
     needs: plan
@@ -48,6 +48,7 @@ jobs:
         with: {path: ansible_collections/kaiwudb/kubernetes, fetch-depth: 0} # tests run earlier releases
       - uses: actions/setup-go@v5
         with: {go-version: stable, cache: false}
+      - uses: mamba-org/setup-micromamba@v2
       - run: sudo --preserve-env env "PATH=$PATH" make ${{ matrix.target }}
       - if: failure()
         uses: actions/upload-artifact@v4

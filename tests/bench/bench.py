@@ -33,14 +33,12 @@ class Bench(ExitStack):
 
     @cached_property
     def env(self) -> dict[str, str]:
-        """Return the environment of a user who has installed the collection, in which Python may keep compiled files."""
+        """Return the environment of a user who has installed the collection."""
         ws.sync_tree()
         collections = self.home / "collections"
         unneeded = shutil.ignore_patterns(".git", "tests")
         shutil.copytree(ws.TREE / "ansible_collections", collections / "ansible_collections", ignore=unneeded)
-        env = {**os.environ, **ws.ansible_env(self.environment, collections), "ANSIBLE_FORKS": "10"}
-        del env["PYTHONDONTWRITEBYTECODE"]
-        return env
+        return {**os.environ, **ws.ansible_env(self.environment, collections), "ANSIBLE_FORKS": "10"}
 
     @cached_property
     def fleet(self) -> Fleet:

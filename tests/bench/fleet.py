@@ -25,7 +25,7 @@ from urllib.parse import urlsplit
 
 from kubelet import Kubelet
 from measure import Unmeasured
-from plain_api import CONTROLLERS, PlainApi, ensure_programs, kubectl
+from plain_api import CONTROLLERS, PlainApi, kubectl
 
 from local.cluster import Cluster, Node, build_binary
 
@@ -61,8 +61,6 @@ class Fleet:
         self._done = threading.Event()
 
     def __enter__(self) -> Fleet:
-        if why := ensure_programs():
-            raise Unmeasured(why)
         try:
             self.api = self._stack.enter_context(PlainApi(CONTROLLERS, options=PASS_THROUGH))
             self.env["K8S_AUTH_KUBECONFIG"] = str(self.api.kubeconfig)

@@ -13,7 +13,7 @@ import time
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
-from plain_api import PlainApi, ensure_programs
+from plain_api import PlainApi
 
 UTILS = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils"
 
@@ -82,8 +82,6 @@ def two_contexts():
 
     Both contexts lead to the same API server, which writes tokens into Secrets.
     """
-    if why := ensure_programs():
-        pytest.skip(why)
     with PlainApi(controllers=("serviceaccount-token-controller",)) as api:
         content = json.loads(api.kubeconfig.read_text())
         (context,) = content["contexts"]

@@ -25,7 +25,7 @@ pytest.importorskip("ansible_runner")
 REPO = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPO / "tests" / "bench"))
 from fleet import NAME, Fleet, namespace  # noqa: E402
-from plain_api import ensure_programs, kubectl  # noqa: E402
+from plain_api import kubectl  # noqa: E402
 
 from background import kill_process_tree, running  # noqa: E402
 from local.cluster import reserve_port, until  # noqa: E402
@@ -115,8 +115,6 @@ class Slice:
 @pytest.fixture(scope="module")
 def fleet(tmp_path_factory):
     env = {**os.environ, "PATH": f"{RUNNER.parent}:{os.environ['PATH']}"}
-    if why := ensure_programs():
-        pytest.skip(why)
     with Fleet(tmp_path_factory.mktemp("fleet"), env) as made:
         made.grow(CLUSTERS)
         yield made

@@ -74,8 +74,6 @@ def plain_api() -> Iterator[lab.PlainApi]:
 
     The CertificateRequests of a deleted Certificate must be deleted, because its successor uses the same names.
     """
-    if why := lab.ensure_programs():
-        pytest.skip(why)
     with lab.PlainApi(controllers=("garbage-collector-controller",)) as api:
         yield api
 

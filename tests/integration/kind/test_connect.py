@@ -165,9 +165,7 @@ def test_sql_shell_command_printed_by_status_works(commands):
 
 def test_client_commands_printed_by_status_work_through_the_port_forward(commands, running_port_forward):
     if not shutil.which("psql"):
-        install = "apt-get update -q; apt-get install -qy postgresql-client"
-        if os.geteuid() or subprocess.run(["sh", "-c", install], capture_output=True, check=False).returncode:
-            pytest.skip("psql is missing, and only root may install it")
+        pytest.skip("psql is missing; `make e2e` installs it")
     assert "42" in commands.run("psql", "SELECT 40 + 2;\n")
     address = commands.printed["HTTP"].split()[0]
     with urllib.request.urlopen(address, timeout=20) as answer:

@@ -106,7 +106,7 @@ def idle():
     kubectl("delete", "storageclass", IDLE)
 
 
-# `make test` skips these: another case has the same reason, or the unit tests and test_upgrades.py cover it.
+# `make e2e` skips these: another case has the same reason, or the unit tests and test_upgrades.py cover it.
 TWINS = ("image-of-volume", "crash", "directory")
 
 

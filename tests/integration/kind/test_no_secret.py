@@ -211,7 +211,7 @@ def test_secrets_appear_only_in_kubernetes_secrets_and_the_database(place, tmp_p
         said = walk.play("kaiwudb.kubernetes.deploy", "mistakes", fails=True)
         assert [host for host in walk.mistakes if not re.search(rf"^{host} .*failed=1", said, re.MULTILINE)] == []
         assert [item for item in place.get("configmaps") if "wrong" in item["metadata"]["name"]] == []
-        if way == "modules":  # too slow for `make test`, which tests the other way
+        if way == "modules":  # too slow for `make e2e`, which tests the other way
             walk.play("kaiwudb.kubernetes.deploy", "right", "--check")
         walk.play("kaiwudb.kubernetes.deploy", "right")
         walk.play(tmp_path / "tasks.yml", "right")

@@ -10,7 +10,7 @@ import pytest
 from kindlab import REPLACE, needs_docker, on_node, until
 from lostnodes import NAME, assert_node_was_replaced, expect_refused_replacement, replace_node
 
-pytestmark = [pytest.mark.thorough, needs_docker]  # not in `make test`: test_lost_worker.py replaces a node, too
+pytestmark = [pytest.mark.thorough, needs_docker]  # not in `make e2e`: test_lost_worker.py replaces a node, too
 
 
 @pytest.fixture

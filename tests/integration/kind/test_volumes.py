@@ -18,7 +18,7 @@ RETIRED = "kaiwudb.kubernetes/retired"
 FILE = "kaiwudb.kubernetes.json"
 ASIDE = "kaiwudb.kubernetes.archive"
 
-# Not in `make test`: test_fingerprints.py and `make demo` cover retain and wipe, too.
+# Not in `make e2e`: test_fingerprints.py and `make demo` cover retain and wipe, too.
 pytestmark = [pytest.mark.thorough, needs_docker]
 
 

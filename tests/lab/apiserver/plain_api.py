@@ -6,7 +6,7 @@ As a pytest plugin (``PYTHONPATH=tests/lab/apiserver pytest -p plain_api``) it h
 server for the session), ``api_namespace`` (a new namespace for each test) and ``api_user`` (accounts with few
 permissions).
 
-``tests/lab/kind/node-image kube`` builds the programs, with KAIWUDB_LAB_KUBERNETES=1.28.15 those of that release. RBAC
+``tests/lab/kind/kubernetes`` installs the programs, with KAIWUDB_LAB_KUBERNETES=1.28.15 those of that release. RBAC
 is on, and the audit log counts requests (see audit.py). There is no scheduler and no kubelet. With ``controllers``,
 kube-controller-manager creates the pods of StatefulSets, but nothing runs them.
 """
@@ -27,6 +27,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -38,8 +39,6 @@ from background import output_of, running
 from local.cluster import reserve_port
 
 BIN = LAB / "bin"
-_OTHER = os.environ.get("KAIWUDB_LAB_KUBERNETES")
-PROGRAMS = LAB / f"kube-{_OTHER}" if _OTHER else BIN
 _KIND = REPO / "tests" / "lab" / "kind"
 PATIENCE = 300  # seconds; longer than any program needs on a slow machine
 CONTROLLERS = (
@@ -53,17 +52,10 @@ CONTROLLERS = (
 )
 
 
-def ensure_programs() -> str:
-    """Build the programs if they are missing. Return why that is not possible, or "".
-
-    This takes seconds if Go's cache is filled, and otherwise 5 to 15 minutes on two cores.
-    """
-    if (PROGRAMS / "kube").exists() and (BIN / "kubectl").exists():
-        return ""
-    if not shutil.which("go"):
-        return f"no {PROGRAMS / 'kube'} (run tests/lab/kind/node-image kube), and no Go to build it with"
-    done = subprocess.run([_KIND / "node-image", "kube"], capture_output=True, text=True, timeout=1800, check=False)
-    return "" if done.returncode == 0 else f"tests/lab/kind/node-image kube failed: {done.stderr[-500:]}"
+@cache
+def install_programs() -> Path:
+    """Install the programs of the control plane if they are missing, and return their directory."""
+    return Path(output_of(_KIND / "kubernetes", "control-plane", seconds=3600).strip())
 
 
 # Switch off Go's garbage collector and threads, which cost a quarter of kubectl's short runtime.
@@ -216,7 +208,7 @@ class PlainApi:
 
     def _start_program(self, program: str, *arguments: str | Path) -> None:
         log = self.directory / f"{program}.log"
-        self._processes.append(self._stack.enter_context(running([PROGRAMS / program, *arguments], log)))
+        self._processes.append(self._stack.enter_context(running([install_programs() / program, *arguments], log)))
 
     def _await_ready(self) -> None:
         deadline = time.monotonic() + PATIENCE
@@ -235,9 +227,7 @@ class PlainApi:
 
 @pytest.fixture(scope="session")
 def plain_api() -> Iterator[PlainApi]:
-    """Run an API server without nodes for the whole session. Skip the tests if its programs are missing."""
-    if why := ensure_programs():
-        pytest.skip(why)
+    """Run an API server without nodes for the whole session."""
     with PlainApi() as api:
         yield api
 

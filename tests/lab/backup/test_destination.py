@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The same tests for both kinds of destination, a directory and a bucket.
 
-The bucket is in a real S3 server, versitygw, which must be on the PATH (`make test` builds it).
+The bucket is in a real S3 server, versitygw, which must be on the PATH (`make e2e` builds it).
 """
 
 import io

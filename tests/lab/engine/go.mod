@@ -1,6 +1,6 @@
 module kwdbstandin
 
-go 1.26.8
+go 1.26.0
 
 require (
 	github.com/auxten/postgresql-parser v1.0.1

@@ -18,15 +18,22 @@ ANSWER, STANDSTILL, WHOLE = 10, 60, 1800  # timeouts in seconds: first answer, n
 
 
 def choose() -> str:
-    """Set the variables for the images if they are not set. Return a line that says what runs and why."""
-    images, why = PRODUCT, "the product"
-    if all(os.environ.get(name) for name in VARIABLES):
-        why = f"named by {' and '.join(VARIABLES)}"
-    elif missing := next((image for image in PRODUCT if not have(image)), None):
-        images, why = STAND_IN, f"a stand-in: {missing} is not in the local Docker, and no registry serves it"
+    """Set the variables for the images if they are not set. Return a text that says what runs and why."""
+    images, why = PRODUCT, ""
+    is_named = all(os.environ.get(name) for name in VARIABLES)
+    if not is_named and (missing := next((image for image in PRODUCT if not have(image)), None)):
+        images, why = STAND_IN, f"\n{missing} is not in the local Docker, and no registry serves it."
     for name, image in zip(VARIABLES, images, strict=True):
         os.environ[name] = os.environ.get(name) or image
-    return f"database: {' → '.join(os.environ[name] for name in VARIABLES)} ({why})"
+    return describe() + why
+
+
+def describe() -> str:
+    """Return a sentence that says whether the chosen images have the real database."""
+    images = " → ".join(os.environ[name] for name in VARIABLES)
+    if "-standin:" in images:
+        return f"The database is SIMULATED ({images}). Kubernetes and the playbooks are real."
+    return f"The database is REAL ({images})."
 
 
 def have(image: str) -> bool:

@@ -4,13 +4,14 @@
 
 from __future__ import annotations
 
-import shutil
+import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
+import programs
 import workspace as ws
 
 OUTCOMES = PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
@@ -22,6 +23,7 @@ class Check(NamedTuple):
     name: str
     outcome: str
     why: str = ""
+    text: str = ""  # the whole report of a failure
 
 
 @dataclass
@@ -55,16 +57,8 @@ class Job:
         if code := self.run(*argv, **options):
             raise ws.StageError(f"{name}: {self._explain(code)}")
 
-    def install_package(self, program: str, package: str) -> None:
-        """Install a Debian package if its program is missing. Wait if another process is installing packages."""
-        if not shutil.which(program):
-            install = f"apt-get -o DPkg::Lock::Timeout=300 install -qy --no-install-recommends {package}"
-            self.run("sh", "-c", f"{install} || {{ apt-get update -q && {install}; }}", seconds=300)
-
-    def install_go_program(self, package: str, *options: str) -> None:
-        self.require(f"build {package}", "go", "install", *options, package, env={"GOBIN": ws.BIN}, seconds=900)
-
     def build_go_program(self, name: str, source: Path, *arguments: str) -> None:
+        programs.install(["go"])
         argv = ["go", "build", "-trimpath", "-o", ws.BIN / name, *arguments]
         self.require(f"build {name}", *argv, cwd=source, env={"CGO_ENABLED": "0"}, seconds=2400)
 
@@ -77,11 +71,11 @@ class Job:
         seconds: float = 1200,
     ) -> None:
         """Run pytest, with a check for each test. It tests the installed collection, unless ``from_source`` is set."""
-        python, junit, lab = python or ws.first(), self.log.with_suffix(".xml"), ws.HERE.parent
+        python, outcomes, lab = python or ws.first(), self.log.with_suffix(".jsonl"), ws.HERE.parent
         cwd, collections = (ws.sync_tree(), ws.TREE) if from_source else (ws.REPO, ws.COLLECTIONS)
         if not from_source:
             ws.install(ws.first(), self.log)
-        junit.unlink(missing_ok=True)
+        outcomes.unlink(missing_ok=True)
         variables = {
             **ws.ansible_env(python),
             "PYTHONPATH": f"{collections}:{ws.REPO}:{lab}:{lab / 'apiserver'}:{ws.HERE}",
@@ -90,21 +84,42 @@ class Job:
             **(env or {}),
         }
         # With -v the log shows the finished tests, even if the stage is ended early.
-        options = ["-v", "-p", "no:cacheprovider", "--color=no", f"--junitxml={junit}"]
+        options = [
+            "-v",
+            "-p",
+            "no:cacheprovider",
+            "--color=no",
+            "-p",
+            "outcomes",
+            f"--outcomes={outcomes}",
+            "--durations=10",
+        ]
         code = self.run(
             python.bin / "python", "-m", "pytest", *options, *arguments, cwd=cwd, env=variables, seconds=seconds
         )
-        self.add_junit_results("pytest", code, [junit] if junit.exists() else [])
+        lines = outcomes.read_text(encoding="utf-8").splitlines() if outcomes.exists() else []
+        checks = [Check(**json.loads(line)) for line in lines]
+        self._add_checks("pytest", code, checks)
+        if code not in (0, 1):  # pytest may not have come to its own report
+            report = "".join(f"\n___ {check.name}\n{check.text}\n" for check in checks if check.text)
+            with self.log.open("a", encoding="utf-8") as log:
+                log.write(report)
+            if self.echo:
+                print(report)
 
     def add_junit_results(self, program: str, code: int, files: Iterable[Path]) -> None:
-        """Add a check for each test in JUnit files, and a failed one if the exit code shows a failure that they lack."""
-        checks = [_read_test_case(case) for file in sorted(files) for case in ElementTree.parse(file).iter("testcase")]
-        if code > 1 or (code and all(check.outcome != FAILED for check in checks)):
-            checks.append(Check(program, FAILED, self._explain(code)))
+        cases = [case for file in sorted(files) for case in ElementTree.parse(file).iter("testcase")]
+        self._add_checks(program, code, [_read_test_case(case) for case in cases])
+
+    def _add_checks(self, program: str, code: int, checks: list[Check]) -> None:
+        """Add the checks, and a failed one if the exit code shows a failure that they lack."""
         self.checks += checks
+        if code > 1 or (code and all(check.outcome != FAILED for check in checks)):
+            self.checks.append(Check(program, FAILED, self._explain(code)))
 
     def _explain(self, code: int) -> str:
-        return f"exit code {code}: {ws.tail_of(self.log, 6)}"
+        cause = "it took too long" if code == ws.TIMED_OUT else f"exit code {code}"
+        return f"{cause}: {ws.tail_of(self.log, 6)}"
 
 
 def _read_test_case(case: ElementTree.Element) -> Check:

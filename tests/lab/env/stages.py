@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The stages of ``make test`` and the steps of the long tests (parts.py)."""
+"""The stages of ``make test`` and ``make e2e``, and the steps of the long tests (parts.py)."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from functools import partial
 from pathlib import Path
 
 import database
+import programs
 import workspace as ws
 from job import FAILED, PASSED, SKIPPED, Check, Job
 
@@ -21,12 +22,10 @@ LAB, INTEGRATION, TOOLS = (ws.REPO / "tests" / name for name in ("lab", "integra
 IMAGES = (
     *database.STAND_IN, *database.ROLLING_STAND_IN, "kwdb-standin:3.2.92-crash", "kwdb-standin:3.90.0", "bini-standin:release2.0",
 )  # fmt: skip
-S3_SERVER = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
-ACTIONLINT = "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7"
-PROVISIONER = "github.com/rancher/local-path-provisioner@v0.0.37"
+GATEWAY = ("mosquitto", "psql", "telegraf")  # the programs between devices and the database
 KIND_TESTS, FAULTS = INTEGRATION / "kind", LAB / "faults"
 SCENARIOS = sorted({path.parent.name for path in ws.REPO.glob("extensions/molecule/*/molecule.yml")} - {"default"})
-ROLE_SCENARIOS = ("local_pv", "statefulset", "init", "scale", "upgrade")  # `make test` runs these, a part all others
+ROLE_SCENARIOS = ("local_pv", "statefulset", "init", "scale", "upgrade")  # `make e2e` runs these, a part all others
 LONG_SCENARIOS = [name for name in SCENARIOS if name not in ROLE_SCENARIOS]
 PART_SECONDS = 1800  # a part takes 20 minutes at most, unless the machine is busy
 QUICK = ("-m", "not thorough")
@@ -54,15 +53,17 @@ def lint(job: Job) -> None:
     job.check("ruff", tool / "ruff", "check")
     job.check("ansible-lint", tool / "ansible-lint", "--offline", cwd=ws.sync_tree(), env=env)
     job.check("antsibull-changelog", tool / "antsibull-changelog", "lint")
-    job.check("nox", tool / "nox", "-R", f"--envdir={ws.LAB / 'nox'}", env=env)
+    job.check("nox", tool / "nox", "-R", f"--envdir={ws.LAB / 'nox'}", env={**env, "PIP_COMPILE": "no"})
     if "non-fatal error" in ws.tail_of(job.log, 200):  # nox only warns of them
         job.checks.append(Check("galaxy-importer", FAILED, "it reports errors"))
-    job.install_go_program(ACTIONLINT)
-    job.check(
-        "actionlint", ws.BIN / "actionlint", *ws.REPO.glob(".github/*/*.yml"), *ws.REPO.glob("examples/*/.github/*/*")
-    )
     docs(job)
     job.check("generated files are current", tool / "python", TOOLS / "generate.py", "--check", env=env)
+
+
+def workflows(job: Job) -> None:
+    """Lint GitHub's workflows. This is the one linter that Python cannot install."""
+    programs.install(["actionlint"])
+    job.check("actionlint", "actionlint", *ws.REPO.glob(".github/*/*.yml"), *ws.REPO.glob("examples/*/.github/*/*"))
 
 
 def docs(job: Job) -> None:
@@ -85,8 +86,8 @@ def snapshot(job: Job) -> None:
 
 def units(job: Job, marker: str = "not thorough") -> None:
     """Run the unit tests, on the newer Python if there is one."""
-    env = {"PYTHONDONTWRITEBYTECODE": ""}
-    job.pytest("tests/unit", "-n", "2", "-m", marker, python=ws.python("newer"), from_source=True, env=env)
+    options = ["-n", "auto", "--maxprocesses=8", "--dist=worksteal", "-m", marker]
+    job.pytest("tests/unit", *options, python=ws.python("newer"), from_source=True)
 
 
 def histories(job: Job, site: str = "not (api_server or kind)") -> None:
@@ -118,20 +119,21 @@ SLOW_SANITY_TESTS = (
 
 def engine(job: Job) -> None:
     """Test the stand-in database. The flags are those of its image; with others Go would compile all packages again."""
+    programs.install(["go"])
     for command in (["vet"], ["test", "-vet=off"]):
         job.check(f"go {command[0]}", "go", *command, "-trimpath", "./...", cwd=LAB / "engine", env={"CGO_ENABLED": 0})
 
 
 def harness(job: Job, marker: str = "not thorough") -> None:
     """Test the alerts, the configuration of AWX, and that the stand-ins behave like the real database and API server."""
-    job.install_package("promtool", "prometheus")
+    programs.install(["go", "prometheus", "promtool"])
     parts = ("local", "honesty", "apiserver", "awx", "env", "workload", "monitoring")  # first those that mostly wait
     job.pytest(*(LAB / name for name in parts), "-n", "4", "--dist", "worksteal", "-p", "plain_api", "-m", marker)
 
 
 def backup(job: Job, marker: str = "not thorough") -> None:
     """Back up one cluster of local processes and restore it into another one."""
-    job.install_go_program(S3_SERVER)
+    programs.install(["versitygw"])
     job.pytest(LAB / "backup", "-m", marker, from_source=True, seconds=PART_SECONDS)
 
 
@@ -139,7 +141,7 @@ def backup_on_product(job: Job, words: str) -> None:
     """Run the tests of backups that match ``words`` on the product, also those that the stand-in has to skip."""
     if not (binary := os.environ.get("KAIWUDB_KWBASE")):
         raise ws.StageError("name the product's binary with KAIWUDB_KWBASE=PATH")
-    job.install_go_program(S3_SERVER)
+    programs.install(["versitygw"])
     options = [f"--kwbase={binary}", "-k", words, "-o", "tmp_path_retention_policy=failed"]  # the stores take 9 GB
     job.pytest(LAB / "backup", *options, from_source=True, seconds=PART_SECONDS)
 
@@ -154,7 +156,7 @@ def _list_test_files(folder: Path, first: Sequence[str], without: Sequence[str] 
 
 def modules(job: Job, which: str = "first", env: dict[str, str] | None = None) -> None:
     """Test the modules against an API server without nodes. Tests marked as thorough run only on the newer Python."""
-    job.install_package("jq", "jq")
+    programs.install(["jq"])
     options = ["-n", "2", *FILE_BY_FILE, "-p", "plain_api", *(QUICK if which == "first" else ())]
     without = () if which == "first" else ("fleet",)  # only the first has ansible-runner; `slices` runs the whole file
     job.pytest(*_list_test_files(INTEGRATION, LONG_MODULES, without), *options, python=ws.python(which), env=env)
@@ -179,36 +181,41 @@ def lab(job: Job) -> None:
     images(job)
 
 
-def images(job: Job, *wanted: str) -> None:
-    """Build the stand-in's images, pull the others, and load them into the nodes; by default all that tests need."""
-    named = [os.environ[name] for name in database.VARIABLES if os.environ.get(name)]
-    wanted = tuple(dict.fromkeys(wanted or (*named, *IMAGES)))
+def make_images(job: Job, wanted: Sequence[str]) -> None:
+    """Build the stand-in's images, and pull the others."""
     if ours := [image for image in wanted if image in IMAGES]:
+        programs.install(["go"])
         job.require("build the stand-in's images", LAB / "engine" / "image" / "build.sh", *ours)
     if missing := next((image for image in wanted if image not in IMAGES and not database.have(image)), None):
         raise ws.StageError(f"no registry serves {missing}")
+
+
+def images(job: Job, *wanted: str) -> None:
+    """Load images into the nodes; by default all that tests need."""
+    named = [os.environ[name] for name in database.VARIABLES if os.environ.get(name)]
+    wanted = tuple(dict.fromkeys(wanted or (*named, *IMAGES)))
+    make_images(job, wanted)
     job.require("load the images", ws.KIND / "load", *wanted)
     job.checks.append(Check("the nodes have the images", PASSED))
 
 
 def behaviour(job: Job) -> None:
     """Test the modules on the cluster."""
-    job.install_go_program(S3_SERVER)
+    programs.install(["psql", "versitygw"])
     files = _list_test_files(KIND_TESTS, LONG_BEHAVIOUR, without=ALONE)
     job.pytest(*files, "-n", "4", *FILE_BY_FILE, *QUICK, env=ws.cluster_env(), seconds=2400)
 
 
 def long_behaviour(job: Job, names: Sequence[str]) -> None:
     """Run all tests of these files on the cluster."""
-    for program, package in (("busybox", "busybox-static"), ("psql", "postgresql-client")):  # for images of Python
-        job.install_package(program, package)
-    job.install_go_program(S3_SERVER)
+    programs.install(["busybox", "psql"])  # for images of Python
+    programs.install(["versitygw"])
     if "live_page" in names:
-        job.install_package("chromium", "chromium")
+        programs.install(["chromium"])
     if "monitoring" in names:
-        job.install_package("promtool", "prometheus")
+        programs.install(["prometheus", "promtool"])
     if "adopt" in names:
-        job.install_go_program("helm.sh/helm/v3/cmd/helm@v3.19.0")
+        programs.install(["helm"])
     files = [KIND_TESTS / f"test_{name}.py" for name in names]
     job.pytest(*files, "-n", min(4, len(files)), *FILE_BY_FILE, env=ws.cluster_env(), seconds=PART_SECONDS)
 
@@ -238,7 +245,7 @@ def faults(job: Job) -> None:
 
 def fault_matrix(job: Job, arguments: Sequence[object]) -> None:
     """Run operations under a workload while they are killed or disturbed, and write tables and figures."""
-    job.install_package("faketime", "faketime")
+    programs.install(["faketime"])
     record = ws.RESULTS / f"{job.name}.jsonl"
     record.unlink(missing_ok=True)
     job.pytest(*arguments, env={**ws.cluster_env(), "KAIWUDB_FAULTS_RECORD": str(record)}, seconds=PART_SECONDS)
@@ -258,8 +265,8 @@ def demo(job: Job, env: Mapping[str, str] | None = None) -> None:
 def lab_on(job: Job, version: str) -> None:
     """Test the modules, the demo and an upgrade on another Kubernetes. It stays until a stage needs the usual one."""
     env = {"KAIWUDB_LAB_KUBERNETES": version}
-    job.require(f"build Kubernetes {version}", ws.KIND / "node-image", "kube", env=env, seconds=3600)
-    job.require(f"create Kubernetes {version}", ws.KIND / "up", env=env, seconds=2400)
+    job.require("install the usual kubectl", ws.KIND / "kubernetes", seconds=3600)
+    job.require(f"create Kubernetes {version}", ws.KIND / "up", env=env, seconds=5400)
     if (found := ws.kubernetes_version()) != f"v{version}":
         raise ws.StageError(f"the cluster has Kubernetes {found}")
     images(job)
@@ -282,8 +289,7 @@ def molecule(job: Job, scenarios: Sequence[str]) -> None:
 
 def rulebook(job: Job) -> None:
     """Test examples/eda with the real ansible-rulebook, in an environment of its own, and the real Alertmanager."""
-    job.install_package("java", "default-jre-headless")
-    job.install_package("prometheus-alertmanager", "prometheus-alertmanager")
+    programs.install(["java", "prometheus-alertmanager"])
     tool = ws.LAB / "venv-rulebook" / "bin"
     packages = ["ansible-rulebook~=1.3", f"ansible-core=={ws.first().core}", "-r", ws.REPO / "requirements.txt"]
     job.require("create an environment", ws.first().bin / "python", "-m", "venv", tool.parent)
@@ -309,7 +315,7 @@ def flux(job: Job) -> None:
         job.build_go_program(name, source, "-mod=mod", ".")
         for file in source.glob("config/crd/bases/*.yaml"):
             shutil.copyfile(file, source.parent / file.name)
-    job.install_package("busybox", "busybox-static")  # for the image of the Job
+    programs.install(["busybox"])  # for the image of the Job
     job.pytest(INTEGRATION / "flux", env=ws.cluster_env(), seconds=2400)
 
 
@@ -323,9 +329,8 @@ def crowd(job: Job) -> None:
 def cloud(job: Job, name: str) -> None:
     """Run a test file on a Kubernetes like that of a cloud. It stays until another stage needs the usual one."""
     env = ws.cluster_env(database.STAND_IN)
-    job.install_go_program(PROVISIONER)
-    for program, package in (("busybox", "busybox-static"), ("psql", "postgresql-client")):  # for images of Python
-        job.install_package(program, package)
+    programs.install(["local-path-provisioner"])
+    programs.install(["busybox", "psql"])  # for images of Python
     job.require("create the cloud", ws.KIND / "up", env={"KAIWUDB_LAB_CLOUD": 1}, seconds=2400)
     images(job, *(env[variable] for variable in database.VARIABLES))
     job.pytest(LAB / "cloud" / f"test_{name}.py", "-x", "-s", env=env, seconds=PART_SECONDS)
@@ -345,23 +350,15 @@ def on_product(job: Job, name: str, words: str = "") -> None:
     job.pytest(KIND_TESTS / f"test_{name}.py", "-k", words, env=_load_product(job), seconds=PART_SECONDS)
 
 
-def _install_telegraf(job: Job) -> None:
-    job.install_package("mosquitto", "mosquitto")
-    job.install_package("psql", "postgresql-client")
-    plugins = "custom,outputs.exec,inputs.mqtt_consumer,parsers.json,serializers.json"
-    job.install_go_program("github.com/influxdata/telegraf/cmd/telegraf@v1.37.2", f"-tags={plugins}")
-
-
 def rebuild_with_devices(job: Job) -> None:
-    _install_telegraf(job)
-    job.install_go_program(S3_SERVER)
+    programs.install([*GATEWAY, "versitygw"])
     on_product(job, "rebuild_with_devices")
 
 
 def devices(job: Job) -> None:
     """Run 3,000 simulated devices that write through the real Telegraf, during an upgrade and the loss of a node."""
     env = {**ws.ansible_env(ws.first()), **_load_product(job)}
-    _install_telegraf(job)
+    programs.install(GATEWAY)
     job.check("3,000 devices", ws.first().bin / "python", LAB / "devices" / "run", env=env, seconds=3600)
 
 
@@ -385,7 +382,7 @@ STAGES: dict[str, Callable[[Job], None]] = {
     **{
         stage.__name__.replace("_", "-"): stage
         for stage in (
-            *(lint, docs, typing, snapshot, units, histories, engine, harness, backup, modules),
+            *(lint, workflows, docs, typing, snapshot, units, histories, engine, harness, backup, modules),
             *(lab, behaviour, behaviour_nodes, faults, faults_report, demo, pair),
         )
     },

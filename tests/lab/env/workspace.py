@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import atexit
 import contextlib
+import fcntl
 import functools
 import json
 import os
@@ -13,11 +14,13 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import database
 
@@ -35,10 +38,16 @@ COLLECTION = TREE / "ansible_collections" / "kaiwudb" / "kubernetes"
 _THEIRS = (COLLECTION / ".git", COLLECTION / "tests" / "output")
 _BYTECODE = "__pycache__"  # kept, so that the next run of the unit tests is faster
 
+PYTHONS = ("3.11", "3.12", "3.13", "3.14")
+NO_PYTHON = f"Python {PYTHONS[0]} to {PYTHONS[-1]} with its module venv is missing. Install it (Debian's package: python3-venv)."
+REQUIREMENTS = {"first": "tests/requirements.txt", "newer": "tests/requirements-newer.txt"}
+TIMED_OUT = 124  # exit code, as that of timeout(1)
+GRACE = 60  # seconds that a command gets to clean up after its time
 _INSTALLED = "KAIWUDB_LAB_INSTALLED"  # environment variable that tells child processes that it is installed
 _running: set[subprocess.Popen[bytes]] = set()
 _tree_lock = threading.Lock()
 deadline = float("inf")  # end of the whole run, as a time.monotonic() value
+os.environ["PATH"] = f"{BIN}:{os.environ['PATH']}"  # the programs that the lab installs
 
 
 class StageError(RuntimeError):
@@ -61,15 +70,60 @@ class Python:
         return f"Python {self.python}, ansible-core {self.core}"
 
 
+@contextlib.contextmanager
+def locked(name: str) -> Iterator[None]:
+    """Keep other threads and processes of this clone out of the block."""
+    LAB.mkdir(exist_ok=True)
+    with (LAB / f"{name}.lock").open("w") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        yield
+
+
+def find_pythons() -> dict[str, str]:
+    """Return the interpreters that can make a virtual environment, by version, the oldest first."""
+    pyenv = Path(os.environ.get("PYENV_ROOT", "~/.pyenv")).expanduser()
+    found = {}
+    for version in PYTHONS:
+        name = f"python{version}"
+        # The system's own comes first: it is a fifth faster than what pyenv compiles.
+        places = [
+            f"/usr/bin/{name}",
+            *pyenv.glob(f"versions/*/bin/{name}"),
+            name,
+            *Path("/opt").glob(f"python*/bin/{name}"),
+        ]
+        for program in filter(None, map(shutil.which, places)):
+            if subprocess.call([program, "-c", "import ensurepip"], stderr=subprocess.DEVNULL) == 0:
+                found[version] = str(program)
+                break
+    return found
+
+
+def _make_venv(venv: Path, interpreter: str, requirements: str) -> None:
+    """Create a virtual environment, unless it was made from the same Python and requirements."""
+    stamp = venv / "inputs"
+    inputs = subprocess.check_output([interpreter, "-VV"]) + (REPO / requirements).read_bytes()
+    if stamp.exists() and stamp.read_bytes() == inputs:
+        return
+    print(f"lab: installing {requirements} (with pip, into .lab/{venv.name})", file=sys.stderr, flush=True)
+    log = LOGS / f"{venv.name}.log"
+    require([interpreter, "-m", "venv", "--clear", venv], log)
+    require([venv / "bin" / "pip", "install", "--no-compile", "-r", requirements], log)
+    stamp.write_bytes(inputs)
+
+
 @functools.cache
 def python(which: str = "first") -> Python | None:
     """Return the environment ``first`` or ``newer``, and create it if it is missing; None if there is no newer Python."""
-    done = subprocess.run([HERE / "venv", which], stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, check=False)
-    if done.returncode == 3:
+    interpreters = find_pythons()
+    if not interpreters:
+        raise StageError(NO_PYTHON)
+    version = dict(zip(REQUIREMENTS, interpreters, strict=False)).get(which)
+    if version is None:
         return None
-    if done.returncode:
-        raise StageError(f"the {which} Python environment could not be made (see above)")
-    venv = Path(done.stdout.decode().strip())
+    venv = LAB / f"venv-{version}"
+    with locked(venv.name):
+        _make_venv(venv, interpreters[version], REQUIREMENTS[which])
     ask = "import platform, importlib.metadata as m; print(platform.python_version(), m.version('ansible-core'))"
     return Python(venv, *subprocess.check_output([venv / "bin" / "python", "-c", ask], text=True).split())
 
@@ -89,12 +143,12 @@ def run(
     echo: bool = False,
     seconds: float = 1800,
 ) -> int:
-    """Run a command and return its exit code; 124 if it took longer than ``seconds`` or the deadline has passed.
+    """Run a command and return its exit code; TIMED_OUT if it took longer than ``seconds`` or the deadline has passed.
 
     Its output goes to ``log``, and also to the terminal with ``echo``. Processes that it leaves behind are ended.
     """
     if time.monotonic() > deadline:
-        return 124
+        return TIMED_OUT
     log.parent.mkdir(parents=True, exist_ok=True)
     words, variables = list(map(str, argv)), {name: str(value) for name, value in {**os.environ, **(env or {})}.items()}
     with log.open("ab", buffering=0) as file:
@@ -109,12 +163,18 @@ def run(
                 return process.wait(min(seconds, deadline - time.monotonic()))
             except subprocess.TimeoutExpired:
                 file.write(b"\nended: it took too long\n")
-                process.send_signal(signal.SIGINT)  # pytest then prints the failures that it has seen
+                process.send_signal(signal.SIGINT)
                 with contextlib.suppress(subprocess.TimeoutExpired):
-                    process.wait(60)
-                return 124
+                    process.wait(GRACE)
+                return TIMED_OUT
             finally:
                 _end_process_group(process)
+
+
+def require(argv: Sequence[object], log: Path, **options: Any) -> None:
+    """Run a command. Raise StageError with the end of its output if it fails."""
+    if run(argv, log, **options):
+        raise StageError(f"{' '.join(map(str, argv))} failed:\n{tail_of(log, 10)}")
 
 
 def _end_process_group(process: subprocess.Popen[bytes]) -> None:
@@ -126,7 +186,7 @@ def _end_process_group(process: subprocess.Popen[bytes]) -> None:
 
 
 @atexit.register
-def _end_all_commands() -> None:
+def end_all_commands() -> None:
     """End the commands of all threads, and let them start no others."""
     global deadline
     deadline = 0
@@ -144,12 +204,12 @@ def ansible_env(environment: Python, collections: Path = COLLECTIONS) -> dict[st
     user's home.
     """
     return {
-        "PATH": f"{environment.bin}:{BIN}:{os.environ['PATH']}",
+        "PATH": f"{environment.bin}:{os.environ['PATH']}",
         "ANSIBLE_COLLECTIONS_PATH": str(collections),
         "ANSIBLE_HOME": str(LAB / "ansible"),
         "ANSIBLE_NOCOLOR": "1",
         "NO_COLOR": "1",
-        "PYTHONDONTWRITEBYTECODE": "1",
+        "PYTHONDONTWRITEBYTECODE": "",  # pip compiles nothing, so the first import must keep its result
         "VIRTUAL_ENV": str(environment.venv),
     }
 
@@ -166,8 +226,7 @@ def cluster_env(stand_in: Sequence[str] = database.ROLLING_STAND_IN) -> dict[str
 
 def kubernetes_version() -> str:
     """Return the version of the test cluster, such as v1.34.4; "" if there is no cluster."""
-    kubectl = BIN / "kubectl" if (BIN / "kubectl").exists() else "kubectl"
-    argv = [kubectl, f"--kubeconfig={LAB / 'kubeconfig'}", "--request-timeout=10s", "get", "--raw=/version"]
+    argv = ["kubectl", f"--kubeconfig={LAB / 'kubeconfig'}", "--request-timeout=10s", "get", "--raw=/version"]
     try:
         return json.loads(subprocess.check_output(argv, stderr=subprocess.DEVNULL, timeout=20))["gitVersion"]
     except (OSError, subprocess.SubprocessError):
@@ -211,8 +270,7 @@ def build(environment: Python, log: Path, dist: Path = LAB / "dist") -> Path:
     """Build the collection's tarball in an empty directory and return its path. Raise StageError if that fails."""
     shutil.rmtree(dist, ignore_errors=True)
     argv = [environment.bin / "ansible-galaxy", "collection", "build", sync_tree(), "--output-path", dist, "--force"]
-    if run(argv, log, env=ansible_env(environment, TREE), seconds=120):
-        raise StageError(f"ansible-galaxy collection build failed: {tail_of(log, 5)}")
+    require(argv, log, env=ansible_env(environment, TREE), seconds=120)
     return next(dist.glob("*.tar.gz"))
 
 
@@ -227,10 +285,7 @@ def install(environment: Python, log: Path) -> Path:
     tarball = build(environment, log)
     galaxy = environment.bin / "ansible-galaxy"
     argv = [galaxy, "collection", "install", tarball, "-p", COLLECTIONS, "--force", "--no-deps", "--offline"]
-    if run(argv, log, env=ansible_env(environment), seconds=120):
-        raise StageError(f"ansible-galaxy collection install failed: {tail_of(log, 5)}")
-    # Compile once, because the tests start Ansible hundreds of times and do not write bytecode themselves.
-    run([environment.bin / "python", "-m", "compileall", "-q", "-j", "2", place], log, seconds=120)
+    require(argv, log, env=ansible_env(environment), seconds=120)
     os.environ[_INSTALLED] = str(COLLECTIONS)
     return place
 
@@ -250,7 +305,7 @@ def ansible_test_env(environment: Python) -> dict[str, str]:
         shutil.copy2(HERE / "get-pip.py", cache / f"get_pip_{version.replace('.', '_')}.py")
     pip = environment.bin / "pip"
     listed = subprocess.check_output([pip, "config", "list"], text=True)
-    settings = {}
+    settings = {"compile": "no"}  # most files are never imported
     for line in listed.splitlines():  # such as global.index-url='https://…' or :env:.cert='…'; the last one counts
         key, _equals, value = line.partition("=")
         settings[key.rpartition(".")[2]] = value.strip("'\"")

@@ -1,30 +1,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-# What a kind node is made of; the build context holds bin/kube, bin/kubernetes (the same, or another release), pause and kind's own files/.
-# DEBIAN is made by debootstrap.
+# What a kind node is made of. DEBIAN is made by mmdebstrap; the context holds kind's own files/, and in bin/ kubelet, kubeadm and kubectl.
 ARG DEBIAN
-FROM ${DEBIAN} AS programs
-COPY bin/ /usr/local/bin/
 
-# The control plane's image: the programs under their names, iptables for kube-proxy, and nothing else.
-FROM programs AS kube-root
-COPY pause /root-kube/pause
-RUN cd /root-kube && mkdir -p usr/local/bin usr/sbin usr/lib/x86_64-linux-gnu \
- && cp -d /usr/local/bin/kube /usr/local/bin/kubernetes usr/local/bin/ && ln -s usr/local/bin/kube coredns && ln -s kube usr/local/bin/etcd \
- && for n in kube-apiserver kube-controller-manager kube-scheduler kube-proxy; do ln -s kubernetes usr/local/bin/$n; done \
- && cp /usr/sbin/xtables-legacy-multi usr/sbin/ \
+# The base of the control plane's images: the C library, time zones for CronJobs, iptables for kube-proxy, and a pod's first process.
+FROM ${DEBIAN} AS pod-root
+RUN mkdir /pod && cd /pod \
+ && cp -rL --parents /usr/bin/catatonit /usr/sbin/xtables-legacy-multi /usr/lib/*/xtables /lib/*/libresolv.so.2 /lib/*/libpthread.so.0 /lib/*/libdl.so.2 . \
+ && cp -r --parents /usr/share/zoneinfo . \
  && for n in iptables iptables-save iptables-restore ip6tables ip6tables-save ip6tables-restore; do ln -s xtables-legacy-multi usr/sbin/$n; done \
- && cp -r /usr/lib/x86_64-linux-gnu/xtables usr/lib/x86_64-linux-gnu/ \
- && ldd /usr/sbin/xtables-legacy-multi /usr/lib/x86_64-linux-gnu/xtables/*.so | grep -oE '/[^ :]+\.so[^ :]*' | grep -v /xtables/ | sort -u | xargs -I{} cp -L --parents {} .
+ && ldd /usr/sbin/xtables-legacy-multi /usr/lib/*/xtables/*.so | grep -oE '/[^ :]+\.so[^ :]*' | grep -v /xtables/ | sort -u | xargs -I{} cp -L --parents {} .
 
-FROM scratch AS kube
+FROM scratch AS pod
 LABEL kaiwudb.lab=1
-COPY --from=kube-root /root-kube/ /
+COPY --from=pod-root /pod/ /
 ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+ENTRYPOINT ["catatonit", "-P"]
 
 # Without kind's hook that hides what machine this is: a shell and four programs at the start of every container. And without its snapshotter for
 # rootless engines, which is not in this image: containerd asked for it a hundred times a second, more than half of what an idle one did.
-FROM programs AS node
+FROM ${DEBIAN} AS node
 ARG VERSION
 COPY files/ /
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/clean-install /kind /kind/bin /kind/bin/* \
@@ -38,7 +33,8 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/clean-install /kind /kin
  && sed -i 's/restrict_oom_score_adj = false/restrict_oom_score_adj = true/' /etc/containerd/config.toml \
  && sed -i '/^\[proxy_plugins\]/,/fuse-overlayfs.sock/d' /etc/containerd/config.toml \
  && ctr oci spec | jq 'del(.process.rlimits)' > /etc/containerd/cri-base.json \
- && ln -s /usr/local/bin/kube /usr/bin/kubectl && for n in kubelet kubeadm; do ln -s /usr/local/bin/kubernetes /usr/bin/$n; done && echo "$VERSION" > /kind/version
+ && echo "$VERSION" > /kind/version
+COPY bin/ /usr/bin/
 ENV container=docker
 STOPSIGNAL SIGRTMIN+3
 ENTRYPOINT ["/usr/local/bin/entrypoint", "/sbin/init"]

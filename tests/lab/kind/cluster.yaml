@@ -1,4 +1,4 @@
-# The lab's cluster for kind: `up` fills in the host paths, and networking (none of kind's own in a built image).
+# The lab's cluster for kind: lib.sh fills in the host paths, and networking (none of kind's own in a built image).
 # Patches name no version of kubeadm's API: so kind gives them the form that the node's kubeadm reads.
 # What Kubernetes runs gets one processor each (GOMAXPROCS): on two, waking the other one took a sixth of all their time.
 kind: Cluster
@@ -30,6 +30,7 @@ nodes:
             - {name: audit-log, hostPath: /var/log/kubernetes, mountPath: /var/log/kubernetes, pathType: DirectoryOrCreate}
         etcd:
           local:
+            imageTag: "@ETCD@"            # kubeadm chooses the flags by it; empty for its own release
             extraArgs:
               unsafe-no-fsync: "true"     # a lab's API server has nothing to keep; the disk belongs to the database
       - |

@@ -8,18 +8,17 @@ trap 'echo "lab: ${0##*/} failed at line $LINENO: $BASH_COMMAND" >&2' ERR
 kind_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 repo=$(cd "$kind_dir/../../.." && pwd)
 lab=$repo/.lab                                    # everything the lab makes in the checkout; ignored by git
-bin=$lab/bin                                      # kube (one binary, many names) and the links to it
+bin=$lab/bin                                      # the programs that the lab installs
 cluster=${KAIWUDB_LAB_CLUSTER:-kaiwudb}
 kubeconfig=$lab/kubeconfig                        # the lab's own; ~/.kube/config is never touched
 engine_dir=/var/lib/kaiwudb-lab                   # what a Docker engine started by the lab needs on the host
 label=kaiwudb.lab=1                               # on every image the lab builds, so that `down` finds them
-usual_kubernetes=1.34.4                                      # the Kubernetes of kube/go.mod
+usual_kubernetes=1.34.3
 kubernetes=${KAIWUDB_LAB_KUBERNETES:-$usual_kubernetes}
-programs=$bin                                     # kubeadm, kube-apiserver, ... of that Kubernetes
-[ -z "${KAIWUDB_LAB_KUBERNETES:-}" ] || programs=$lab/kube-$kubernetes
-pulled_image=${KAIWUDB_LAB_NODE_IMAGE:-kindest/node:v${KAIWUDB_LAB_KUBERNETES:-1.34.0}}
+programs=$lab/kubernetes-$kubernetes/bin          # kubeadm, kube-apiserver, etcd, ... of that Kubernetes
+pulled_image=${KAIWUDB_LAB_NODE_IMAGE:-kindest/node:v$kubernetes}
 
-export PATH=$bin:$PATH DOCKER_CLI_HINTS=false
+export PATH=$programs:$bin:$PATH DOCKER_CLI_HINTS=false
 export DOCKER_BUILDKIT=0                          # every FROM is local; Docker 20.10 with a newer client has no other way
 mkdir -p "$bin" "$lab/log"
 
@@ -28,6 +27,8 @@ k() { kubectl --kubeconfig "$kubeconfig" --context "$context" --request-timeout 
 
 say() { printf 'lab: %s\n' "$*" >&2; }
 die() { printf 'lab: %s\n' "$*" >&2; exit 1; }
+
+[[ $kubernetes =~ ^1\.[0-9]+\.[0-9]+$ ]] || die "KAIWUDB_LAB_KUBERNETES=$kubernetes is no release of Kubernetes; one is 1.28.15"
 
 # moving WHAT LOG COMMAND...: a long command, its output in a log; says every 20 s what it is at, and the log's end when it fails.
 moving() {
@@ -53,20 +54,10 @@ lock() {
     die "another lab command held the lock for 20 minutes; is it stuck?"
 }
 
-# packages COMMAND=PACKAGE...: installs the packages whose command is missing.
-packages() {
-  local wanted=() pair
-  for pair; do command -v "${pair%%=*}" >/dev/null 2>&1 || wanted+=("${pair#*=}"); done
-  [ ${#wanted[@]} -gt 0 ] || return 0
-  [ "$(id -u)" = 0 ] || die "missing: ${wanted[*]}. Install these packages, or run as root."
-  say "installing Debian packages: ${wanted[*]}"
-  # The index is refreshed only when it is older than a day, or when the packages are not found in it.
-  [ -n "$(find /var/lib/apt/lists -name '*Packages*' -mmin -1440 -print -quit 2>/dev/null)" ] || apt-get update -qq >&2
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${wanted[@]}" >"$lab/log/apt.log" 2>&1 9>&- ||
-    { apt-get update -qq >&2 && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-        "${wanted[@]}" >"$lab/log/apt.log" 2>&1 9>&-; } ||
-    { tail -5 "$lab/log/apt.log" >&2; die "apt-get could not install ${wanted[*]}"; }
-}
+# need PROGRAM...: installs those that are missing, or says why it cannot.
+need() { "$kind_dir/../env/programs.py" "$@" 8>&- 9>&- || exit 1; }
+
+hash_of() { cat "$@" | sha256sum | cut -c1-12; }
 
 docker_answers() { timeout 15 docker info >/dev/null 2>&1; }
 
@@ -77,7 +68,7 @@ docker_engine() {
     die "no Docker engine answers, and KAIWUDB_LAB_NO_DOCKER forbids to start one. Start one, or unset the variable."
   [ "$(id -u)" = 0 ] || die "no Docker engine answers, and only root may start one. Start one, or run as root."
   [ -z "${DOCKER_HOST:-}" ] || die "no Docker engine answers at DOCKER_HOST=$DOCKER_HOST. Start it, or unset the variable."
-  packages dockerd=docker.io docker=docker.io containerd=containerd runc=runc iptables=iptables python3=python3
+  need dockerd docker
   docker_answers && return 0                      # where an init system runs, the package has started its service
   say "no Docker engine answers: starting Debian's dockerd (KAIWUDB_LAB_NO_DOCKER=1 forbids it; log: .lab/log/dockerd.log)"
   install -D -m 755 "$kind_dir/runc-capped" "$engine_dir/runc-capped"   # the engine may outlive this checkout
@@ -101,6 +92,24 @@ docker_engine() {
 
 # The kind nodes of this cluster, one a line, running or not; none is no error.
 nodes() { docker ps -a --filter "label=io.x-k8s.kind.cluster=$cluster" --format '{{.Names}}' | sort; }
+
+etcd_version() { "$programs/etcd" --version | sed -n 's/^etcd Version: //p'; }
+
+# Sets `image`, and `own_network` if it was built here.
+choose_image() {
+  image=$("$kind_dir/node-image") || exit 1         # it has said why
+  own_network=; [ "$image" = "$pulled_image" ] || own_network=true
+}
+
+# cluster_config AUDIT_DIRECTORY: prints cluster.yaml for the chosen image.
+cluster_config() {
+  sed "s|@AUDIT_DIR@|$1|; s|@KIND@|$kind_dir|; s|@DISABLE_CNI@|${own_network:-false}|; s|@ETCD@|${own_network:+$(etcd_version)}|" "$kind_dir/cluster.yaml"
+}
+
+# conda-forge's CoreDNS cannot exempt the cluster's own names from its cache, as kubeadm asks. So it gets no cache.
+disable_dns_cache() {
+  k -n kube-system get configmap coredns -o yaml | sed '/cache 30 {/,/}/d' | k replace -f - >/dev/null
+}
 
 # kindnet is in no package registry: one ptp network a node, and a route to every other node's pods.
 connect_pods() {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Starts a real S3 server, versitygw, if it is in PATH. `make test` builds it."""
+"""Starts a real S3 server, versitygw, if it is in PATH. `make e2e` builds it."""
 
 from __future__ import annotations
 

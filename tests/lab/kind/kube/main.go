@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 // Copyright (c) 2026, kaiwudb.kubernetes contributors
 
-// Command kube is every program of a kind node in one binary, chosen by the name it is called by:
-// kubelet, kubeadm, the control plane, kube-proxy; with lab.go also kubectl, etcd, CoreDNS, and kind itself.
-// One binary links the shared packages once: 162 MB instead of about 600 MB, and a third of the build time.
-//
-// This file is also built alone, with the modules of other releases of Kubernetes.
+// Command kube is every program of a release of Kubernetes in one binary, chosen by the name it is called by.
+// One binary links the shared packages once, in a third of the time. The script "kubernetes" writes its go.mod.
 package main
 
 import (
@@ -15,10 +12,12 @@ import (
 	"path/filepath"
 
 	"github.com/spf13/cobra"
+	"go.etcd.io/etcd/server/v3/etcdmain"
 	"k8s.io/component-base/cli"
 	_ "k8s.io/component-base/logs/json/register"
 	_ "k8s.io/component-base/metrics/prometheus/clientgo"
 	_ "k8s.io/component-base/metrics/prometheus/version"
+	kubectl "k8s.io/kubectl/pkg/cmd"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
 	controllers "k8s.io/kubernetes/cmd/kube-controller-manager/app"
 	proxy "k8s.io/kubernetes/cmd/kube-proxy/app"
@@ -29,6 +28,8 @@ import (
 
 // programs are chosen by the name that the binary is called by.
 var programs = map[string]func(){
+	"etcd":                    func() { etcdmain.Main(os.Args) },
+	"kubectl":                 func() { run(kubectl.NewDefaultKubectlCommand()) },
 	"kube-apiserver":          func() { run(apiserver.NewAPIServerCommand()) },
 	"kube-controller-manager": func() { run(controllers.NewControllerManagerCommand()) },
 	"kube-scheduler":          func() { run(scheduler.NewSchedulerCommand()) },
