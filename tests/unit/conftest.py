@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Lets Python and Ansible find the collection, wherever it was cloned."""
+"""Lets Python and Ansible find the collection, wherever it was cloned, and spares the tests repeated work."""
 
 import atexit
+import functools
+import gc
 import os
 import shutil
 import sys
 import tempfile
 from pathlib import Path
+
+import botocore.session
 
 ROOT = Path(__file__).resolve().parents[2]
 PLACE = Path("ansible_collections", "kaiwudb", "kubernetes")
@@ -26,6 +30,10 @@ def find_or_link_collection():
 
 os.environ["ANSIBLE_COLLECTIONS_PATH"] = find_or_link_collection()
 sys.path.insert(0, os.environ["ANSIBLE_COLLECTIONS_PATH"])
+
+gc.set_threshold(50_000)  # each collection walks over the objects of thousands of tests
+# Each client of a bucket would parse the description of all of S3 again.
+botocore.session.create_loader = functools.cache(botocore.session.create_loader)
 
 
 def pytest_configure(config):

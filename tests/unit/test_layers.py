@@ -6,6 +6,7 @@ pure files, frozen dataclasses, and parameters in docstrings.
 
 import ast
 import re
+from functools import cache
 from graphlib import TopologicalSorter
 from pathlib import Path
 
@@ -19,6 +20,7 @@ LAYERS = (
 TALKERS = {"ansible", "kubernetes", "psycopg", "boto3", "requests", "socket", "subprocess", "urllib3", "websocket"}
 
 
+@cache
 def parse(path):
     return ast.parse(path.read_text(encoding="utf-8"))
 
