@@ -69,13 +69,14 @@ def explain_misspelt_prefixes(variables: t.Collection[str]) -> list[str]:
     return messages
 
 
-def explain_misspellings_of(wanted: t.Collection[str], variables: t.Collection[str]) -> list[str]:
-    """Return a message for each unknown variable that is almost one of the wanted ones, if that one is not set."""
-    messages, names = [], {name.removeprefix(PREFIX): name for name in KNOWN}
+def explain_misspellings_of(wanted: t.Collection[str], variables: t.Collection[str]) -> dict[str, str]:
+    """Return a message by name for each unknown variable that is almost a wanted one, if that one is not set."""
+    messages = {}
+    names = {name.removeprefix(PREFIX): name for name in KNOWN}
     for name, typed in _find_names_like_ours(variables).items():
         for near in difflib.get_close_matches(typed.partition("_")[2], names, 1, 0.85):
             if names[near] in wanted and names[near] not in variables:
-                messages.append(f"{name} has no effect; did you mean {names[near]}?")
+                messages[name] = f"{name} has no effect; did you mean {names[near]}?"
     return messages
 
 

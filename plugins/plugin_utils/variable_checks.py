@@ -33,6 +33,8 @@ def check_variables(
 ) -> list[str]:
     """Return a warning for each variable without effect. Raise Refusal for essential ones, or with `kaiwudb_strict`.
 
+    Names without the collection's prefix belong to the user, and are never refused.
+
     Args:
         variables: all variables of the task.
         used: the names of those that the task uses, besides those that the reader has read already.
@@ -46,16 +48,18 @@ def check_variables(
     if fatal := [line for name, line in undefined.items() if is_strict or name in ESSENTIAL]:
         remedy = "Define what is missing, or add | default(omit) to the template to leave the option out."
         raise Refusal("; ".join(fatal), Reason.UNDEFINED_VARIABLE, remedy)
-    if misspelt := mistyped_variables.explain_misspellings_of(ESSENTIAL.intersection(reader.rendered), variables):
+    misspelt = mistyped_variables.explain_misspellings_of(ESSENTIAL.intersection(reader.rendered), variables)
+    if fatal := [line for name, line in misspelt.items() if name.startswith(mistyped_variables.PREFIX)]:
         remedy = "Correct the name. If it is a variable of your own, give it another prefix."
-        raise Refusal("; ".join(misspelt), Reason.UNKNOWN_VARIABLE, remedy)
+        raise Refusal("; ".join(fatal), Reason.UNKNOWN_VARIABLE, remedy)
     unknown = mistyped_variables.explain_unknown_variables(variables)
     if unknown and is_strict:
         remedy = "Correct the name, or remove the variable: kaiwudb_strict=true allows only known variables."
         raise Refusal("; ".join(unknown), Reason.UNKNOWN_VARIABLE, remedy)
     ignored = [f"{line}; it is ignored" for line in undefined.values()]
     ignored += _check_state(variables, reader, must_stop=is_strict or _STATE in extra_vars)
-    return [*ignored, *unknown, *mistyped_variables.explain_misspelt_prefixes(variables)]
+    similar = {*misspelt.values(), *mistyped_variables.explain_misspelt_prefixes(variables)}
+    return [*ignored, *unknown, *sorted(similar)]
 
 
 def _check_state(variables: Values, reader: VariableReader, *, must_stop: bool) -> list[str]:

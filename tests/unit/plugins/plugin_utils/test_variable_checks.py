@@ -37,7 +37,7 @@ CASES = {
     "scheduled": ({"kaiwudb_backup_schedule": "daily", "kaiwudb_backup_keep": UNDEFINED}, "undefined_variable"),
     "strict": ({"kaiwudb_cpu": UNDEFINED, "kaiwudb_strict": True}, "undefined_variable"),
     "misspelt": ({"kaiwudb_contxt": "far"}, "unknown_variable"),
-    "prefix": ({"kaiwdb_grants": []}, "unknown_variable"),
+    "prefix": ({"kaiwdb_grants": [], "kubedb_name": "a", "KAIWUDB_HOST": "b", "kaiwudb_strict": True}, ""),
     "harmless": ({"kaiwudb_memory": UNDEFINED}, ""),
     "omitted": ({"kaiwudb_context": "{{ nowhere | default(omit) }}"}, ""),
     "unused": ({"kaiwudb_backup_location": UNDEFINED, "kaiwudb_wave_query": UNDEFINED}, ""),
@@ -53,6 +53,7 @@ def test_deploy_stops_only_for_essential_variables_and_names_them(tmp_path):
     for name in ("context", "name", "users", "backup_keep", "memory"):
         assert f"kaiwudb_{name} has no value, because 'nowhere' is undefined" in output
     assert "kaiwudb_contxt has no effect; did you mean kaiwudb_context?" in output
+    assert "kaiwdb_grants has no effect; did you mean kaiwudb_grants?" in output
     assert "hunter2" not in output
 
 
