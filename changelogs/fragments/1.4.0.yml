@@ -4,4 +4,7 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    drift and status - what only an update of the collection changes, such as the program of scheduled backups or new keys in Secrets, is no longer drift,
+    and does not fail with ``kaiwudb_fail_on_drift``. The report lists these objects as ``updates``; ``deploy`` brings them up to date.
+  - >-
     all playbooks and roles - a variable without the prefix ``kaiwudb_``, such as ``kwdb_host``, no longer stops a run. At most it gets a warning.

@@ -31,6 +31,7 @@ RETURN = r"""
 _value:
   description:
     - C(clusters) has C(kinds), C(differences) and C(unknown) for each host. C(unknown) is the reason why a cluster could not be compared.
+    - Each host also has C(updates), the objects that the next run changes because of an update of the collection. That is no drift.
     - C(differ) and C(unknown) are lists of hosts, C(lines) is a table of all clusters.
   type: dict
 """

@@ -176,6 +176,11 @@ differences:
     at:
       description: Time of that change (UTC).
       type: str
+    update:
+      description: V(true) if the difference is no drift, but comes from an update of the collection. Steps in RV(plan) have this key, too.
+      returned: for such differences
+      type: bool
+      version_added: 1.4.0
   sample:
     - {what: Service/orders-public, field: spec.type, live: NodePort, wanted: ClusterIP, by: kubectl-edit, at: "2026-12-01T09:00:00Z"}
 remaining:

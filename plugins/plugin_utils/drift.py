@@ -57,8 +57,9 @@ def build_drift_report(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
     """Return how the clusters differ from their inventory, as data and as a table.
 
     Return `clusters` with `kinds`, `differences` and `unknown` for each host, where `unknown` is the reason why it
-    could not be compared. `differ` and `unknown` are lists of hosts. `lines` is a table of all clusters, after all
-    differences in detail if `--diff` is given.
+    could not be compared, and `updates` with the objects that only another release of the collection changes.
+    `differ` and `unknown` are lists of hosts. `lines` is a table of all clusters, after all differences in detail
+    if `--diff` is given.
 
     Args:
         results: by host, from check mode with all operations allowed. An empty result means that the host was not
@@ -81,6 +82,12 @@ def build_drift_report(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
     lines = [line for host, result in results.items() for line in _format_diff(host, result)]
     lines += format_table(["cluster", "drift", "what", "live", "inventory", "changed by"], rows)
     lines += [f"{host}: could not be compared: {clusters[host]['unknown']}" for host in unknown]
+    lines += [
+        f"{host}: playbook deploy will bring these up to date with this release of the collection (not drift): "
+        + ", ".join(host_drift["updates"])
+        for host, host_drift in clusters.items()
+        if host_drift["updates"]
+    ]
     stopped = [host for host, result in results.items() if result.get("reason") == Reason.STOPPED]
     lines += [f"{host}: not compared: {results[host].get('msg')}" for host in stopped]
     same = len(clusters) - len(differ) - len(unknown) - len(stopped)
@@ -96,7 +103,7 @@ def _format_diff(host: str, result: Result) -> list[str]:
     """
     lines = [
         f"{sign}{_describe_object_and_field(row)}: {row[side]}"
-        for row in (result.get("differences") or () if "diff" in result else ())
+        for row in (_list_drift(result) if "diff" in result else ())
         for sign, side in (("-", "live"), ("+", "wanted"))
         if row[side] is not None
     ]
@@ -117,12 +124,12 @@ def _summarize_cluster_drift(result: Result) -> dict[str, t.Any]:
     elif any(step["id"] == "sql/declared" for step in result["plan"]["steps"]):
         unknown = "its database does not answer, so users and other SQL objects are not known"
     else:
-        rows = [{"kind": _find_drift_kind_of_difference(row), **row} for row in result.get("differences") or ()]
+        rows = [{"kind": _find_drift_kind_of_difference(row), **row} for row in _list_drift(result)]
         subjects = {row["kind"] for row in rows} | {row["what"] for row in rows}
         plan = result["plan"]
         for step in (*plan["steps"], *plan["remaining"]):
             kind, subject = _find_drift_kind_of_step(step["id"]), step["id"].partition("/")[2]
-            if kind and subjects.isdisjoint((kind, subject)):
+            if kind and not step.get("update") and subjects.isdisjoint((kind, subject)):
                 rows.append(_convert_step_to_difference(step["id"], step["title"]))
         for row in plan.get("kept") or ():
             by = {"by": row["who"], "at": row["since"]} if row.get("since") else {}
@@ -132,7 +139,22 @@ def _summarize_cluster_drift(result: Result) -> dict[str, t.Any]:
         if any(row["field"] == "spec.replicas" and row["kind"] == "nodes" and row["live"] is None for row in rows):
             # There is no StatefulSet yet.
             rows = [{"kind": "missing", "what": "the cluster", "field": "", "live": None, "wanted": "created"}]
-    return {"kinds": list(dict.fromkeys(row["kind"] for row in rows)), "differences": rows, "unknown": unknown}
+    kinds = list(dict.fromkeys(row["kind"] for row in rows))
+    return {"kinds": kinds, "differences": rows, "unknown": unknown, "updates": _list_updated_objects(result)}
+
+
+def _list_drift(result: Result) -> list[Difference]:
+    return [row for row in result.get("differences") or () if not row.get("update")]
+
+
+def _list_updated_objects(result: Result) -> list[str]:
+    """Return the objects that a run would change because another release of the collection has written them."""
+    objects = {row["what"] for row in result.get("differences") or () if row.get("update")}
+    for step in (result.get("plan") or {}).get("steps", ()):
+        kind, _slash, subject = step["id"].partition("/")
+        if kind == "schedule" and step.get("update"):
+            objects.add(f"CronJob/{subject}")
+    return sorted(objects)
 
 
 def _find_drift_kind_of_difference(row: Difference) -> str:

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Records the Kubernetes objects that this release leaves when it is killed at each of its writes, and when it ends.
 
-    record_states.py NAME    writes tests/unit/fixtures/released/NAME.states.json.gz
+    record_states.py NAME    writes tests/unit/fixtures/released/NAME.states.json.gz and NAME/clusters.json.gz
 
 The commands are in tests/unit/plugins/module_utils/cluster/stories.py. They run on the simulated API server in
 living_world.py beside it. To record an earlier release again, use this tool as it was in that release.
@@ -22,7 +22,12 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import living_world
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import STORIES, Story
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import (
+    CLUSTERS,
+    STORIES,
+    Command,
+    Story,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.story_runs import run_story_command
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed, use_fake_clock
 
@@ -57,18 +62,36 @@ def record_story(story: Story, monkeypatch: pytest.MonkeyPatch) -> Iterator[Resu
             return
 
 
+def record_cluster(options: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> Result:
+    """Return the options and the state of a new cluster, without the archives of the backup program."""
+    monkeypatch.setattr(QueryRunner, "__call__", living_world.as_if_connected(QueryRunner.__call__))
+    world = living_world.LivingWorld(use_fake_clock(monkeypatch), empty=True)
+    claim = {"spec": {"accessModes": ["ReadWriteMany"]}, "status": {"phase": "Bound"}}
+    world.put({"kind": "PersistentVolumeClaim", "metadata": {"name": "backups", "namespace": "db"}, **claim})
+    run_story_command(world, Command(options=options))
+    for item in world.objects.values():
+        item.pop("binaryData", None)
+    return {"options": options, "world": world.state()}
+
+
+def write_compressed(name: str, content: Result) -> None:
+    path = ROOT / f"tests/unit/fixtures/released/{name}.json.gz"
+    path.parent.mkdir(exist_ok=True)
+    path.write_bytes(gzip.compress(json.dumps(content, default=sorted).encode(), mtime=0))
+    print(f"{path}: {path.stat().st_size} bytes")
+
+
 def write_fixture(name: str, states: list[Result]) -> None:
     """Write the fixture. Objects that several states have in common are stored once."""
     texts: dict[str, int] = {}
     for state in states:
         serialized = {key: json.dumps(item, sort_keys=True) for key, item in state["world"]["objects"].items()}
         state["world"]["objects"] = {key: texts.setdefault(text, len(texts)) for key, text in serialized.items()}
-    text = json.dumps({"objects": [json.loads(item) for item in texts], "states": states}, default=sorted)
-    path = ROOT / f"tests/unit/fixtures/released/{name}.json.gz"
-    path.write_bytes(gzip.compress(text.encode(), mtime=0))
-    print(f"{path}: {len(states)} states, {path.stat().st_size} bytes")
+    write_compressed(name, {"objects": [json.loads(item) for item in texts], "states": states})
 
 
 if __name__ == "__main__":
     with pytest.MonkeyPatch.context() as patch:
         write_fixture(f"{sys.argv[1]}.states", [state for story in STORIES for state in record_story(story, patch)])
+        clusters = {name: record_cluster(options, patch) for name, options in CLUSTERS.items()}
+        write_compressed(f"{sys.argv[1]}/clusters", clusters)

@@ -42,6 +42,7 @@ from .rollout import plan_rollout
 from .spread import plan_range_split_setting
 from .step import Changes, LoginStep, Step, VolumeStep
 from .step_kinds import Kind, Trait
+from .updates import mark_updates
 from .volumes import claims, identity, lost_volumes, make, missing_directories, placement, resize
 from .zone_forecast import foresee_zone_loss
 
@@ -105,6 +106,7 @@ def plan_cluster(
             steps += rollout.plan_upgrade_finalization(spec, observed, profile, steps)
     steps += _plan_sql_objects_and_logins(observed, sql_changes, login_steps, changes)
     steps += backup_schedule.plan_backup_program_update(spec, observed, program_version, steps)
+    steps, updates = mark_updates(spec, observed, steps, changes, program_version)
     steps, paused_steps = _postpone_steps_if_paused(spec, observed, steps, changes)
 
     plan = Plan(
@@ -112,6 +114,7 @@ def plan_cluster(
         steps=tuple(steps),
         remaining=(*paused_steps, *held_steps, *list_deferred_steps(spec)),
         changes=changes,
+        updates=updates,
         held=bool(held_steps) and not paused_steps,
         placement=tuple(volume_rows) if any(isinstance(step, VolumeStep) for step in new_volumes) else (),
         waiting=tuple(missing_directories.list_possibly_missing_directories(spec, observed)),

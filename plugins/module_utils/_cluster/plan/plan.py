@@ -32,6 +32,7 @@ class Plan:
     remaining: tuple[Step, ...] = ()
     changes: Changes = field(default_factory=dict)
     gates: tuple[Gate, ...] = ()
+    updates: frozenset[str] = frozenset()  # the keys of `changes` that only another release of the collection causes
     held: bool = False  # whether `pause_after` ends the plan here
     paused: bool = False  # whether the remaining steps wait for the end of a pause
     # The Kubernetes node for each new volume, and why it was chosen.

@@ -32,6 +32,7 @@ class Step:
     pod: str = ""  # the pod that it changes
     policy: str = field(default="", kw_only=True)  # the value of option `volumes`, if it gives up a claim or volume
     local: bool = field(default=False, kw_only=True)  # whether it touches a local volume
+    is_update: bool = field(default=False, kw_only=True)  # whether only another release of the collection causes it
 
     @property
     def kind(self) -> Kind:
@@ -62,7 +63,8 @@ class Step:
         return self.id.startswith(f"create/{object_kind}/")
 
     def to_module_result(self) -> dict[str, t.Any]:
-        return {"id": self.id, "title": self.title, "operation": self.operation, "pod": self.pod}
+        result = {"id": self.id, "title": self.title, "operation": self.operation, "pod": self.pod}
+        return {**result, "update": True} if self.is_update else result
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -45,6 +45,8 @@ def list_planned_changes_and_manual_edits(
         live_object = observed.objects.get(kind, {}).get(name)
         editor = last_editors.get(path) or _find_last_other_editor(live_object, field.rpartition(".")[2])
         rows.append({"what": object_name, "field": field, "live": live, "wanted": desired, **editor})
+        if path in plan.updates:
+            rows[-1]["update"] = True
     return rows
 
 

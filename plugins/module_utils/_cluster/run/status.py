@@ -156,7 +156,8 @@ def build_cluster_info(
         backup = replace(backup, overdue=0)  # nothing has been written since
     disks = figures.forecast_disks_of_live_nodes(database_figures, health, observed)
     nodes = build_node_entries(observed, zones, health, pod_problems)
-    drift = [step["id"] for step in plan_result["remaining" if observed.paused_by else "steps"]]
+    pending_steps = plan_result["remaining" if observed.paused_by else "steps"]
+    drift = [step["id"] for step in pending_steps if not step.get("update")]
     comparison_error = plan_result.get("unknown")
     shown_drift = [f"could not be compared: {comparison_error}"] if comparison_error else drift
     streams = figures.build_stream_entries(database_figures, observed)
@@ -164,6 +165,8 @@ def build_cluster_info(
     lines = format_status_lines(
         ctx, nodes, health, shown_drift, has_active_run=has_active_run, backup=backup, data_lines=data_lines
     )
+    if any(step.get("update") for step in pending_steps):
+        lines.append("  update   playbook deploy brings objects of another release of the collection up to date")
     lines += [f"  {line}" for line in kept_options.format_options_kept_from_earlier_runs(plan_result["kept"])]
     return {
         "exists": True,

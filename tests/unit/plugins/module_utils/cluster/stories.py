@@ -109,3 +109,29 @@ STORIES = (
     Story("settled", Command(), then=SCALE_AND_UPGRADE),
     Story("remove", Command("remove", {"deletion_protection": False})),
 )
+# Options of clusters that have most kinds of objects. After an update of the collection, they must show no drift.
+CLUSTERS = {
+    "insecure": {
+        **NEW,
+        "ui": "nodeport",
+        "monitoring": "annotations",
+        "backup_schedule": "30 2 * * *",
+        "backup_claim": "backups",
+        "backup_options": {"keep": 7},
+    },
+    "secure": {
+        **NEW,
+        "security": "generated",
+        "certificate_days": 3600,
+        "memory": "2Gi",
+        "outside": "nodeport",
+        "sql_clients": [{"podSelector": {"matchLabels": {"app": "shop"}}}],
+        "monitoring": "pod_monitor",
+        "backup_schedule": "daily",
+        "backup_options": {
+            "location": "s3://backups/kw",
+            "s3_access_key": "an-access-key",
+            "s3_secret_key": "a-secret-key",
+        },
+    },
+}

@@ -130,3 +130,13 @@ def test_login_secret_of_an_earlier_release_changes_no_run_and_is_recorded_with_
 def test_login_secret_with_an_invalid_name_is_refused(name):
     with refused("invalid_option", repr(name)):
         parse_declared_objects({"users": [{"name": "writer", "secret": name}]})
+
+
+@pytest.mark.parametrize(("also_missing", "differ"), [((), []), (("host",), ["kw"])])
+def test_keys_that_an_earlier_release_did_not_write_are_no_drift(world, also_missing, differ):
+    run_once(world, options={"users": [WRITER]})
+    for key in ("username", "fqdn-uri", "fqdn-jdbc-uri", *also_missing):
+        del world["Secret/plant-writer"]["data"][key]
+    report = build_drift_report({"kw": run_once(world, options={"users": [WRITER]}, check=True)})
+    assert report["differ"] == differ
+    assert report["clusters"]["kw"]["updates"] == ([] if differ else ["Secret/devices/plant-writer"])
