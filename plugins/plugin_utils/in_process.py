@@ -81,6 +81,9 @@ def run_in_process(module: Module, arguments: t.Mapping[str, t.Any], show: t.Cal
             pass
         finally:
             _clear_warnings()
+    # ansible-core 2.22 lists the secrets here for the controller, which removes them only from results of other
+    # processes. This process has registered them already.
+    results[-1].pop("_ansible_new_secrets", None)
     return results[-1]
 
 

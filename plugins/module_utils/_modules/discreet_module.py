@@ -53,16 +53,39 @@ class DiscreetModule(AnsibleModule):  # type: ignore[misc]  # Ansible ships no t
 
     def exit_json(self, **result: t.Any) -> None:
         self._remove_mixed_options()
-        super().exit_json(**result)
+        super().exit_json(**self._mask_result(result))
 
     def fail_json(self, msg: str, **result: t.Any) -> None:
         self.hide(find_secrets(self.params))  # Ansible also calls this while it checks the arguments
         self._remove_mixed_options()
-        super().fail_json(msg=msg, **result)
+        super().fail_json(**self._mask_result({"msg": msg, **result}))
+
+    def _mask_result(self, result: dict[str, t.Any]) -> dict[str, t.Any]:
+        """Mask the secrets as ansible-core did before 2.22. Since then it masks only what it prints."""
+        if not register_secrets or not self.no_log_values:
+            return result
+        secrets = sorted(filter(None, self.no_log_values), key=len, reverse=True)
+        self.params.update(_mask(self.params, secrets))
+        # The action plugin takes the handover out of the result, and the next call needs it unchanged.
+        return {name: value if name == "handover" else _mask(value, secrets) for name, value in result.items()}
 
     def _remove_mixed_options(self) -> None:
         """Remove them from the arguments that Ansible repeats in the result."""
         self.params.update({name: _HIDDEN for name in self._mixed_options if self.params.get(name)})
+
+
+def _mask(value: t.Any, secrets: t.Sequence[str]) -> t.Any:
+    if isinstance(value, dict):
+        return {name: _mask(item, secrets) for name, item in value.items()}
+    if isinstance(value, list):
+        return [_mask(item, secrets) for item in value]
+    if not isinstance(value, str):
+        return value
+    if value in secrets:
+        return _HIDDEN
+    for secret in secrets:
+        value = value.replace(secret, "********")
+    return value
 
 
 def _is_mixed(facts: t.Mapping[str, t.Any]) -> bool:

@@ -39,21 +39,28 @@ def test_only_secrets_are_found_in_the_arguments(arguments, secrets):
 
 
 @pytest.mark.parametrize("as_process", [False, True], ids=["in Ansible's process", "in its own"])
-def test_playbook_shows_harmless_words_of_earlier_tasks_but_no_secret(tmp_path, as_process):
+def test_playbook_shows_harmless_words_of_earlier_tasks_but_shows_and_registers_no_secret(tmp_path, as_process):
     cluster = {"name": "kw", "namespace": "db", "kubeconfig": KUBECONFIG}
     users = [{"name": "report", "password": "s3cret"}]
     refused = (
         ("kaiwudb_sql", {**cluster, "src": "missing.sql", "positional_args": ["a", 1, "argument-of-sql"]}),
         ("kaiwudb_cluster", {**cluster, "users": users, "replicas": "s3cret"}),  # the message repeats the value
-        ("kaiwudb_cluster", {**cluster, "users": users, "unknown": 1}),  # Ansible itself refuses this
+        (
+            "kaiwudb_cluster",
+            {**cluster, "api_key": "my-t0ken", "users": users, "unknown": 1},
+        ),  # Ansible itself refuses this
     )
     keywords = {"ignore_errors": True, **({"async": 60, "poll": 1} if as_process else {})}
     tasks = [{f"kaiwudb.kubernetes.{module}": arguments, **keywords} for module, arguments in refused]
+    for number, task in enumerate(tasks):
+        task["register"] = f"r{number}"
+    tasks.append({"ansible.builtin.copy": {"content": "{{ [r0, r1, r2] | to_json }}", "dest": f"{tmp_path}/results"}})
     tasks.append({"ansible.builtin.debug": {"msg": "a default report, v1"}})
     (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
 
-    output = run_playbook(tmp_path, "play.yml", "-vvv", ANSIBLE_ASYNC_DIR=str(tmp_path)).stdout
+    environment = {"ANSIBLE_ASYNC_DIR": str(tmp_path), "ANSIBLE_INJECT_INVOCATION": "true"}
+    output = run_playbook(tmp_path, "play.yml", "-vvv", **environment).stdout + (tmp_path / "results").read_text()
 
     assert "ignored=3" in output
     assert '"msg": "a default report, v1"' in output
-    assert [secret for secret in ("s3cret", "hunter2", "argument-of-sql") if secret in output] == []
+    assert [secret for secret in ("s3cret", "hunter2", "my-t0ken", "argument-of-sql") if secret in output] == []

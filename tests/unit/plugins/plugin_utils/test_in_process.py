@@ -7,6 +7,7 @@ import json
 import os
 import subprocess
 import sys
+import uuid
 from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
@@ -27,6 +28,7 @@ def run_in_own_process(arguments):
     assert done.stdout, done.stderr
     result = json.loads(done.stdout)
     assert done.returncode == int(bool(result.get("failed")))
+    result.pop("_ansible_new_secrets", None)  # as Ansible does with the output of a process
     return result
 
 
@@ -47,15 +49,14 @@ def run_in_this_process(arguments):
     {"count": "many"}, {"count": None}, {"nonsense": 1}, {"warns": "x", "other": "y"},
 ])  # fmt: skip
 def test_in_process_result_equals_that_of_a_separate_process(arguments, warned):
-    given = {**BASE, "_ansible_module_name": "trial", **arguments}
+    password = f"hunter2-{uuid.uuid4()}"  # Ansible lists only secrets that are new to the process
+    given = {**BASE, "password": password, "_ansible_module_name": "trial", **arguments}
     there, found = run_in_own_process(given), run_in_this_process(given)
     warned += found.pop("warnings", [])
     # Ansible reads both a text and its own data since 2.19.
     assert warned == [item if isinstance(item, str) else item["event"]["msg"] for item in there.pop("warnings", [])]
-    hidden_later = there.pop("_ansible_new_secrets", [])  # since 2.22, Ansible hides secrets when it prints a result
-    found.pop("_ansible_new_secrets", None)  # this process may know them from an earlier test
     assert found == there
-    assert "hunter2-hunter2" in hidden_later or ("hunter2" not in json.dumps(found))
+    assert "hunter2" not in json.dumps(found)
 
 
 def test_result_does_not_contain_the_warnings_of_the_previous_loop_item(warned):
