@@ -4,6 +4,9 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    roles - ``local_pv``, ``statefulset``, ``init``, ``scale`` and ``upgrade`` warn of a wanted change that no role of the play makes, and name the role
+    and the playbook for it.
+  - >-
     drift and status - what only an update of the collection changes, such as the program of scheduled backups or new keys in Secrets, is no longer drift,
     and does not fail with ``kaiwudb_fail_on_drift``. The report lists these objects as ``updates``; ``deploy`` brings them up to date.
   - >-
@@ -12,3 +15,7 @@ security_fixes:
   - >-
     all modules - with ansible-core 2.22, a registered result contained the passwords and keys of its task in clear text. If your plays have saved whole
     results, delete those files and change the secrets.
+breaking_changes:
+  - >-
+    roles - with ``kaiwudb_strict``, a role fails on a wanted change that it leaves undone, unless the play has the role for it under ``roles`` or in
+    ``import_role``. If you combine them with ``include_role``, use ``import_role``.

@@ -567,7 +567,8 @@ options:
   strict:
     description:
       - Fail instead of warning about variables C(kaiwudb_…) that the collection does not know, about values in
-        force that are not in the inventory, and about nodes that would leave without O(confirm).
+        force that are not in the inventory, about changes that a role leaves undone, and about nodes that would
+        leave without O(confirm).
       - 'Default: V(false).'
     type: str
   waive:

@@ -25,6 +25,7 @@ from ansible import constants, context
 from ansible.plugins.action import ActionBase
 from ansible.utils.vars import load_extra_vars
 
+from ..module_utils._cluster.plan import deferred
 from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Reason, Refusal
 from ..module_utils._common.paths import parse_local_path
@@ -46,6 +47,7 @@ Result = dict[str, t.Any]
 # shows after a call. Later ones are longer, because each call starts the module again.
 CALL_SECONDS = (5.0, 10.0, 20.0, 30.0)
 AWX = ("JOB_ID", "AWX_JOB_ID")  # environment variables of its jobs
+_COLLECTION = "kaiwudb.kubernetes."
 
 
 class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
@@ -77,6 +79,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         try:
             with interruption.interrupt_on_signal(os.getppid()):
                 self._refuse_or_warn_of_bad_variables()
+                self._tell_module_of_its_role()
                 result.update(self._run_module())
         except Refusal as refusal:
             result.update(failed=True, changed=False, **refusal.result())
@@ -150,6 +153,21 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                     problems.append(error.msg)
         if problems:
             raise Refusal("; ".join(problems), Reason.INVALID_OPTION, resumable=False)
+
+    def _tell_module_of_its_role(self) -> None:
+        """Pass the roles of the play to the module, if the task belongs to one that does only a part of the work."""
+        role = str(self._variables.get("ansible_role_name", "")).removeprefix(_COLLECTION)
+        if role not in deferred.ROLES or option_variables.READS not in self._task.vars:
+            return
+        names = self._variables["ansible_role_names"]
+        tags = self._variables.get("ansible_run_tags") or ["all"]
+        call = deferred.RoleCall(
+            role,
+            play_roles=[name.removeprefix(_COLLECTION) for name in names if name.startswith(_COLLECTION)],
+            has_tags="all" not in tags or bool(self._variables.get("ansible_skip_tags")),
+            strict=variable_checks.read_strict(self._reader),
+        )
+        self._task.environment = [*(self._task.environment or ()), {deferred.ROLE_CALL: call.to_json()}]
 
     def _run_module(self) -> Result:
         """Run the module in this process if possible, else in a process of its own, and return its result."""

@@ -43,7 +43,7 @@ def check_variables(
     """
     for name in (*used, *_OF_PLAYS):
         reader.read(name)
-    is_strict = parse_boolean("kaiwudb_strict", reader.read("kaiwudb_strict").get("kaiwudb_strict") or False)
+    is_strict = read_strict(reader)
     undefined = {name: f"{name} has no value, because {why}" for name, why in sorted(reader.undefined.items())}
     if fatal := [line for name, line in undefined.items() if is_strict or name in ESSENTIAL]:
         remedy = "Define what is missing, or add | default(omit) to the template to leave the option out."
@@ -60,6 +60,10 @@ def check_variables(
     ignored += _check_state(variables, reader, must_stop=is_strict or _STATE in extra_vars)
     similar = {*misspelt.values(), *mistyped_variables.explain_misspelt_prefixes(variables)}
     return [*ignored, *unknown, *sorted(similar)]
+
+
+def read_strict(reader: VariableReader) -> bool:
+    return parse_boolean("kaiwudb_strict", reader.read("kaiwudb_strict").get("kaiwudb_strict") or False)
 
 
 def _check_state(variables: Values, reader: VariableReader, *, must_stop: bool) -> list[str]:

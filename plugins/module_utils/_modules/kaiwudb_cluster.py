@@ -4,13 +4,16 @@
 
 from __future__ import annotations
 
+import json
+import os
 import typing as t
+from dataclasses import replace
 from datetime import datetime
 
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
-from .._cluster.plan.deferred import defer_image_and_replicas
+from .._cluster.plan.deferred import ROLE_CALL, RoleCall, defer_image_and_replicas, refuse_or_warn_of_undone_changes
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
 from .._cluster.run import dry_run, planning
@@ -35,8 +38,16 @@ class ClusterTask(Task):
 
     required_options = None
 
-    def __init__(self, requested: Options, *, volumes_only: bool = False, has_backup_options: bool = False) -> None:
+    def __init__(
+        self,
+        requested: Options,
+        *,
+        volumes_only: bool = False,
+        has_backup_options: bool = False,
+        role_call: RoleCall | None = None,
+    ) -> None:
         super().__init__(requested)
+        self.role_call = role_call
         self.omits_backup_options = has_backup_options and "backup_schedule" not in requested
         self.volumes_only = volumes_only
         self.may_create = volumes_only or "create" in requested.get("operations", BY_NAME["operations"].default)
@@ -56,8 +67,13 @@ class ClusterTask(Task):
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
         if ctx.observed.stopped_since:
-            return planning.plan_while_stopped(ctx, is_first=is_first)
-        return planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
+            plan = planning.plan_while_stopped(ctx, is_first=is_first)
+        else:
+            plan = planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
+        if self.role_call is None or not is_first:
+            return plan
+        warnings = refuse_or_warn_of_undone_changes(self.role_call, ctx.spec, plan)
+        return replace(plan, warnings=(*plan.warnings, *warnings))
 
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         """Warn that a kept schedule does not get the given options, which may be meant for playbook backup alone."""
@@ -127,7 +143,8 @@ def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
         refuse_unconfirmed_removal(requested)
         return RemovalTask(requested, volumes_only=volumes_only)
     has_backup_options = module.params.get("backup_options") is not None
-    return ClusterTask(requested, volumes_only=volumes_only, has_backup_options=has_backup_options)
+    role_call = RoleCall(**json.loads(os.environ[ROLE_CALL])) if ROLE_CALL in os.environ else None
+    return ClusterTask(requested, volumes_only=volumes_only, has_backup_options=has_backup_options, role_call=role_call)
 
 
 MODULE = build_task_module({**argument_spec(), "state": STATE}, create_task)

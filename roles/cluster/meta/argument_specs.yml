@@ -567,7 +567,8 @@ argument_specs:
       kaiwudb_strict:
         description:
           - Fail instead of warning about variables C(kaiwudb_…) that the collection does not know, about values
-            in force that are not in the inventory, and about nodes that would leave without O(kaiwudb_confirm).
+            in force that are not in the inventory, about changes that a role leaves undone, and about nodes that
+            would leave without O(kaiwudb_confirm).
           - 'Default: V(false).'
         type: str
       kaiwudb_waive:

@@ -4,12 +4,46 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
-from dataclasses import replace
+from dataclasses import asdict, dataclass, replace
 
+from ..._common.errors import Reason, Refusal
 from ..spec.spec import Spec
 from ..state.observed import Observed
+from .plan import Plan, playbook_for_operation
 from .step import Step
+from .step_kinds import Kind
+
+ROLE_CALL = "KAIWUDB_ROLE_CALL"  # the environment variable in which the action plugin passes a RoleCall
+_ROLE_BY_OPERATION = {
+    "create": "statefulset",
+    "reconfigure": "statefulset",
+    "initialize": "init",
+    "scale_out": "scale",
+    "scale_in": "scale",
+    "upgrade": "upgrade",
+}
+ROLES = frozenset({"local_pv", *_ROLE_BY_OPERATION.values()})
+# Steps for what the inventory declares, in contrast to upkeep such as the renewal of certificates.
+_DECLARED = (Kind.CREATE, Kind.REPAIR, Kind.DELETE, Kind.SQL, Kind.LOGIN)
+_MAX_NAMED_STEPS = 3
+
+
+@dataclass(frozen=True)
+class RoleCall:
+    """One of `ROLES` in its play."""
+
+    role: str
+    play_roles: t.Sequence[str] = ()  # all roles of the collection that the play is known to have
+    has_tags: bool = False  # whether tags may leave some of them out
+    strict: bool = False
+
+    def to_json(self) -> str:
+        return json.dumps(asdict(self))
+
+    def has_role_for(self, step: Step) -> bool:
+        return "cluster" in self.play_roles or _ROLE_BY_OPERATION[step.operation] in self.play_roles
 
 
 def defer_image_and_replicas(spec: Spec, observed: Observed, operations: t.Collection[str]) -> Spec:
@@ -32,7 +66,40 @@ def defer_image_and_replicas(spec: Spec, observed: Observed, operations: t.Colle
 
 def list_deferred_steps(spec: Spec) -> list[Step]:
     """Return a step for each deferred operation, to list it as remaining."""
-    return [Step(operation, change, operation) for operation, change in spec.deferred.items()]
+    return [Step(operation, change, operation, requested=True) for operation, change in spec.deferred.items()]
+
+
+def refuse_or_warn_of_undone_changes(call: RoleCall, spec: Spec, plan: Plan) -> list[str]:
+    """Return warnings of the changes that no role of the play makes. If the call is strict, raise Refusal instead.
+
+    Upkeep and the initialisation of a new cluster are never refused.
+    """
+    if call.role == "local_pv":  # it needs the image only for its own pods
+        steps = [step for step in list_deferred_steps(spec) if step.operation == "scale_in"]
+    else:
+        others = _ROLE_BY_OPERATION.keys() - spec.operations
+        steps = [step for step in plan.remaining if step.operation in others and not step.is_update]
+    undone = [step for step in steps if not call.has_role_for(step)]
+    wanted = [step for step in undone if step.operation != "initialize" and (step.requested or step.kind in _DECLARED)]
+    if call.strict and wanted:
+        problem = "; ".join(_explain_undone_steps(call, wanted))
+        remedy = (
+            "kaiwudb_strict=true allows no change to be left undone. Make it first, correct the variables, or add "
+            "that role to this play, under roles or with import_role."
+        )
+        raise Refusal(problem, Reason.OPERATION_NOT_ALLOWED, remedy, step=wanted[0].id, resumable=False)
+    return [f"{spec.name}: {text}." for text in _explain_undone_steps(call, steps if call.has_tags else undone)]
+
+
+def _explain_undone_steps(call: RoleCall, steps: t.Sequence[Step]) -> t.Iterator[str]:
+    """Yield a sentence for each operation of these steps."""
+    for operation in dict.fromkeys(step.operation for step in steps):
+        changes = [f"{step.id} ({step.title})" for step in steps if step.operation == operation]
+        named = ", ".join(changes[:_MAX_NAMED_STEPS])
+        if more := changes[_MAX_NAMED_STEPS:]:
+            named += f" and {len(more)} more"
+        ways = f"role {_ROLE_BY_OPERATION[operation]} or playbook {playbook_for_operation(operation)}"
+        yield f"role {call.role} leaves undone: {named}. That needs {ways}"
 
 
 def build_result_without_cluster(name: str, namespace: str) -> dict[str, t.Any]:

@@ -111,6 +111,10 @@ def format_volume_table(rows: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
 _PLAYBOOKS = {"scale_in": "scale", "upgrade": "upgrade", "finalize": "finalize", "remove": "remove"}
 
 
+def playbook_for_operation(operation: str) -> str:
+    return _PLAYBOOKS.get(operation, "deploy")
+
+
 def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
     """Return the plan without the steps that option `operations` does not allow. These are listed as remaining steps.
 
@@ -152,7 +156,7 @@ def _name_changed_object(step: Step, spec: Spec) -> str:
 
 def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
     step_id = step.id
-    playbook = _PLAYBOOKS.get(step.operation, "deploy")
+    playbook = playbook_for_operation(step.operation)
     explanation = f"{step_id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
     remedy = (
         f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "

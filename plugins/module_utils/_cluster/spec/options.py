@@ -626,7 +626,7 @@ OPTIONS: tuple[Option, ...] = (
         "strict",
         "bool",
         "Fail instead of warning about variables C(kaiwudb_…) that the collection does not know, about values in force that are not in the "
-        "inventory, and about nodes that would leave without O(confirm).",
+        "inventory, about changes that a role leaves undone, and about nodes that would leave without O(confirm).",
         default=False,
     ),
     _build_option("waive", "gates", "Names of gates that may fail in this run.", default=()),

@@ -3,6 +3,7 @@
 """The roles local_pv, statefulset, init, scale and upgrade follow each other in one play, as often as one likes."""
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.deferred import ROLES, RoleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import VOLUME_OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.volumes import kube_node_of
 
@@ -33,12 +34,16 @@ def play(world, shared=(), **variables_by_role):
     given = {name: value for name, value in dict(shared).items() if name in VOLUME_OPTIONS}
     results = {
         "local_pv": run_once(
-            world, options=given | variables_by_role.get("local_pv", {}), volumes_only=True, check=check
+            world,
+            options=given | variables_by_role.get("local_pv", {}),
+            volumes_only=True,
+            check=check,
+            role_call=RoleCall("local_pv", ROLES, strict=True),
         )
     }
     for role, operations in OPERATIONS.items():
         options = {**dict(shared), **variables_by_role.get(role, {}), "operations": operations, "defer": True}
-        results[role] = run_once(world, options=options, check=check)
+        results[role] = run_once(world, options=options, check=check, role_call=RoleCall(role, ROLES, strict=True))
     return results
 
 
@@ -97,3 +102,38 @@ def test_diff_of_a_role_has_nothing_that_it_leaves_to_another(clock):
     diff = run_once(LivingWorld(clock, empty=True), options=options, check=True)["diff"]["after"]
     assert "StatefulSet/kw" in diff
     assert "Secret/kw-app" not in diff
+
+
+def run_role(world, role, options, **call):
+    if role != "local_pv":
+        options = {**options, "operations": OPERATIONS[role], "defer": True}
+    return run_once(world, options=options, volumes_only=role == "local_pv", role_call=RoleCall(role, **call))
+
+
+@pytest.mark.parametrize(
+    ("role", "options", "change", "ways"),
+    [
+        ("statefulset", {"image": NEWER, "cache": "1GiB"}, f"image {OLD} → {NEWER}", "upgrade or playbook upgrade"),
+        ("upgrade", {"replicas": 5}, "replicas 4 → 5", "scale or playbook deploy"),
+        ("init", {"cache": "1GiB"}, "cache", "statefulset or playbook deploy"),
+        ("scale", {"service_type": "NodePort"}, "Service/kw-public", "statefulset or playbook deploy"),
+        ("local_pv", {"replicas": 3, "image": NEWER}, "replicas 4 → 3", "scale or playbook scale"),
+    ],
+)
+def test_single_role_names_what_it_leaves_undone_and_refuses_it_if_strict(clock, role, options, change, ways):
+    world = LivingWorld(clock, replicas=4)
+    with refused("operation_not_allowed", change, untouched=world):
+        run_role(world, role, options, strict=True)
+    [warning] = [text for text in run_role(world, role, options)["warnings"] if "undone" in text]
+    assert change in warning
+    assert warning.endswith(f"That needs role {ways}.")
+
+
+def test_new_cluster_that_waits_for_init_is_no_failure(world):
+    options = {**SHARED, "security": "generated", "users": [{"name": "ann", "secret": "ann"}]}
+    assert "That needs role init" in run_role(world, "statefulset", options, strict=True)["warnings"][-1]
+
+
+def test_role_that_tags_may_leave_out_is_named_but_no_failure(clock):
+    result = run_role(LivingWorld(clock), "scale", {"image": NEWER}, play_roles=ROLES, has_tags=True, strict=True)
+    assert "That needs role upgrade" in result["warnings"][-1]
