@@ -53,7 +53,7 @@ def lint(job: Job) -> None:
     job.check("ruff", tool / "ruff", "check")
     job.check("ansible-lint", tool / "ansible-lint", "--offline", cwd=ws.sync_tree(), env=env)
     job.check("antsibull-changelog", tool / "antsibull-changelog", "lint")
-    job.check("nox", tool / "nox", "-R", f"--envdir={ws.LAB / 'nox'}", env={**env, "PIP_COMPILE": "no"})
+    job.check("nox", tool / "nox", "-R", f"--envdir={ws.LAB / 'nox'}", env=ws.own_home_env(ws.first(), "nox"))
     if "non-fatal error" in ws.tail_of(job.log, 200):  # nox only warns of them
         job.checks.append(Check("galaxy-importer", FAILED, "it reports errors"))
     docs(job)
@@ -87,7 +87,8 @@ def snapshot(job: Job) -> None:
 def units(job: Job, marker: str = "not thorough") -> None:
     """Run the unit tests, on the newer Python if there is one."""
     options = ["-n", "auto", "--maxprocesses=8", "--dist=worksteal", "-m", marker]
-    job.pytest("tests/unit", *options, python=ws.python("newer"), from_source=True)
+    env = {"ANSIBLE_REMOTE_TMP": str(ws.LAB / "ansible" / "tmp")}
+    job.pytest("tests/unit", *options, python=ws.python("newer"), from_source=True, env=env)
 
 
 def histories(job: Job, site: str = "not (api_server or kind)") -> None:
@@ -104,7 +105,7 @@ def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
         return
     shutil.rmtree(output, ignore_errors=True)
     options = ["--local", f"--python={python.venv.name.removeprefix('venv-')}", "--color=no"]
-    env = ws.ansible_test_env(python)
+    env = ws.own_home_env(python, "ansible-test")
     code = job.run(python.bin / "ansible-test", *arguments.split(), *options, cwd=ws.COLLECTION, env=env)
     job.add_junit_results("ansible-test", code, output.glob("junit/*.xml"))
     shutil.rmtree(output, ignore_errors=True)  # old files would make the next run fail

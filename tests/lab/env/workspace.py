@@ -290,14 +290,13 @@ def install(environment: Python, log: Path) -> Path:
     return place
 
 
-def ansible_test_env(environment: Python) -> dict[str, str]:
-    """Return environment variables for ansible-test, with a home directory that contains pip's settings and a
-    get-pip.py.
+def own_home_env(environment: Python, name: str) -> dict[str, str]:
+    """Return environment variables for a tool that writes into the home directory. It gets one of its own in .lab.
 
-    ansible-test would download get-pip.py from its own server and ignore PIP_* variables. Both fail if only a package
-    index can be reached.
+    That has pip's settings and a get-pip.py, because ansible-test ignores PIP_* variables and would download get-pip.py
+    from its own server. Both fail if only a package index can be reached.
     """
-    home = LAB / "home"
+    home = LAB / "home" / name
     cache = home / ".ansible" / "test" / "cache"
     cache.mkdir(parents=True, exist_ok=True)
     source = next(environment.venv.glob("lib/python3.*/site-packages/ansible_test/_internal/python_requirements.py"))
