@@ -4,6 +4,9 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    kaiwudb_cluster - if CRI-O refuses an image, the run ends at once, and names the full name and KWDB's mirrors. The advice to set ``run_as`` also
+    appears if the image's program may not be run.
+  - >-
     roles - ``local_pv``, ``statefulset``, ``init``, ``scale`` and ``upgrade`` warn of a wanted change that no role of the play makes, and name the role
     and the playbook for it.
   - >-
@@ -19,3 +22,9 @@ breaking_changes:
   - >-
     roles - with ``kaiwudb_strict``, a role fails on a wanted change that it leaves undone, unless the play has the role for it under ``roles`` or in
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
+minor_changes:
+  - >-
+    kaiwudb_cluster - the default of ``backup_image`` is ``docker.io/library/python:3.13``, which CRI-O accepts. The next ``deploy`` changes the CronJob,
+    and starts one backup. If your nodes find short names in another registry, set ``backup_image``.
+  - >-
+    kaiwudb_cluster - adding ``docker.io/`` to the image of a running cluster is no drift and restarts no pod. Playbook ``upgrade`` writes the new name.

@@ -4,7 +4,7 @@
 kaiwudb:
   vars:
     kaiwudb_in_cluster: true # with the Job's service account
-    kaiwudb_image: kwdb/kwdb:3.2.2
+    kaiwudb_image: docker.io/kwdb/kwdb:3.2.2
     kaiwudb_security: generated # TLS and passwords
     kaiwudb_storage: dynamic
     kaiwudb_storage_size: 100Gi

@@ -3,7 +3,7 @@
 ---
 kaiwudb:
   vars:
-    kaiwudb_image: kwdb/kwdb:3.2.2
+    kaiwudb_image: docker.io/kwdb/kwdb:3.2.2
     kaiwudb_security: generated # TLS and passwords
     kaiwudb_waves: [1, "10%", "50%", "100%"]
     kaiwudb_wave_soak: 600

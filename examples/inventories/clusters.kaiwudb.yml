@@ -2,7 +2,7 @@
 # All clusters of the contexts prod-*. See also `ansible-doc -t inventory kaiwudb.kubernetes.clusters`.
 #   ansible-inventory -i clusters.kaiwudb.yml --graph
 #   ansible-playbook -i clusters.kaiwudb.yml kaiwudb.kubernetes.status --limit busy
-#   ansible-playbook -i clusters.kaiwudb.yml kaiwudb.kubernetes.upgrade -e kaiwudb_image=kwdb/kwdb:3.3.0 --limit 'version_3_2_2:!busy' --check --diff
+#   ansible-playbook -i clusters.kaiwudb.yml kaiwudb.kubernetes.upgrade -e kaiwudb_image=docker.io/kwdb/kwdb:3.2.2 --limit 'version_3_2_1:!busy' --check --diff
 ---
 plugin: kaiwudb.kubernetes.clusters
 contexts: ["prod-*"]

@@ -13,7 +13,7 @@ all:
       kaiwudb_expect_server: https://eu-1.example.com:6443
 
       kaiwudb_namespace: orders
-      kaiwudb_image: kwdb/kwdb:3.2.2
+      kaiwudb_image: docker.io/kwdb/kwdb:3.2.2
       kaiwudb_security: generated # TLS and passwords; the collection makes the certificates and renews them
       kaiwudb_replicas: 3
 

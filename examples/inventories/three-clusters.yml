@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Three clusters in two groups, which are environments. --limit and serial work as usual:
 #   ansible-playbook -i three-clusters.yml kaiwudb.kubernetes.deploy --limit staging
-#   ansible-playbook -i three-clusters.yml kaiwudb.kubernetes.upgrade -e kaiwudb_image=kwdb/kwdb:3.3.0 \
+#   ansible-playbook -i three-clusters.yml kaiwudb.kubernetes.upgrade -e kaiwudb_image=docker.io/kwdb/kwdb:3.2.2 \
 #     -e kaiwudb_serial=1 -e kaiwudb_max_fail_percentage=0 --limit production --check --diff
 ---
 all:
   vars:
     ansible_connection: local
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    kaiwudb_image: kwdb/kwdb:3.2.2
+    kaiwudb_image: docker.io/kwdb/kwdb:3.2.1
     kaiwudb_security: generated
   children:
     staging:

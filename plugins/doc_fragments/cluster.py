@@ -40,8 +40,9 @@ options:
     type: str
   image:
     description:
-      - Image of the database, with a tag or a digest.
-      - Another image for an existing cluster is an upgrade.
+      - Image of the database, with its registry and a tag or a digest.
+      - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster only
+        with playbook C(upgrade).
       - Needed when the cluster is created.
     type: str
   image_pull_policy:
@@ -430,7 +431,8 @@ options:
     description:
       - Image for scheduled backups. It needs Python 3.10 or later and C(libpq), like the official C(python) images,
         but not the slim ones.
-      - 'Default: V(python:3.13). Without access to public registries, copy this image into your own registry.'
+      - 'Default: V(docker.io/library/python:3.13). Without access to public registries, copy this image into your
+        own registry.'
     type: str
   backup_claim:
     description:
@@ -666,8 +668,9 @@ options:
     type: str
   image:
     description:
-      - Image of the database, with a tag or a digest.
-      - Another image for an existing cluster is an upgrade.
+      - Image of the database, with its registry and a tag or a digest.
+      - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster only
+        with playbook C(upgrade).
       - Needed when the cluster is created.
     type: str
   image_pull_policy:

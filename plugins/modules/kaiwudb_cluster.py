@@ -58,7 +58,7 @@ EXAMPLES = r"""
     name: orders
     namespace: orders
     create_namespace: true
-    image: kwdb/kwdb:3.2.2
+    image: docker.io/kwdb/kwdb:3.2.1
     security: generated
     replicas: 3
     storage_size: 10Gi
@@ -67,7 +67,7 @@ EXAMPLES = r"""
   kaiwudb.kubernetes.kaiwudb_cluster:
     name: orders
     namespace: orders
-    image: kwdb/kwdb:3.3.0
+    image: docker.io/kwdb/kwdb:3.2.2
     operations: [upgrade]
   check_mode: true
   diff: true
@@ -76,7 +76,7 @@ EXAMPLES = r"""
   kaiwudb.kubernetes.kaiwudb_cluster:
     name: orders
     namespace: orders
-    image: kwdb/kwdb:3.3.0
+    image: docker.io/kwdb/kwdb:3.2.2
     upgrade_offline: true
     operations: [upgrade]
 
@@ -84,7 +84,7 @@ EXAMPLES = r"""
   kaiwudb.kubernetes.kaiwudb_cluster:
     name: orders
     namespace: orders
-    image: kwdb/kwdb:3.3.0
+    image: docker.io/kwdb/kwdb:3.2.2
     pause_after: 1
     on_failure: rollback
     operations: [upgrade]

@@ -95,7 +95,7 @@ variables:
   description: Variables that describe the cluster in an inventory. Defaults are left out, and so are values that look like a password.
   returned: success
   type: dict
-  sample: {kaiwudb_name: bini, kaiwudb_namespace: default, kaiwudb_image: "kwdb/kwdb:3.2.1", kaiwudb_replicas: 3, kaiwudb_security: insecure}
+  sample: {kaiwudb_name: bini, kaiwudb_namespace: default, kaiwudb_image: "docker.io/kwdb/kwdb:3.2.1", kaiwudb_replicas: 3, kaiwudb_security: insecure}
 found:
   description: Description of the cluster as lines to read. It also has what no variable can express.
   returned: success

@@ -45,7 +45,7 @@ EXAMPLES = r"""
   kaiwudb.kubernetes.kaiwudb_local_volume:
     name: orders
     namespace: orders
-    image: kwdb/kwdb:3.2.2
+    image: docker.io/kwdb/kwdb:3.2.2
     replicas: 3
     storage_size: 500Gi
     local_path: /data/kaiwudb
@@ -55,7 +55,7 @@ EXAMPLES = r"""
   kaiwudb.kubernetes.kaiwudb_local_volume:
     name: orders
     namespace: orders
-    image: kwdb/kwdb:3.2.2
+    image: docker.io/kwdb/kwdb:3.2.2
     state: absent
     volumes: wipe
     confirm: orders

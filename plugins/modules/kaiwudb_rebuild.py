@@ -67,7 +67,7 @@ EXAMPLES = r"""
     name: plant
     namespace: plant
     create_namespace: true
-    image: kwdb/kwdb:3.2.2
+    image: docker.io/kwdb/kwdb:3.2.2
     security: generated
     location: s3://backups/kaiwudb
     key: "{{ vault_backup_key }}"

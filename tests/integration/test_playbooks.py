@@ -90,4 +90,4 @@ def test_example_in_the_readme_of_role_cluster_runs_as_written(play, tmp_path, p
     (tmp_path / "cluster.yml").write_text(read_readme_examples()["cluster-0"])
     done = play("-i", "orders,", tmp_path / "cluster.yml", "--check", K8S_AUTH_KUBECONFIG=str(plain_api.kubeconfig))
     assert done.returncode == 0, done.stdout
-    assert "create 3 nodes of kwdb/kwdb:3.2.2 in orders" in done.stdout
+    assert "create 3 nodes of docker.io/kwdb/kwdb:3.2.2 in orders" in done.stdout

@@ -3,7 +3,7 @@
 ---
 kaiwudb:
   vars:
-    kaiwudb_image: kwdb/kwdb:3.2.2
+    kaiwudb_image: docker.io/kwdb/kwdb:3.2.2
     kaiwudb_security: generated # TLS and passwords
     kaiwudb_create_namespace: true
     # A job loses its local files when it ends, so backups and reports go into a bucket. Its keys are in the AWX credential "KaiwuDB bucket".

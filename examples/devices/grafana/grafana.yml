@@ -12,7 +12,7 @@ spec:
     spec:
       containers:
         - name: grafana
-          image: grafana/grafana:12.3.0
+          image: docker.io/grafana/grafana:12.3.0
           ports:
             - {name: http, containerPort: 3000}
           env:

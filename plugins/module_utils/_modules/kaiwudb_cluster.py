@@ -14,6 +14,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
 from .._cluster.plan.deferred import ROLE_CALL, RoleCall, defer_image_and_replicas, refuse_or_warn_of_undone_changes
+from .._cluster.plan.images import keep_spelling_of_image
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
 from .._cluster.run import dry_run, planning
@@ -59,6 +60,7 @@ class ClusterTask(Task):
     def fill_in_automatic_options(self, client: Client, spec: Spec, observed: Observed) -> Spec:
         if self.is_removal:
             return spec
+        spec = keep_spelling_of_image(spec, observed)
         if self.volumes_only or spec.defer:
             spec = defer_image_and_replicas(spec, observed, ("scale_out",) if self.volumes_only else spec.operations)
         if observed.stopped_since:

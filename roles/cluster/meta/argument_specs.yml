@@ -44,8 +44,9 @@ argument_specs:
         type: str
       kaiwudb_image:
         description:
-          - Image of the database, with a tag or a digest.
-          - Another image for an existing cluster is an upgrade.
+          - Image of the database, with its registry and a tag or a digest.
+          - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster
+            only with playbook C(upgrade).
           - Needed when the cluster is created.
         type: str
       kaiwudb_image_pull_policy:
@@ -479,7 +480,8 @@ argument_specs:
         description:
           - Image for scheduled backups. It needs Python 3.10 or later and C(libpq), like the official C(python)
             images, but not the slim ones.
-          - 'Default: V(python:3.13). Without access to public registries, copy this image into your own registry.'
+          - 'Default: V(docker.io/library/python:3.13). Without access to public registries, copy this image into
+            your own registry.'
         type: str
       kaiwudb_backup_claim:
         description:

@@ -20,8 +20,9 @@ argument_specs:
         required: true
       kaiwudb_image:
         description:
-          - Image of the database, with a tag or a digest.
-          - Another image for an existing cluster is an upgrade.
+          - Image of the database, with its registry and a tag or a digest.
+          - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster
+            only with playbook C(upgrade).
           - Needed when the cluster is created.
         type: str
       kaiwudb_soak:

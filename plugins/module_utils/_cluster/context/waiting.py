@@ -15,6 +15,7 @@ from ..._common.wording import user_option_name
 from ..._engine.errors import NO_SPACE, STORE_IN_USE, UNREACHABLE, find_crash_cause
 from ..._kube.errors import KubeError, suppress_http_status
 from ..plan.volumes import growth, missing_directories
+from ..spec.images import suggest_other_names
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
@@ -205,13 +206,15 @@ def _build_permanent_failure_error(
     crash_cause = find_crash_cause("\n".join(evidence["log"]))[0]
     if NO_SPACE in crash_cause and verdict.pod in ctx.observed.expected_pods():
         remedy = f"The pod cannot start, because {growth.explain_full_volume(ctx.spec, ctx.observed)}."
-    elif "permission denied" in crash_cause and not ctx.spec.container_security_context:
+    elif "permission denied" in crash_cause.lower() and not ctx.spec.container_security_context:
         remedy = (
-            f"With this storage class only root can write into the volumes: set {user_option_name('run_as')} to "
-            "image and run again."
+            "If only root can write into volumes of this storage class, or run the image's program, set "
+            f"{user_option_name('run_as')} to image and run again."
         )
     elif verdict.never == Reason.CONTAINER_CRASH and is_upgrade_stuck(ctx.refresh_database_nodes()):
         remedy = f"{explain_stuck_upgrade(ctx.observed)}."
+    elif verdict.never == Reason.IMAGE_PULL and ctx.spec.image:
+        remedy = f"{_describe_remedy_for_reason(verdict.never)} {suggest_other_names(ctx.spec.image)}".rstrip()
     elif verdict.never == Reason.VOLUME_MOUNT:
         remedy = missing_directories.describe_missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
     elif is_unschedulable and "Insufficient" in verdict.why:

@@ -20,6 +20,7 @@ from ..._kube.errors import KubeError
 from ..context import stuck_pods
 from ..context.context import Context
 from ..plan import backup_schedule, kept_options
+from ..plan.images import keep_spelling_of_image
 from ..plan.volumes import growth, placement
 from ..spec.names import RETIRED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import resolve_spec
@@ -216,7 +217,7 @@ def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
         all_options["backup_options"] = {}
     inventory_ctx = copy(ctx)  # a second context with the inventory's options, which uses the same SQL session
     try:
-        spec = resolve_spec(all_options, ctx.observed.options_in_force)
+        spec = keep_spelling_of_image(resolve_spec(all_options, ctx.observed.options_in_force), ctx.observed)
         inventory_ctx.spec = planning.fill_in_automatic_options(ctx.client, spec, ctx.observed)
         inventory_ctx.spec, inventory_ctx.growth_warnings = increase_storage_size_if_nearly_full(inventory_ctx)
         plan = planning.plan_deployment(inventory_ctx).to_module_result()

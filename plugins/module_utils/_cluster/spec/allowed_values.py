@@ -185,7 +185,7 @@ def _parse_image(_option: Option, value: t.Any) -> str:
         problem = "has neither tag nor digest, so a restart could start another version"
     else:
         return image
-    raise ValueError(f"{image!r} {problem}. Write NAME:TAG or NAME@sha256:…, such as kwdb/kwdb:3.2.2")
+    raise ValueError(f"{image!r} {problem}. Write NAME:TAG or NAME@sha256:…, such as docker.io/kwdb/kwdb:3.2.2")
 
 
 def _parse_text_or_choice(option: Option, value: t.Any) -> str:

@@ -21,7 +21,7 @@ from .names import EXCERPT, IDENTITY, PROGRAM, Manifest, drop_empty_fields
 from .options import Option, Options
 from .spec import Spec
 
-CONTAINER, IMAGE = "backup", "python:3.13"
+CONTAINER, IMAGE = "backup", "docker.io/library/python:3.13"
 SETTINGS, CA_FILE = "settings.json", "s3-ca.crt"
 # The options of M(kaiwudb.kubernetes.kaiwudb_backup) for scheduled backups, and the kind of each value. The options for
 # a bucket are not listed. They are texts.

@@ -86,8 +86,8 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "image",
         "image",
-        "Image of the database, with a tag or a digest.",
-        "Another image for an existing cluster is an upgrade.",
+        "Image of the database, with its registry and a tag or a digest.",
+        "Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster only with playbook C(upgrade).",
         scope="template",
         required=True,
     ),
@@ -528,7 +528,7 @@ OPTIONS: tuple[Option, ...] = (
         "backup_image",
         "image",
         "Image for scheduled backups. It needs Python 3.10 or later and C(libpq), like the official C(python) images, but not the slim ones.",
-        "Default: V(python:3.13). Without access to public registries, copy this image into your own registry.",
+        "Default: V(docker.io/library/python:3.13). Without access to public registries, copy this image into your own registry.",
         scope="object",
     ),
     _build_option(

@@ -57,6 +57,9 @@ _HOPELESS = {
     "ErrImagePull": (Reason.IMAGE_PULL, 8.0),
     "ImagePullBackOff": (Reason.IMAGE_PULL, 3.0),
     "InvalidImageName": (Reason.IMAGE_PULL, 0.0),
+    "ImageInspectError": (Reason.IMAGE_PULL, 0.0),  # CRI-O's answer to an ambiguous short name
+    "SignatureValidationFailed": (Reason.IMAGE_PULL, 0.0),
+    "RegistryUnavailable": (Reason.IMAGE_PULL, 8.0),
     "ErrImageNeverPull": (Reason.IMAGE_PULL, 0.0),
     "CreateContainerConfigError": (Reason.CONTAINER_CONFIG, 8.0),
     "CreateContainerError": (Reason.CONTAINER_CONFIG, 8.0),

@@ -332,9 +332,9 @@ def backup_pod(**requested):
 @pytest.mark.parametrize(
     ("requested", "image", "paths"),
     [
-        ({}, "python:3.13", ["/program/s3"]),
+        ({}, "docker.io/library/python:3.13", ["/program/s3"]),
         ({"backup_claim": "disk", "backup_image": "own:1"}, "own:1", ["/backups"]),
-        ({"security": "generated"}, "python:3.13", ["/program/s3", "/certificates"]),
+        ({"security": "generated"}, "docker.io/library/python:3.13", ["/program/s3", "/certificates"]),
     ],
 )
 def test_backup_pods_mount_only_what_their_options_need(requested, image, paths):

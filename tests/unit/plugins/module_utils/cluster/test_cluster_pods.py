@@ -31,6 +31,7 @@ JUDGES = {"volume": check_volume_pod_succeeded, "pull": check_pre_pull_pod_succe
     ("reason", "code", "patience"),
     [
         ("ErrImagePull", "image_pull", 8.0), ("ImagePullBackOff", "image_pull", 3.0), ("InvalidImageName", "image_pull", 0.0),
+        ("ImageInspectError", "image_pull", 0.0), ("SignatureValidationFailed", "image_pull", 0.0), ("RegistryUnavailable", "image_pull", 8.0),
         ("ErrImageNeverPull", "image_pull", 0.0), ("CreateContainerConfigError", "container_config", 8.0),
         ("CreateContainerError", "container_config", 8.0), ("RunContainerError", "container_crash", 8.0),
         ("CrashLoopBackOff", "container_crash", 0.0),

@@ -88,6 +88,9 @@ BAD_PORT = '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "sta
         (UNSCHEDULABLE, "", {}, "anti_affinity"),
         (CRASH, BAD_PORT, {}, ": port not specified$"),
         (CRASH, "ERROR: permission denied", {}, "run_as"),
+        (CRASH, "sh: 1: exec: /kaiwudb/bin/kwbase: Permission denied", {}, "run_as"),
+        (PULL, "", {}, "docker.io/kwdb/kwdb:3.2.1.*aliyuncs.com/kwdb/kwdb:3.2.1.*ghcr.io/kwdb/kwdb:3.2.1"),
+        (PULL, "", {"image": "registry.example/kwdb:3.2.1"}, "back to the old value.$"),
         (CRASH, "ERROR: permission denied", {"container_security_context": {"runAsUser": 7}}, "log line"),
     ],
 )
