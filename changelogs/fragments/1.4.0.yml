@@ -4,6 +4,9 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    all modules - on macOS they run in a process of their own, because access to S3 could kill Ansible's worker. ``requirements.txt`` has ``bcrypt``,
+    without which macOS cannot compare passwords.
+  - >-
     kaiwudb_cluster - if CRI-O refuses an image, the run ends at once, and names the full name and KWDB's mirrors. The advice to set ``run_as`` also
     appears if the image's program may not be run.
   - >-

@@ -22,6 +22,7 @@ class ActionModule(ModuleAction):
     """Runs the module. In a terminal it serves the page by default, because the user can open its address at once."""
 
     MODULE = kaiwudb_live_page.MODULE
+    SHOWS_ADDRESS = True
 
     def _run_in_process(self) -> Result:
         if ATTENDED and self._task.args.get("serve") in (None, ""):

@@ -11,3 +11,4 @@ from ..plugin_utils.module_action import ModuleAction
 
 class ActionModule(ModuleAction):
     MODULE = kaiwudb_port_forward.MODULE
+    SHOWS_ADDRESS = True

@@ -20,6 +20,8 @@ description:
     whose options did not change.
   - Numbers and booleans may also be text, and V("") means not given, as in surveys of AWX.
   - The run prints its progress. If it is killed, run it again and it continues.
+requirements:
+  - bcrypt >= 3.2 for passwords in O(users)
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
   - kaiwudb.kubernetes.run

@@ -35,6 +35,8 @@ options:
       - Whether to complete the rebuild although some rows could not be restored.
     type: bool
     default: false
+requirements:
+  - bcrypt >= 3.2 for passwords in O(users)
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
   - kaiwudb.kubernetes.cluster

@@ -59,7 +59,7 @@ options:
     type: bool
     default: false
 requirements:
-  - bcrypt for O(password), on systems whose libcrypt does not support it
+  - bcrypt >= 3.2 for O(password)
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
   - kaiwudb.kubernetes.run.named

@@ -4,7 +4,7 @@
 """The base of all action plugins of the collection.
 
 They run a module in Ansible's own process if it would run on this machine anyway, with the same user and Python.
-Otherwise they call it as a module.
+Otherwise, and on macOS, they call it as a module.
 """
 
 from __future__ import annotations
@@ -47,6 +47,8 @@ Result = dict[str, t.Any]
 # shows after a call. Later ones are longer, because each call starts the module again.
 CALL_SECONDS = (5.0, 10.0, 20.0, 30.0)
 AWX = ("JOB_ID", "AWX_JOB_ID")  # environment variables of its jobs
+# On macOS, system libraries kill a forked process, for example when boto3 asks for the proxies.
+_IS_FORK_SAFE = sys.platform != "darwin"
 _COLLECTION = "kaiwudb.kubernetes."
 
 
@@ -54,6 +56,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
     """Runs the module `MODULE`, which subclasses set."""
 
     MODULE: Module
+    SHOWS_ADDRESS = False  # whether the user needs its output while it runs, which only Ansible's process can print
     _supports_check_mode = True
     _supports_diff = True
     _supports_async = True
@@ -194,6 +197,8 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
     def _can_run_in_process(self) -> bool:
         """Return whether the module would run on this machine anyway, with this user and this Python."""
         if not in_process.is_known_release() or self._task.async_val or self._connection.transport != "local":
+            return False
+        if not _IS_FORK_SAFE and not self.SHOWS_ADDRESS:
             return False
         become = self._connection.become
         if become is not None:

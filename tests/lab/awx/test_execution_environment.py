@@ -36,7 +36,7 @@ def test_ansible_builder_finds_the_python_requirements_of_the_collection(tmp_pat
     found = tmp_path / "packages.txt"
     output_of(BUILDER, "introspect", tmp_path, "--write-pip", found, cwd=tmp_path)
     packages = {line.partition(">=")[0] for line in found.read_text().splitlines() if line}
-    assert packages == {"boto3", "cryptography", "jinja2", "kubernetes", "psycopg[binary]"}
+    assert packages == {"bcrypt", "boto3", "cryptography", "jinja2", "kubernetes", "psycopg[binary]"}
 
 
 @pytest.mark.parametrize("source", ["file", pytest.param("git", marks=pytest.mark.thorough)])

@@ -43,7 +43,7 @@ def is_hash_of_password(password: str, stored_hash: str) -> bool:
     hashed_text = (password.encode() + hashlib.sha256(b"").digest())[:MAX_PASSWORD_BYTES]
     try:
         import bcrypt
-    except ImportError:
+    except ImportError:  # installations from before 1.4.0 may lack it
         return hmac.compare_digest(_hash_with_libcrypt(hashed_text, stored_hash), stored_hash)
     return bool(bcrypt.checkpw(hashed_text, stored_hash.encode()))
 

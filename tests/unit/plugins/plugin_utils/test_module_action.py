@@ -82,8 +82,9 @@ def remote(monkeypatch):
 
 
 @pytest.fixture
-def local(remote):
+def local(remote, monkeypatch):
     """Return a function that creates an action on the machine of the play."""
+    monkeypatch.setattr(module_action, "_IS_FORK_SAFE", True)
 
     def make(**task):
         made = remote({"as": "module"}, **task)
@@ -113,6 +114,17 @@ def test_module_runs_in_process_on_the_same_machine_with_the_same_python(local, 
 def test_module_runs_as_usual_with_an_unknown_release_of_ansible(local, monkeypatch):
     monkeypatch.setattr(module_action.in_process.ansible_release, "__version__", "2.99.0")
     assert local().run_with_this_python()["as"] == "module"
+
+
+@pytest.mark.parametrize(
+    ("name", "here"), [("cluster", False), ("backup", False), ("live_page", True), ("port_forward", True)]
+)
+def test_on_macos_only_modules_that_show_an_address_run_in_process(local, monkeypatch, lines, name, here):
+    monkeypatch.setattr(module_action, "_IS_FORK_SAFE", False)
+    plugin = importlib.import_module(f"..kaiwudb_{name}", kaiwudb_cluster.__name__)
+    action = local()
+    action.SHOWS_ADDRESS = plugin.ActionModule.SHOWS_ADDRESS
+    assert ("as" not in action.run_with_this_python()) is here
 
 
 def test_module_does_not_run_in_process_with_another_python_or_over_a_remote_connection(local, remote):
