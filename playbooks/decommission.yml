@@ -16,6 +16,8 @@
         failure: >-
           {{ 'kaiwudb_node is missing. Give the name of a pod (orders-3), an ordinal (3) or a node id (id=4).'
           if kaiwudb_node | default('') in ['', none] else '' }}
+      vars:
+        __kaiwudb_reason: invalid_option
 
     - name: Decommission
       ansible.builtin.import_tasks: tasks/decommission.yml

@@ -16,6 +16,8 @@
         failure: >-
           {{ 'kaiwudb_replicas is missing. Give the number of nodes that the cluster should have. Nothing was changed.'
           if kaiwudb_replicas | default('') in ['', none] else '' }}
+      vars:
+        __kaiwudb_reason: invalid_option
 
     - name: Scale
       block:

@@ -13,6 +13,7 @@
         lines: "{{ __kaiwudb_size.lines }}"
         failure: "{{ __kaiwudb_size.failure }}"
       vars:
+        __kaiwudb_reason: invalid_option
         __kaiwudb_reads: [size_*]
         __kaiwudb_size: >-
           {{ kaiwudb_size_devices | default('') | kaiwudb.kubernetes.sizing(kaiwudb_size_every | default('1s', true), kaiwudb_size_values | default(1, true),

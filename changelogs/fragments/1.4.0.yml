@@ -4,6 +4,8 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    scale, decommission and size - a missing variable fails with the reason ``invalid_option``.
+  - >-
     all modules - on macOS they run in a process of their own, because access to S3 could kill Ansible's worker. ``requirements.txt`` has ``bcrypt``,
     without which macOS cannot compare passwords.
   - >-

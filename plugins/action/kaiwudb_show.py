@@ -30,15 +30,19 @@ class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible ships no types
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         _checked, wanted = self.validate_argument_spec(OPTIONS)
+        reason = self._task.vars.get("__kaiwudb_reason")
         try:
             self._check_variables(task_vars or {})
         except Refusal as refusal:
             wanted = {"lines": [], "msg": None, "failure": refusal.result()["msg"]}
+            reason = refusal.reason
         lines = wanted["lines"]
         if lines and not self._task.no_log:
             screen.print_immediately("\n".join(lines))
         result.update(changed=False, msg=lines if wanted["msg"] is None else wanted["msg"])
         if wanted["failure"]:
+            if reason:
+                result["reason"] = str(reason)
             return short_failures.fail_once({**result, "msg": wanted["failure"]})
         return result
 

@@ -68,4 +68,9 @@ msg:
   description: O(failure) if it is not empty, otherwise O(msg) or O(lines).
   returned: always
   type: raw
+reason:
+  description: Code of the failure, such as V(invalid_option).
+  returned: if a variable is missing or wrong
+  type: str
+  version_added: 1.4.0
 """

@@ -97,3 +97,7 @@ def test_playbooks_that_need_room_go_on_one_by_one_and_still_fail(tmp_path, play
     done = run_playbook(tmp_path, "-i", "hosts.yml", f"kaiwudb.kubernetes.{playbook}", "-e", variables)
     assert done.returncode == 2
     assert re.findall(r"(?m)^(\w) +: ok=.* failed=[1-9]", done.stdout) == failed
+
+
+def test_scale_without_a_number_has_a_reason_code(tmp_path):
+    assert '"reason": "invalid_option"' in play(tmp_path, "scale", {"a": {}})
