@@ -74,7 +74,7 @@ class ClusterTask(Task):
             plan = planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
         if self.role_call is None or not is_first:
             return plan
-        warnings = refuse_or_warn_of_undone_changes(self.role_call, ctx.spec, plan)
+        warnings = refuse_or_warn_of_undone_changes(self.role_call, ctx.spec, ctx.observed, plan)
         return replace(plan, warnings=(*plan.warnings, *warnings))
 
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:

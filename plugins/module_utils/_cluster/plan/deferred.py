@@ -14,6 +14,7 @@ from ..state.observed import Observed
 from .plan import Plan, playbook_for_operation
 from .step import Step
 from .step_kinds import Kind
+from .volumes.resize import ordinals_with_too_small_claims
 
 ROLE_CALL = "KAIWUDB_ROLE_CALL"  # the environment variable in which the action plugin passes a RoleCall
 _ROLE_BY_OPERATION = {
@@ -69,13 +70,13 @@ def list_deferred_steps(spec: Spec) -> list[Step]:
     return [Step(operation, change, operation, requested=True) for operation, change in spec.deferred.items()]
 
 
-def refuse_or_warn_of_undone_changes(call: RoleCall, spec: Spec, plan: Plan) -> list[str]:
+def refuse_or_warn_of_undone_changes(call: RoleCall, spec: Spec, observed: Observed, plan: Plan) -> list[str]:
     """Return warnings of the changes that no role of the play makes. If the call is strict, raise Refusal instead.
 
     Upkeep and the initialisation of a new cluster are never refused.
     """
-    if call.role == "local_pv":  # it needs the image only for its own pods
-        steps = [step for step in list_deferred_steps(spec) if step.operation == "scale_in"]
+    if call.role == "local_pv":
+        steps = _list_undone_volume_changes(spec, observed)
     else:
         others = _ROLE_BY_OPERATION.keys() - spec.operations
         steps = [step for step in plan.remaining if step.operation in others and not step.is_update]
@@ -89,6 +90,14 @@ def refuse_or_warn_of_undone_changes(call: RoleCall, spec: Spec, plan: Plan) -> 
         )
         raise Refusal(problem, Reason.OPERATION_NOT_ALLOWED, remedy, step=wanted[0].id, resumable=False)
     return [f"{spec.name}: {text}." for text in _explain_undone_steps(call, steps if call.has_tags else undone)]
+
+
+def _list_undone_volume_changes(spec: Spec, observed: Observed) -> list[Step]:
+    """Return steps for fewer or larger volumes. Role local_pv needs the image only for its own pods."""
+    steps = [step for step in list_deferred_steps(spec) if step.operation == "scale_in"]
+    if "storage_size" in spec.requested and ordinals_with_too_small_claims(spec, observed):
+        steps.append(Step("rebind", f"storage_size {spec.storage_size}", "reconfigure", requested=True))
+    return steps
 
 
 def _explain_undone_steps(call: RoleCall, steps: t.Sequence[Step]) -> t.Iterator[str]:

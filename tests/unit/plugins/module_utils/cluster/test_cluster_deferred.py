@@ -118,10 +118,12 @@ def run_role(world, role, options, **call):
         ("init", {"cache": "1GiB"}, "cache", "statefulset or playbook deploy"),
         ("scale", {"service_type": "NodePort"}, "Service/kw-public", "statefulset or playbook deploy"),
         ("local_pv", {"replicas": 3, "image": NEWER}, "replicas 4 → 3", "scale or playbook scale"),
+        ("local_pv", {"storage_size": "90Gi"}, "storage_size 90Gi", "statefulset or playbook deploy"),
     ],
 )
 def test_single_role_names_what_it_leaves_undone_and_refuses_it_if_strict(clock, role, options, change, ways):
     world = LivingWorld(clock, replicas=4)
+    world["PersistentVolumeClaim/datadir-kw-0"]["spec"]["resources"] = {"requests": {"storage": "50Gi"}}
     with refused("operation_not_allowed", change, untouched=world):
         run_role(world, role, options, strict=True)
     [warning] = [text for text in run_role(world, role, options)["warnings"] if "undone" in text]
