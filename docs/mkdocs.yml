@@ -10,6 +10,7 @@ exclude_docs: |
   !/docs/
   /docs/mkdocs.yml
   /docs/messages.md
+  /docs/variables.yml
   /docs/site/hooks.py
   !/examples/
   !/roles/*/README.md
@@ -44,74 +45,79 @@ markdown_extensions:
 nav:
   - English:
       - Overview: README.md
-      - Start:
+      - Getting started:
+          - docs/en/prerequisites.md
           - docs/en/first-cluster.md
           - docs/en/devices.md
           - docs/en/connect.md
           - docs/en/certificates.md
           - docs/en/users-and-databases.md
+      - Operations:
           - docs/en/day-to-day.md
-      - Operate:
           - docs/en/scale.md
           - docs/en/upgrade.md
           - docs/en/disks.md
-          - docs/en/cloud.md
           - docs/en/maintenance.md
+          - docs/en/monitoring.md
+          - docs/en/live-page.md
+      - Availability and recovery:
+          - docs/en/high-availability.md
           - docs/en/backup.md
           - docs/en/rebuild.md
           - docs/en/lost-node.md
+          - docs/en/troubleshooting.md
+      - Automation:
           - docs/en/many-clusters.md
           - docs/en/awx.md
-          - docs/en/live-page.md
-          - docs/en/monitoring.md
-          - docs/en/sizing.md
           - docs/en/update.md
           - docs/en/uninstall.md
-      - Look up:
-          - docs/en/in-trouble.md
-          - docs/en/troubleshooting.md
-          - docs/en/playbooks.md
-          - All variables: roles/cluster/README.md
-          - docs/en/steps.md
-          - docs/en/gates.md
-          - docs/en/volumes.md
-      - Understand:
+      - Planning:
+          - docs/en/sizing.md
+          - docs/en/cloud.md
           - docs/en/how-it-works.md
           - docs/en/from-kubectl.md
           - docs/en/alternatives.md
+      - Reference:
+          - docs/en/variables.md
+          - docs/en/playbooks.md
+          - docs/en/steps.md
+          - docs/en/gates.md
   - 中文:
       - 概述: README.zh.md
       - 入门:
+          - docs/zh/prerequisites.md
           - docs/zh/first-cluster.md
           - docs/zh/devices.md
           - docs/zh/connect.md
           - docs/zh/certificates.md
           - docs/zh/users-and-databases.md
-          - docs/zh/day-to-day.md
       - 运维:
+          - docs/zh/day-to-day.md
           - docs/zh/scale.md
           - docs/zh/upgrade.md
           - docs/zh/disks.md
-          - docs/zh/cloud.md
           - docs/zh/maintenance.md
+          - docs/zh/monitoring.md
+          - docs/zh/live-page.md
+      - 高可用与容灾:
+          - docs/zh/high-availability.md
           - docs/zh/backup.md
           - docs/zh/rebuild.md
           - docs/zh/lost-node.md
+          - docs/zh/troubleshooting.md
+      - 自动化:
           - docs/zh/many-clusters.md
           - docs/zh/awx.md
-          - docs/zh/live-page.md
-          - docs/zh/monitoring.md
-          - docs/zh/sizing.md
           - docs/zh/update.md
           - docs/zh/uninstall.md
-      - 查询:
-          - docs/zh/in-trouble.md
-          - docs/zh/troubleshooting.md
-          - docs/zh/playbooks.md
-          - docs/zh/steps.md
-          - docs/zh/gates.md
-          - docs/zh/volumes.md
-      - 原理:
+      - 规划:
+          - docs/zh/sizing.md
+          - docs/zh/cloud.md
           - docs/zh/how-it-works.md
           - docs/zh/from-kubectl.md
           - docs/zh/alternatives.md
+      - 参考:
+          - docs/zh/variables.md
+          - docs/zh/playbooks.md
+          - docs/zh/steps.md
+          - docs/zh/gates.md

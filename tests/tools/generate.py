@@ -19,6 +19,7 @@ Other sources:
   examples/monitoring for users without the Prometheus Operator
 - plugins/module_utils/_cluster/run/account_roles.py: Role and ClusterRole in examples/rbac
 - examples: the programs in docs/*/connect.md and devices.md
+- docs/variables.yml, with the documentation of roles and modules: docs/*/variables.md
 - all sentences for users in the source: docs/messages.md
 - the docstrings of the unit test files: tests/unit/README.md
 """
@@ -359,6 +360,7 @@ def convert_to_markdown(text: str) -> str:
     text = re.sub(r"\bRV\((?:ignore:|[\w.]+#module:)?([^)]*)\)", r"`\1`", text)
     text = re.sub(r"\bM\((?:kaiwudb\.kubernetes\.)?([^)]*)\)", r"`\1`", text)
     text = re.sub(r"\b[OVCE]\(([^)]*)\)", r"`\1`", text)
+    text = text.replace("\\\\", "\\")  # the markup doubles a backslash
     return text.replace("|", "\\|")
 
 
@@ -686,6 +688,7 @@ def build_all_files() -> dict[Path, str]:
     files[Path("examples/rbac/clusterrole.yml")] = build_role("ClusterRole", RIGHTS.CLUSTER_WIDE, CLUSTER_ROLE_HEAD)
     files[Path("examples/monitoring/dashboard.json")] = MONITORING.format_dashboard_json()
     files[Path("docs/messages.md")] = import_file("tests.tools.messages").page(ROOT)
+    files |= import_file("tests.tools.variable_reference").build_pages()
     files[Path("tests/unit/README.md")] = build_test_index()
     return files
 

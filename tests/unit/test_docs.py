@@ -12,8 +12,12 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import STEP_KINDS, Trait
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import transient_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Reason
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import errors as engine_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import release_pairs
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import errors as kube_errors
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import KNOWN
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
@@ -23,6 +27,22 @@ PAGES = sorted(path.name for path in DOCS["en"].glob("*.md"))
 TEXTS = [ROOT / "README.md", ROOT / "README.zh.md", *sorted((ROOT / "docs").glob("??/*.md"))]
 BLOCK = re.compile(r"^```(\w+)[^\n]*\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 PLAYBOOKS = {f"kaiwudb.kubernetes.{path.stem}" for path in (ROOT / "playbooks").glob("*.yml")}
+# Names in playbooks that users do not set: a placeholder in comments, groups, and intermediate values.
+INTERNAL_NAMES = {
+    "OPTION", "kubernetes_nodes", "left_out", "answer", "asked", "asked_directories", "directly_below", "health",
+    "new_volumes", "new_volumes_here", "page", "waiting", "waiting_here",
+}  # fmt: skip
+# The API server's own reasons, beside the temporary ones that the code names.
+SERVER_REASONS = {
+    "AlreadyExists", "BadRequest", "Expired", "Gone", "Invalid", "NotFound", "ServerTimeout", "Unauthorized", "Unknown",
+}  # fmt: skip
+SEARCH_TERMS = {
+    "en": (
+        "air gap", "dedicated nodes", "disaster recovery", "export", "failover", "high availability", "incremental",
+        "permissions", "prerequisites", "private registry", "quorum", "rollback", "rotation", "rpo", "rto", "security",
+    ),
+    "zh": ("灾难", "容灾", "高可用", "故障转移", "增量备份", "导出", "回滚", "轮换", "离线安装", "权限"),
+}  # fmt: skip
 
 
 def read(path):
@@ -71,6 +91,32 @@ def test_every_page_exists_in_both_languages():
     assert sorted(path.name for path in DOCS["zh"].glob("*.md")) == PAGES
 
 
+# ---- finding a page
+
+
+def headings(path):
+    return re.findall(r"^#+ (.+)", BLOCK.sub("", read(path)).lower(), re.MULTILINE)
+
+
+@pytest.mark.parametrize("language", DOCS)
+def test_terms_that_people_search_for_are_in_headings(language):
+    text = "\n".join(heading for page in PAGES for heading in headings(DOCS[language] / page))
+    assert [term for term in SEARCH_TERMS[language] if term not in text] == []
+
+
+@pytest.mark.parametrize(("language", "readme"), [("en", "README.md"), ("zh", "README.zh.md")])
+def test_readme_links_to_every_page(language, readme):
+    assert set(re.findall(rf"docs/{language}/([\w-]+\.md)", read(ROOT / readme))) == set(PAGES)
+
+
+def test_links_from_code_roles_and_examples_lead_to_a_page_and_its_heading():
+    paths = [path for top in ("plugins", "playbooks", "roles", "examples") for path in (ROOT / top).rglob("*")]
+    text = "\n".join(read(path) for path in paths if path.suffix in (".py", ".yml", ".md"))
+    for page, anchor in set(re.findall(r"(docs/(?:en|zh)/[\w-]+\.md)#?([\w-]*)", text)):
+        anchors = [re.sub(r"[^\w -]", "", heading).replace(" ", "-") for heading in headings(ROOT / page)]
+        assert anchor in ("", *anchors), page
+
+
 # ---- commands and variables
 
 
@@ -105,6 +151,18 @@ def test_every_documented_variable_exists():
 
 
 @pytest.mark.parametrize("language", DOCS)
+def test_reference_lists_every_variable(language):
+    listed = {cell.strip("`") for cell in first_cells(language, "variables.md")}
+    internal = {f"kaiwudb_{name}" for name in INTERNAL_NAMES}
+    assert KNOWN - internal - listed == set(), "add them to docs/variables.yml"
+
+
+def test_images_in_commands_and_inventories_name_their_registry():
+    """CRI-O refuses short names."""
+    assert [path.name for path in TEXTS if re.search(r"kaiwudb_image[:=] ?kwdb/", read(path))] == []
+
+
+@pytest.mark.parametrize("language", DOCS)
 def test_playbooks_page_lists_every_playbook(language):
     assert {f"kaiwudb.kubernetes.{cell.strip('`')}" for cell in first_cells(language, "playbooks.md")} >= PLAYBOOKS
 
@@ -119,18 +177,33 @@ def test_steps_page_lists_every_kind_of_step(language):
 # ---- reasons of failures
 
 
+def list_reason_codes(language, page):
+    """Return the codes in the first column of tables. Cells that also have other words describe symptoms."""
+    cells = [cell for cell in first_cells(language, page) if re.fullmatch(r"(`\w+`(, |、)?)+", cell)]
+    return set(re.findall(r"\w+", " ".join(cells)))
+
+
+def find_client_reasons():
+    """Return the reasons that errors of the Kubernetes client and of the database's command line become."""
+    api = {value for name, value in vars(kube_errors).items() if name.isupper() and isinstance(value, str)}
+    source = "\n".join(read(path) for path in (ROOT / "plugins/module_utils").rglob("*.py"))
+    engine = {*engine_errors._MESSAGES_BY_REASON, *re.findall(r'EngineError\(\s*"(\w+)"', source), "sql", "refused"}
+    return {
+        *(f"api_{reason.lower()}" for reason in api | SERVER_REASONS),
+        *(f"engine_{reason}" for reason in engine),
+        *transient_errors.TEMPORARY_API_REASONS,
+        *transient_errors.BUSY_DATABASE_REASONS,
+    }
+
+
 @pytest.mark.parametrize("language", DOCS)
 def test_exactly_the_existing_failure_reasons_are_documented(language):
-    """A reason is in troubleshooting.md, or in gates.md if it is a gate.
-
-    Reasons that begin with engine_ have one common entry.
-    """
+    """A reason is in troubleshooting.md, or in gates.md if it is a gate."""
     known = interface.find_reasons(ROOT)
     assert known == set(Reason)
-    gates, others = (
-        set(re.findall(r"^\| `(\w+)`", read(DOCS[language] / page), re.MULTILINE))
-        for page in ("gates.md", "troubleshooting.md")
-    )
+    known |= find_client_reasons()
+    gates = list_reason_codes(language, "gates.md")
+    others = list_reason_codes(language, "troubleshooting.md")
     assert known - gates - others == others - known == set()
 
 

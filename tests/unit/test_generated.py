@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import option_variables
-from ansible_collections.kaiwudb.kubernetes.tests.tools import generate
+from ansible_collections.kaiwudb.kubernetes.tests.tools import generate, variable_reference
 
 ROOT = Path(__file__).resolve().parents[2]
 MODULES = sorted(path.stem for path in (ROOT / "plugins/modules").glob("*.py"))
@@ -24,17 +24,6 @@ OF_ONE_CLUSTER = sorted(
 
 def read(path):
     return (ROOT / path).read_text(encoding="utf-8")
-
-
-def documented(module):
-    """Return the documented options of a module, including those of this collection's fragments."""
-    data = generate.read_documentation(module)
-    options = dict(data.get("options") or {})
-    for name in data.get("extends_documentation_fragment") or []:
-        file, _dot, part = name.removeprefix("kaiwudb.kubernetes.").partition(".")
-        fragment = generate.import_file(f"plugins.doc_fragments.{file}").ModuleDocFragment
-        options |= yaml.safe_load(getattr(fragment, part.upper() or "DOCUMENTATION")).get("options") or {}
-    return options
 
 
 def _tasks():
@@ -88,7 +77,7 @@ def test_changed_option_makes_generated_files_outdated(monkeypatch):
 @pytest.mark.parametrize("path", TASKS)
 def test_task_of_a_role_has_only_options_of_its_module_and_all_required_ones(path):
     module, given, _task = TASKS[path]
-    options = documented(module)
+    options = variable_reference.read_module_options(module)
     assert given.keys() <= options.keys()
     assert {name for name, option in options.items() if option.get("required")} <= given.keys()
 

@@ -7,13 +7,17 @@ import re
 from kindlab import IMAGE, UPGRADE_IMAGE, workers
 
 BLOCK = re.compile(r'^```(bash|yaml|sql) ?(?:title="(.+?)")?\n(.*?)^```$', re.MULTILINE | re.DOTALL)
+IMAGES = {"3.2.2": IMAGE}
+# Pages that upgrade begin one release earlier than the others.
+UPGRADE_PAGES = ("upgrade.md", "many-clusters.md")
+UPGRADE_IMAGES = {"3.2.1": IMAGE, "3.2.2": UPGRADE_IMAGE}
 
 
-def adapt_to_lab(text, place):
+def adapt_to_lab(text, place, page=""):
     """Replace the names in a text of the documentation with those of this cluster."""
+    images = UPGRADE_IMAGES if page in UPGRADE_PAGES else IMAGES
     for pattern, ours in {
-        r"kwdb/kwdb:3\.2\.2": IMAGE,
-        r"kwdb/kwdb:3\.3\.0": UPGRADE_IMAGE,
+        r"docker\.io/kwdb/kwdb:([\d.]+)": lambda found: images[found[1]],
         r"kaiwudb_context: [\w-]+": "kaiwudb_context: the-context",
         r"kaiwudb_namespace: orders\b": f"kaiwudb_namespace: {place.namespace}",
         # Local volumes, which can grow in any cluster.

@@ -42,14 +42,14 @@ def test_every_command_of_a_documentation_page_succeeds(page, place, desk):
         if language != "bash":
             if title:
                 (desk / title).parent.mkdir(exist_ok=True)
-                (desk / title).write_text(adapt_to_lab(block, place), encoding="utf-8")
+                (desk / title).write_text(adapt_to_lab(block, place, page), encoding="utf-8")
             continue
         for command in block.replace("\\\n", " ").splitlines():
             if command.startswith(tuple(ELSEWHERE)):
                 continue
             began = time.monotonic()
             done = subprocess.run(
-                adapt_to_lab(command, place), shell=True, cwd=desk, env=place.environment(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                adapt_to_lab(command, place, page), shell=True, cwd=desk, env=place.environment(), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                 text=True, timeout=900, check=False,
             )  # fmt: skip
             print(f"$ {command}   # {time.monotonic() - began:.0f} s\n{done.stdout}", flush=True)
