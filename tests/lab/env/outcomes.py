@@ -17,7 +17,7 @@ class Recorder:
     def pytest_runtest_logreport(self, report: pytest.TestReport | pytest.CollectReport) -> None:
         if report.passed and report.when != "call":
             return
-        why = report.longreprtext
+        why = "" if report.passed else report.longreprtext
         if isinstance(report.longrepr, tuple):  # file, line and reason of a skip
             why = report.longrepr[-1].removeprefix("Skipped: ")
         elif crash := getattr(report.longrepr, "reprcrash", None):

@@ -49,7 +49,7 @@ PACKAGES: dict[str, dict[Source, str]] = {
     "openssl": {DEBIAN: "openssl"},
     "prometheus": {CONDA: "prometheus=2", DEBIAN: "prometheus"},
     "prometheus-alertmanager": {DEBIAN: "prometheus-alertmanager"},
-    "promtool": {CONDA: "prometheus=2", DEBIAN: "prometheus"},
+    "promtool": {DEBIAN: "promtool"},
     "psql": {DEBIAN: "postgresql-client"},
     "python3-venv": {DEBIAN: "python3-venv"},
     "telegraf": {GO: f"-tags={TELEGRAF_PLUGINS} github.com/influxdata/telegraf/cmd/telegraf@v1.37.2"},
@@ -120,7 +120,7 @@ def _install_from_conda(names: list[str]) -> None:
     ws.BIN.mkdir(exist_ok=True)
     for name in names:
         (ws.BIN / name).unlink(missing_ok=True)
-        (ws.BIN / name).symlink_to(prefix / "bin" / name)
+        (ws.BIN / name).symlink_to((prefix / "bin" / name).resolve(strict=True))
 
 
 def _install_from_debian(names: list[str]) -> None:
