@@ -12,6 +12,7 @@ import sys
 import sysconfig
 from collections.abc import Collection, Iterable
 from enum import Enum
+from pathlib import Path
 
 import workspace as ws
 
@@ -20,19 +21,20 @@ class Source(Enum):
     """Where a program can come from, the preferred one first."""
 
     CONDA = "from conda-forge, into .lab"
+    UNPACKED = "from Debian's package, into .lab"  # for a package that would start a server
     DEBIAN = "with apt-get, on this machine"
     GO = "compiled with Go, into .lab"
 
 
-CONDA, DEBIAN, GO = Source
+CONDA, UNPACKED, DEBIAN, GO = Source
 TELEGRAF_PLUGINS = "custom,outputs.exec,inputs.mqtt_consumer,parsers.json,serializers.json"
-# For each program, the arguments of micromamba, apt-get or `go install`.
+# For each program, the arguments of micromamba, apt-get or `go install`. `?exact-name` is a package of newer Debians only.
 PACKAGES: dict[str, dict[Source, str]] = {
     "actionlint": {CONDA: "actionlint=1.7", GO: "github.com/rhysd/actionlint/cmd/actionlint@v1.7.7"},
     "busybox": {DEBIAN: "busybox-static"},
     "chromium": {DEBIAN: "chromium"},
     "coredns": {CONDA: "coredns", GO: "github.com/coredns/coredns@v1.12.4"},
-    "docker": {DEBIAN: "docker.io ?exact-name(docker-cli)"},  # a package of its own from Debian 13 on
+    "docker": {DEBIAN: "docker.io ?exact-name(docker-cli)"},
     "dockerd": {DEBIAN: "docker.io containerd runc iptables"},
     "faketime": {DEBIAN: "faketime"},
     "git": {DEBIAN: "git"},
@@ -47,9 +49,9 @@ PACKAGES: dict[str, dict[Source, str]] = {
     "mosquitto": {DEBIAN: "mosquitto"},
     "mvn": {DEBIAN: "maven"},
     "openssl": {DEBIAN: "openssl"},
-    "prometheus": {CONDA: "prometheus=2", DEBIAN: "prometheus"},
+    "prometheus": {UNPACKED: "prometheus"},
     "prometheus-alertmanager": {DEBIAN: "prometheus-alertmanager"},
-    "promtool": {DEBIAN: "promtool"},
+    "promtool": {UNPACKED: "prometheus ?exact-name(promtool)"},
     "psql": {DEBIAN: "postgresql-client"},
     "python3-venv": {DEBIAN: "python3-venv"},
     "telegraf": {GO: f"-tags={TELEGRAF_PLUGINS} github.com/influxdata/telegraf/cmd/telegraf@v1.37.2"},
@@ -74,6 +76,7 @@ def find_sources() -> frozenset[Source]:
     has_conda = bool(shutil.which("micromamba"))
     usable = {
         CONDA: has_conda,
+        UNPACKED: bool(shutil.which("apt-get")),
         DEBIAN: os.geteuid() == 0 and bool(shutil.which("apt-get")),
         GO: has_conda or is_installed("go"),
     }
@@ -90,9 +93,8 @@ def explain_missing(name: str) -> str:
     """Return the message for a program that cannot be installed."""
     if name == "python3-venv":
         return ws.NO_PYTHON
-    packages = PACKAGES[name]
-    if DEBIAN in packages:
-        return f"{name} is missing. Install it (Debian's package: {packages[DEBIAN].split()[0]})."
+    if packages := PACKAGES[name].get(DEBIAN) or PACKAGES[name].get(UNPACKED):
+        return f"{name} is missing. Install it (Debian's package: {packages.split()[0]})."
     return f"{name} is missing. Install micromamba, or Go {OLDEST_GO.removeprefix('go')} or later."
 
 
@@ -104,32 +106,52 @@ def install(names: Iterable[str]) -> None:
         raise ws.StageError(" ".join(map(explain_missing, impossible)))
     if GO in chosen.values():
         install(["go"])
-    for source, install_from in ((CONDA, _install_from_conda), (DEBIAN, _install_from_debian), (GO, _compile)):
+    installers = {CONDA: _install_from_conda, UNPACKED: _unpack, DEBIAN: _install_from_debian, GO: _compile}
+    for source, install_from in installers.items():
         if wanted := [name for name in chosen if chosen[name] is source]:
             print(f"lab: installing {', '.join(wanted)} ({source.value})", file=sys.stderr, flush=True)
             with ws.locked(source.name.lower()):
                 install_from(wanted)
 
 
-def _install_from_conda(names: list[str]) -> None:
-    prefix = ws.LAB / "conda"
-    command = "install" if (prefix / "conda-meta").exists() else "create"
-    packages = sorted({PACKAGES[name][CONDA] for name in names})
-    options = ["--yes", "--override-channels", "--channel=conda-forge", f"--prefix={prefix}"]
-    ws.require(["micromamba", command, *options, *packages], LOG)
+def _list_packages(names: list[str], source: Source) -> list[str]:
+    return sorted({package for name in names for package in PACKAGES[name][source].split()})
+
+
+def _link_programs(names: list[str], folder: Path) -> None:
     ws.BIN.mkdir(exist_ok=True)
     for name in names:
         (ws.BIN / name).unlink(missing_ok=True)
-        (ws.BIN / name).symlink_to((prefix / "bin" / name).resolve(strict=True))
+        (ws.BIN / name).symlink_to((folder / name).resolve(strict=True))
+
+
+def _run_apt(*arguments: str, cwd: Path = ws.LAB) -> None:
+    argv = ["apt-get", "-o", "DPkg::Lock::Timeout=300", "-qy", *arguments]
+    env = {"DEBIAN_FRONTEND": "noninteractive"}
+    if ws.run(argv, LOG, cwd=cwd, env=env):  # the list of packages is missing or old
+        ws.require(["apt-get", "update", "-q"], LOG)
+        ws.require(argv, LOG, cwd=cwd, env=env)
+
+
+def _install_from_conda(names: list[str]) -> None:
+    prefix = ws.LAB / "conda"
+    command = "install" if (prefix / "conda-meta").exists() else "create"
+    options = ["--yes", "--override-channels", "--channel=conda-forge", f"--prefix={prefix}"]
+    ws.require(["micromamba", command, *options, *_list_packages(names, CONDA)], LOG)
+    _link_programs(names, prefix / "bin")
+
+
+def _unpack(names: list[str]) -> None:
+    root = ws.LAB / "debian"
+    root.mkdir(exist_ok=True)
+    _run_apt("download", *_list_packages(names, UNPACKED), cwd=root)
+    for package in root.glob("*.deb"):
+        ws.require(["dpkg-deb", "--extract", package, root], LOG)
+    _link_programs(names, root / "usr" / "bin")
 
 
 def _install_from_debian(names: list[str]) -> None:
-    packages = [package for name in names for package in PACKAGES[name][DEBIAN].split()]
-    argv = ["apt-get", "-o", "DPkg::Lock::Timeout=300", "install", "-qy", "--no-install-recommends", *packages]
-    env = {"DEBIAN_FRONTEND": "noninteractive"}
-    if ws.run(argv, LOG, env=env):  # the list of packages is missing or old
-        ws.require(["apt-get", "update", "-q"], LOG)
-        ws.require(argv, LOG, env=env)
+    _run_apt("install", "--no-install-recommends", *_list_packages(names, DEBIAN))
 
 
 def _compile(names: list[str]) -> None:
