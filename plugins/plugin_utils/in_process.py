@@ -94,8 +94,10 @@ def to_json_types(value: t.Any) -> t.Any:
     for kind in (bool, int, float):
         if isinstance(value, kind):
             return kind(value)
+    if isinstance(value, str):
+        return str.__str__(value)  # before ansible-core 2.19, str() of a lookup's result keeps its class
     if isinstance(value, t.Mapping):
-        return {str(key): to_json_types(item) for key, item in value.items()}
+        return {to_json_types(str(key)): to_json_types(item) for key, item in value.items()}
     if isinstance(value, (list, tuple, set)):
         return [to_json_types(item) for item in value]
     return value.isoformat() if hasattr(value, "isoformat") else str(value)
