@@ -68,7 +68,7 @@ def is_installed(name: str) -> bool:
         return (ws.BIN / name).exists()
     if name == "go" and shutil.which("go"):
         return subprocess.check_output(["go", "env", "GOVERSION"], cwd="/", text=True) >= OLDEST_GO
-    return bool(shutil.which(name))
+    return bool(shutil.which(name) or shutil.which(name, path="/usr/sbin"))
 
 
 def find_sources() -> frozenset[Source]:

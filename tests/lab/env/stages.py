@@ -77,10 +77,11 @@ def typing(job: Job) -> None:
 
 
 def snapshot(job: Job) -> None:
-    """Record the public interface of this release and the objects that it leaves in clusters."""
+    """Record the public interface of this release, its plays, and the objects that it leaves in clusters."""
     [version] = re.findall(r"(?m)^version: *(\S+)", (ws.REPO / "galaxy.yml").read_text(encoding="utf-8"))
     env = {**ws.ansible_env(ws.first()), "PYTHONPATH": ws.TREE}
-    for tool, *arguments in (("interface", ws.sync_tree(), version), ("record_states", version)):
+    tree = ws.sync_tree()
+    for tool, *arguments in (("interface", tree, version), ("record_states", version), ("record_plays", tree, version)):
         job.check(f"{tool} of {version}", ws.first().bin / "python", TOOLS / f"{tool}.py", *arguments, env=env)
 
 
