@@ -19,6 +19,8 @@ bugfixes:
     and does not fail with ``kaiwudb_fail_on_drift``. The report lists these objects as ``updates``; ``deploy`` brings them up to date.
   - >-
     all playbooks and roles - a variable without the prefix ``kaiwudb_``, such as ``kwdb_host``, no longer stops a run. At most it gets a warning.
+  - >-
+    all modules - port-forward and exec send a WebSocket ping every 5 seconds, so a load balancer before the API server no longer cuts long statements.
 security_fixes:
   - >-
     all modules - with ansible-core 2.22, a registered result contained the passwords and keys of its task in clear text. If your plays have saved whole

@@ -35,6 +35,7 @@ from .transport import Transport
 
 CONNECT_TIMEOUT = 10.0
 IDLE_TIMEOUT = 30.0  # to finish a frame that has begun; the stream itself may be idle for longer
+PING_SECONDS = 5.0  # as kubectl; load balancers before an API server may close connections after 20 idle seconds
 _STDOUT, _STDERR, _STATUS = 1, 2, 3  # channels
 _V4 = "v4.channel.k8s.io"
 _CHUNK = 65536
@@ -65,15 +66,16 @@ def _read_exec_output(ws: Any, deadline: float, pod: PodAndNamespace, timeout: f
     import websocket
 
     channels = {_STDOUT: bytearray(), _STDERR: bytearray(), _STATUS: bytearray()}
+    keepalive = _Keepalive(ws)
     while True:
         left = deadline - time.monotonic()
         if left <= 0:
             raise _build_pod_error(errors.EXEC_TIMEOUT, f"no exit code within {timeout:.0f} s", pod)
-        ws.sock.settimeout(left)
+        ws.sock.settimeout(min(left, keepalive.ping_if_due()))
         try:
             opcode, frame = ws.recv_data_frame(True)
         except websocket.WebSocketTimeoutException:
-            continue  # the check of the deadline above raises the error
+            continue  # a ping or the deadline is due; the library keeps the beginning of an unfinished frame
         except (websocket.WebSocketException, OSError) as error:
             if channels[_STATUS]:
                 return channels
@@ -273,16 +275,22 @@ class PortForwarder:
         thread.start()
 
     def _accept_connections(self) -> None:
-        while self._stopped not in select.select([self._listener, self._stopped], [], [])[0]:
+        keepalive = _Keepalive(self._first_websocket)
+        while True:
+            seconds = keepalive.ping_if_due() if self._first_websocket else None
+            readable = select.select([self._listener, self._stopped], [], [], seconds)[0]
+            if self._stopped in readable:
+                return
+            if not readable:
+                continue
             try:
                 local, _peer = self._listener.accept()
             except OSError:
                 return
-            self._start_thread(self._forward_connection, local)
+            self._start_thread(self._forward_connection, local, self._first_websocket)
+            self._first_websocket = None
 
-    def _forward_connection(self, local: socket.socket) -> None:
-        ws = self._first_websocket
-        self._first_websocket = None
+    def _forward_connection(self, local: socket.socket, ws: Any) -> None:
         try:
             ws = ws or self.open_websocket()
             failure = relay_until_closed(local, ws, self._stopped)
@@ -312,6 +320,7 @@ def relay_until_closed(local: socket.socket, ws: Any, stopped: socket.socket) ->
     ws.sock.settimeout(IDLE_TIMEOUT)
     for_client = bytearray()  # data from the pod that the local client has not taken yet
     remote_open = True
+    keepalive = _Keepalive(ws)
     while remote_open or for_client:
         readers: list[Any] = [stopped, local]
         pending = False
@@ -321,7 +330,8 @@ def relay_until_closed(local: socket.socket, ws: Any, stopped: socket.socket) ->
             pending = _has_buffered_data(ws.sock)
         try:
             writers = [local] if for_client else []
-            readable, writable, _errors = select.select(readers, writers, [], 0 if pending else None)
+            seconds = keepalive.ping_if_due() if remote_open else None
+            readable, writable, _errors = select.select(readers, writers, [], 0 if pending else seconds)
             if stopped in readable:
                 return None
             if writable:
@@ -354,6 +364,26 @@ def _has_buffered_data(sock: Any) -> bool:
 
 
 # ---- WebSocket
+
+
+class _Keepalive:
+    """The timer for the pings of one WebSocket."""
+
+    def __init__(self, ws: Any) -> None:
+        self._ws = ws
+        self._due = time.monotonic() + PING_SECONDS
+
+    def ping_if_due(self) -> float:
+        """Send a ping if one is due. Return the seconds until the next one."""
+        import websocket
+
+        now = time.monotonic()
+        if now >= self._due:
+            # The reader reports a lost connection, after the data that has arrived before.
+            with contextlib.suppress(websocket.WebSocketException, OSError):
+                self._ws.ping()
+            self._due = now + PING_SECONDS
+        return self._due - now
 
 
 def _connect_websocket(
