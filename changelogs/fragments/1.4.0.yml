@@ -21,6 +21,9 @@ bugfixes:
     all playbooks and roles - a variable without the prefix ``kaiwudb_``, such as ``kwdb_host``, no longer stops a run. At most it gets a warning.
   - >-
     all modules - port-forward and exec send a WebSocket ping every 5 seconds, so a load balancer before the API server no longer cuts long statements.
+  - >-
+    kaiwudb_cluster - if volumes have outlived the cluster's claims, as after a deleted namespace, the plan names them and the way back to their data.
+    A real run says so before its first change.
 security_fixes:
   - >-
     all modules - with ansible-core 2.22, a registered result contained the passwords and keys of its task in clear text. If your plays have saved whole

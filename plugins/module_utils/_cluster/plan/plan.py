@@ -42,6 +42,7 @@ class Plan:
     # Options of a new cluster that were derived from the Kubernetes cluster, with the reasons.
     decided: Rows = ()
     warnings: tuple[str, ...] = ()  # for the user
+    notices: tuple[str, ...] = ()  # shown above the steps, and before the first write of a real run
     kept: Rows = ()  # options in force that this run does not ask for
     zones: str = ""  # whether the cluster will survive the loss of a zone, if the plan may change that
     lost_node: Replacement | None = None  # the data and node ids that the replacement of a node gives up
@@ -50,6 +51,10 @@ class Plan:
     def has_writing_steps(self) -> bool:
         """Whether the plan changes anything. Steps that only wait do not."""
         return any(not step.has(Trait.ONLY_WAITS) for step in self.steps)
+
+    def with_early_warnings(self, warnings: t.Sequence[str]) -> Plan:
+        """Return a copy with warnings that are also notices. Ansible shows other warnings only when the task ends."""
+        return replace(self, notices=(*self.notices, *warnings), warnings=(*self.warnings, *warnings))
 
     def to_module_result(self) -> dict[str, t.Any]:
         return {
@@ -87,7 +92,7 @@ class Plan:
         if self.remaining:
             summary = "left for a later run" if self.held or self.paused else "not allowed in this run"
             lines.append(f"{summary}: {', '.join(step.id for step in self.remaining)}")
-        return [self.headline, *(f"  {line}" for line in lines)]
+        return [self.headline, *(f"  {line}" for line in (*self.notices, *lines))]
 
     def build_ansible_diff(self) -> dict[str, str]:
         """Return the changes in the format of Ansible's diff, one line per field."""

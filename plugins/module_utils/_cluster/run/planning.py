@@ -29,7 +29,7 @@ from ..plan.remove import plan_removal
 from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
 from ..plan.step_kinds import Trait
-from ..plan.volumes import growth, make, resize
+from ..plan.volumes import growth, make, released, resize
 from ..plan.zone_forecast import may_change_zones
 from ..spec.spec import Spec
 from ..state.dns import COREDNS_CONFIGMAP
@@ -37,6 +37,7 @@ from ..state.login_secrets import LoginSecrets, read_login_secrets
 from ..state.look import list_objects_if_allowed
 from ..state.no_cluster import build_missing_cluster_error, warn_of_same_name_in_other_namespace
 from ..state.observed import Observed
+from ..state.store_identity import identity_from_annotations
 from ..state.streams import read_streams_if_possible
 from ..steps import objects, sql_objects
 from ..steps.actions import evaluate_step_gates
@@ -183,6 +184,8 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     if is_first and any(step.operation == "upgrade" for step in plan.steps):
         warnings += upgrade_warnings.list_upgrade_warnings(ctx, plan)
     plan = replace(plan, warnings=tuple(warnings))
+    if is_first and creates_cluster and any(step.creates_object("StatefulSet") for step in plan.steps):
+        plan = _add_notices_of_earlier_data(ctx, plan)
     if not volumes_only:
         plan = plan_follow_up(ctx, plan)
     _refuse_unproven_releases(ctx, plan)
@@ -195,6 +198,18 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         backup_claim.refuse_missing_backup_claim(ctx, plan)
         dry_run.refuse_plan_if_dry_run_fails(ctx, plan)
     return evaluate_gates_of_first_gated_step(ctx, plan)
+
+
+def _add_notices_of_earlier_data(ctx: Context, plan: Plan) -> Plan:
+    """Return the plan with what the user must know about existing data before the first pod starts."""
+    observed = ctx.observed
+    stores = [*observed.claims.values(), *(observed.volumes.values() if ctx.spec.storage == "local" else ())]
+    if any(map(identity_from_annotations, stores)):
+        return plan
+    volumes = None if observed.volumes_denied else list_objects_if_allowed(ctx.client, "PersistentVolume")
+    if volumes is None:
+        return replace(plan, notices=("not checked for kept volumes: the account may not list PersistentVolumes",))
+    return plan.with_early_warnings(released.warn_of_unused_volumes(ctx.spec, observed, volumes))
 
 
 def plan_while_stopped(ctx: Context, *, is_first: bool) -> Plan:

@@ -183,6 +183,10 @@ def _build_no_op_result(task: Task, ctx: Context, plan: Plan) -> Result:
 def _apply_plan_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
     """Make the planned changes while holding the cluster's lock. A plan that only waits needs no lock."""
     handover = ctx.handover
+    for notice in plan.notices:
+        ctx.report_progress(notice)
+    if plan.notices and ctx.call.again and ctx.call.seconds:  # a remote module's lines appear when its call ends
+        return _build_unfinished_result(ctx, plan, plan.steps[0])
     if not plan.has_writing_steps:
         return _run_planned_steps(task, ctx, plan)
     if ctx.observed.namespace is None and not task.is_removal:

@@ -153,7 +153,7 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
-    "create": ("create ×6, volume ×3, initialize", (126, 38, 13, 15)),
+    "create": ("create ×6, volume ×3, initialize", (127, 38, 13, 15)),
     "scale_out": ("volume, scale_out", (71, 18, 15, 4)),
     "scale_in": ("scale_in", (82, 10, 32, 0)),
     "upgrade": ("prepull, upgrade ×3", (162, 21, 68, 23)),
