@@ -24,6 +24,9 @@ bugfixes:
   - >-
     kaiwudb_cluster - if volumes have outlived the cluster's claims, as after a deleted namespace, the plan names them and the way back to their data.
     A real run says so before its first change.
+  - >-
+    kaiwudb_cluster - pods of a new cluster do not start in a copy of their namespace, as Velero makes one, because they would join the original.
+    Runs in the copy fail with the reason ``namespace_copied``. Existing clusters keep their pod template, and their copies get a warning.
 security_fixes:
   - >-
     all modules - with ansible-core 2.22, a registered result contained the passwords and keys of its task in clear text. If your plays have saved whole

@@ -9,6 +9,7 @@ for pods is real. Modules run in the process of the tests, from their arguments 
 import itertools
 import json
 import time
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -290,7 +291,7 @@ def test_created_objects_equal_their_manifests(created, admin, api_namespace):
     sleeps = int(admin.server_version()["minor"].rstrip("+")) >= 30
     wanted = [
         *manifests.build_cluster_objects(of, profile),
-        manifests.build_statefulset(of, profile, supports_sleep_action=sleeps),
+        manifests.build_statefulset(replace(of, guards_namespace=True), profile, supports_sleep_action=sleeps),
         *(volume_manifests.build_local_volume(of, ordinal, f"w{ordinal + 1}") for ordinal in range(3)),
     ]
     for item in wanted:

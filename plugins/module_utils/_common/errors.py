@@ -74,6 +74,7 @@ class Reason(StrEnum):
     MAINTENANCE = "maintenance"
     MAJORITY_LOST = "majority_lost"
     MONITORING_MISSING = "monitoring_missing"
+    NAMESPACE_COPIED = "namespace_copied"
     NAMESPACE_MISSING = "namespace_missing"
     NO_CLUSTER = "no_cluster"
     NO_NODE = "no_node"

@@ -47,6 +47,13 @@ _DELETE_OLD_LOGS = (
     'for f in $(ls -t TsEngine.*.log); do n=$((n + $(stat -c %s "$f"))); [ $n -le 100000000 ] || rm -f "$f"; done; done) '
     "</dev/null >/dev/null 2>&1 & "
 )
+# A copy of a pod in another namespace has the addresses and the identity of the original, and would join its cluster.
+NAMESPACE_VARIABLE = "KAIWUDB_POD_NAMESPACE"
+# The slashes keep `parse_start_command` from taking a namespace named `start` for the subcommand.
+_CHECK_NAMESPACE = (
+    f'[ "/${NAMESPACE_VARIABLE}" = "/HOME" ] || {{ echo "ERROR: this pod is a copy from namespace HOME. '
+    'It does not run here, because it would join the original database." >&2; exit 1; }; '
+)
 CERTIFICATES_LATE = 75  # exit code of the reload if the kubelet has not updated the files yet
 _RELOAD = (
     f'[ "$(cat {CERTIFICATES}/* | sha256sum)" = "$1  -" ] || exit {CERTIFICATES_LATE}; {_COPY_CERTIFICATES}kill -HUP 1'
@@ -111,14 +118,18 @@ def wrap_in_preparation_script(
     copy_certificates: bool,
     own_region: bool = False,
     provisioned_store: str = "",
+    only_namespace: str = "",
 ) -> list[str]:
-    """Wrap the start command in a shell script if the pod must prepare something. The script also deletes old logs.
+    """Wrap the start command in a shell script if the pod must check or prepare something.
+
+    A script that prepares something also deletes old logs.
 
     Args:
         add_locality: add the pod's locality from its file in TOPOLOGY.
         copy_certificates: copy the certificates to CERTS_DIR.
         own_region: make the pod a region of its own within its locality.
         provisioned_store: the directory of the store, if a storage class provides it. The pod then waits for its file.
+        only_namespace: the namespace outside which the pod refuses to start.
     """
     locality = _ADD_LOCALITY
     if provisioned_store:
@@ -126,8 +137,12 @@ def wrap_in_preparation_script(
     if own_region:
         locality = locality.replace("=$where", f"=$where{OWN_REGION}")
     preparation = (_COPY_CERTIFICATES if copy_certificates else "") + (locality if add_locality else "")
+    if preparation:
+        preparation += _DELETE_OLD_LOGS
+    if only_namespace:
+        preparation = _CHECK_NAMESPACE.replace("HOME", only_namespace) + preparation
     # "exec" replaces the shell by the engine, so that the engine gets SIGTERM.
-    script = f'{preparation}{_DELETE_OLD_LOGS}exec "$@"'
+    script = f'{preparation}exec "$@"'
     return ["/bin/sh", "-c", script, "sh", *command] if preparation else list(command)
 
 

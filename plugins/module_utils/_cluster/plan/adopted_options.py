@@ -26,7 +26,7 @@ _IGNORED_POD_FIELDS = (
     "priorityClassName", "serviceAccount", "serviceAccountName", "automountServiceAccountToken", "enableServiceLinks", "restartPolicy",
 )  # fmt: skip
 _POD_FIELD_DEFAULTS = {"dnsPolicy": "ClusterFirst", "schedulerName": "default-scheduler"}
-_OWN_VARIABLES = ("POD_NAME", "LD_LIBRARY_PATH")
+_OWN_VARIABLES = ("POD_NAME", "LD_LIBRARY_PATH", start_command.NAMESPACE_VARIABLE)
 # Flags that the collection itself writes into the start command.
 _OWN_FLAGS = (
     "logtostderr", "insecure", "certs-dir", "join", "advertise-addr", "advertise-host", "advertise-port", "host", "listen-addr", "port", "p", "http-addr",

@@ -32,6 +32,7 @@ from ..plan.step_kinds import Trait
 from ..plan.volumes import growth, make, released, resize
 from ..plan.zone_forecast import may_change_zones
 from ..spec.spec import Spec
+from ..state.copied_namespace import warn_of_copied_claims
 from ..state.dns import COREDNS_CONFIGMAP
 from ..state.login_secrets import LoginSecrets, read_login_secrets
 from ..state.look import list_objects_if_allowed
@@ -205,7 +206,7 @@ def _add_notices_of_earlier_data(ctx: Context, plan: Plan) -> Plan:
     observed = ctx.observed
     stores = [*observed.claims.values(), *(observed.volumes.values() if ctx.spec.storage == "local" else ())]
     if any(map(identity_from_annotations, stores)):
-        return plan
+        return plan.with_early_warnings(warn_of_copied_claims(observed))
     volumes = None if observed.volumes_denied else list_objects_if_allowed(ctx.client, "PersistentVolume")
     if volumes is None:
         return replace(plan, notices=("not checked for kept volumes: the account may not list PersistentVolumes",))

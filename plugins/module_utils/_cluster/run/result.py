@@ -15,6 +15,7 @@ from ..plan.plan import Plan
 from ..plan.step import Step
 from ..plan.step_kinds import STEP_KINDS, Trait, format_step_summary, kind_of_step
 from ..plan.volumes.resize import warn_of_small_file_systems
+from ..state.copied_namespace import warn_of_copy
 from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
 from ..state.observed import Observed
@@ -38,6 +39,7 @@ def build_plan_result(plan: Plan) -> FirstPlan:
 def list_standing_warnings(ctx: Context) -> list[str]:
     """Return the warnings that every run and the status repeat, until their cause is gone."""
     return [
+        *warn_of_copy(ctx.observed),
         *warn_of_open_insecure_cluster(ctx.spec),
         *warn_of_small_file_systems(ctx.observed),
         *warn_of_waiting_options(ctx.spec.name, ctx.observed.rebuild),

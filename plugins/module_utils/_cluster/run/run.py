@@ -33,7 +33,7 @@ from ..plan.step import PullImageStep, RestartStep, Step
 from ..plan.step_kinds import Kind, Trait, kind_of_step
 from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
-from ..state import look, sleep
+from ..state import copied_namespace, look, sleep
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.rebuild import omit_options_that_wait
 from ..state.releases import find_release_of_image
@@ -115,6 +115,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     observed = look.read_cluster_objects(
         client, task.names, requested, needs_volumes=needs_volumes, needs_schedule="backup_schedule" in requested
     )
+    copied_namespace.refuse_guarded_copy(observed)
     if not task.may_create and observed.has_no_cluster:
         raise build_missing_cluster_error(client, task.names)
     requested = omit_options_that_wait(requested, observed.rebuild)

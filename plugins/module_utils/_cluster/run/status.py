@@ -24,7 +24,7 @@ from ..plan.images import keep_spelling_of_image
 from ..plan.volumes import growth, placement
 from ..spec.names import RETIRED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import resolve_spec
-from ..state import backups, look, pods, releases, sleep, store_identity
+from ..state import backups, copied_namespace, look, pods, releases, sleep, store_identity
 from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.no_cluster import explain_missing_cluster
@@ -217,6 +217,7 @@ def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
         all_options["backup_options"] = {}
     inventory_ctx = copy(ctx)  # a second context with the inventory's options, which uses the same SQL session
     try:
+        copied_namespace.refuse_guarded_copy(ctx.observed)
         spec = keep_spelling_of_image(resolve_spec(all_options, ctx.observed.options_in_force), ctx.observed)
         inventory_ctx.spec = planning.fill_in_automatic_options(ctx.client, spec, ctx.observed)
         inventory_ctx.spec, inventory_ctx.growth_warnings = increase_storage_size_if_nearly_full(inventory_ctx)

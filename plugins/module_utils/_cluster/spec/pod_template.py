@@ -235,12 +235,14 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         copy_certificates=spec.is_secure,
         own_region=spec.locality == "node",
         provisioned_store=profile.store if spec.scheduler_chooses_zones else "",
+        only_namespace=spec.namespace if spec.guards_namespace else "",
     )
 
 
 def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:
     ports = {"sql": spec.sql_port, "http": spec.http_port, **({"brpc": spec.brpc_port} if profile.has_brpc else {})}
     scheme = "HTTPS" if spec.is_secure else "HTTP"
+    namespace_variable = _build_field_variable(start_command.NAMESPACE_VARIABLE, "metadata.namespace")
     pre_stop_action = (
         {"sleep": {"seconds": spec.pre_stop_seconds}}
         if supports_sleep_action
@@ -253,6 +255,7 @@ def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_ac
         "command": _build_start_command(spec, profile),
         "env": [
             _build_field_variable("POD_NAME", "metadata.name"),
+            *([namespace_variable] if spec.guards_namespace else []),
             *([_build_field_variable("KAIWUDB_KUBE_NODE", "spec.nodeName")] if spec.scheduler_chooses_zones else []),
             *([{"name": "LD_LIBRARY_PATH", "value": profile.library_path}] if profile.library_path else []),
             *([NO_REPORTS] if profile.reports_to_vendor and NO_REPORTS["name"] not in (spec.env or {}) else []),

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
 from ..._common.times import format_utc
@@ -22,7 +23,7 @@ from ..plan.step_kinds import Kind
 from ..spec import manifests
 from ..spec.names import PAUSED, Manifest, Names, has_cluster_labels
 from ..spec.spec import Spec
-from ..state import pods
+from ..state import copied_namespace, pods
 from ..state.verdict import DONE, Verdict
 from .health import wait_until_containers_run
 from .part import Part
@@ -55,6 +56,7 @@ def create_object(ctx: Context, step: Step) -> None:
 def build_statefulset(ctx: Context, spec: Spec) -> Manifest:
     """Return the StatefulSet for these options, with the fields that this API server's version supports."""
     version = parse_server_version(ctx.client.server_version())
+    spec = replace(spec, guards_namespace=copied_namespace.is_guarded(ctx.observed))
     return manifests.build_statefulset(spec, ctx.profile, supports_sleep_action=version >= (1, 30))
 
 
