@@ -4,6 +4,9 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    size and status - they count expired rows, which stay on disk until their whole partition has expired. ``size`` proposes a ``partition_interval``.
+    Its earlier disks were too small for retentions of a month or less: run it again.
+  - >-
     scale, decommission and size - a missing variable fails with the reason ``invalid_option``.
   - >-
     all modules - on macOS they run in a process of their own, because access to S3 could kill Ansible's worker. ``requirements.txt`` has ``bcrypt``,

@@ -214,7 +214,7 @@ stores:
 disks:
   description: >-
     Disk space of all live nodes in bytes. V(null) if no node answers. RV(disks.percent) is of the fullest disk. The other figures follow from the rows that
-    tables of time series get at present, and from their retention.
+    tables of time series get at present, and from their retention and partition interval.
   returned: success
   type: dict
   contains:
@@ -237,7 +237,7 @@ disks:
       description: Days until RV(disks.full_at).
       type: int
     levels_at:
-      description: When the growth ends, because as many rows expire as are added (UTC). V(null) if it does not end.
+      description: When the use peaks, before expired partitions are freed (UTC). V(null) if the growth does not end.
       type: str
     levels_at_percent:
       description: Percentage of the fullest disk that is in use at RV(disks.levels_at).

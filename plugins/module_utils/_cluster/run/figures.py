@@ -125,7 +125,9 @@ def _format_disk_forecast(disks: growth.DiskForecast | None, now: float) -> list
         return [f"{text}: full on {format_utc(now + disks.seconds_until_full)[:10]} at this pace"]
     if disks.seconds_until_stable is not None:
         day = format_utc(now + disks.seconds_until_stable)[:10]
-        return [f"{text} until {day}. From then on as much is deleted as comes, with {disks.stable_percent} % used"]
+        return [
+            f"{text} until {day}. From then on as much is deleted as comes, with up to {disks.stable_percent} % used"
+        ]
     return [f"{text}: full in more than 10 years"]
 
 

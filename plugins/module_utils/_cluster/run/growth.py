@@ -98,11 +98,9 @@ def _has_crashed_on_full_volume(ctx: Context, pod_name: str, claim: Object | Non
 
 
 def _estimate_daily_growth_bytes(ctx: Context, stores: t.Sequence[Store]) -> float | None:
-    """Return how many bytes time series add to each volume in a day; None if it is not known."""
+    """Return how many bytes time series add to each volume on an average day of the next weeks; None without nodes."""
     live = {node.id for node in ctx.observed.live_nodes()}
     if not live or not stores:
         return None
-    disks = forecast.forecast_disk_usage(
-        stores, live, series.query_series_tables(ctx.engine, _MAX_QUERY_SECONDS).series
-    )
-    return None if disks is None or disks.growth_per_day is None else disks.growth_per_day / len(live)
+    tables = series.query_series_tables(ctx.engine, _MAX_QUERY_SECONDS).series
+    return forecast.estimate_added_bytes(tables, growth.GROWTH_DAYS * series.DAY) / growth.GROWTH_DAYS / len(live)

@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import math
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..._common import values
 from ..._common.errors import InputError
 from ..._common.quantities import format_bytes
 from ..._common.times import format_exact_duration
 from ..._common.wording import pluralize
+from ..._engine import partitions
 
 GIB = 1024**3
 REPLICAS = 3
@@ -38,6 +39,7 @@ class Load:
     interval: float  # seconds between two rows of a device
     columns: int  # values in a row
     retention: int  # seconds for which rows are kept
+    partition_interval: int  # seconds
 
     @property
     def rows_per_second(self) -> float:
@@ -45,8 +47,9 @@ class Load:
 
     @property
     def disk_bytes_per_data_copy(self) -> float:
-        """The bytes on disk for one copy of the data, once the retention time is over and the size no longer grows."""
-        return self.rows_per_second * self.retention * self.columns * BYTES_PER_VALUE
+        """The bytes on disk for one copy of the data, just before its oldest partition is freed."""
+        seconds = partitions.calculate_peak_seconds(self.retention, self.partition_interval)
+        return self.rows_per_second * seconds * self.columns * BYTES_PER_VALUE
 
 
 @dataclass(frozen=True)
@@ -65,7 +68,8 @@ def parse_load(devices: t.Any, interval: t.Any = "1s", columns: t.Any = 1, reten
     seconds, retention_seconds = _parse_duration("size_every", interval), _parse_duration("size_retention", retention)
     if values.parse_integer(retention) is not None:
         raise InputError("size_retention", f"{retention!r} has no unit; write {retention}d for days")
-    return Load(device_count, seconds, column_count, int(retention_seconds))
+    kept = int(retention_seconds)
+    return Load(device_count, seconds, column_count, kept, partitions.propose_interval(kept))
 
 
 def _parse_count(option: str, value: t.Any) -> int:
@@ -104,7 +108,7 @@ def _round_up_to_two_significant_digits(number: float) -> int:
 
 
 def format_size_proposal(load: Load) -> list[str]:
-    """Return the proposed cluster size as inventory variables, after two comment lines that describe the load."""
+    """Return the proposed cluster size as inventory variables, after comment lines that describe the load."""
     cluster_size = calculate_cluster_size(load)
     rate = f"{load.rows_per_second:,.0f}" if load.rows_per_second >= 10 else f"{load.rows_per_second:.2g}"
     interval = format_exact_duration(int(load.interval)) if load.interval >= 1 else f"{load.interval:g} s"
@@ -112,9 +116,22 @@ def format_size_proposal(load: Load) -> list[str]:
     return [
         f"# {load.devices:,} devices, {values_each}, kept for {format_exact_duration(load.retention)}:",
         f"# {rate} rows a second, {load.rows_per_second * load.retention:,.0f} rows, "
-        f"{format_bytes(load.disk_bytes_per_data_copy)} of disk for each of {REPLICAS} copies.",
+        f"up to {format_bytes(load.disk_bytes_per_data_copy)} of disk for each of {REPLICAS} copies.",
+        *_format_partition_advice(load),
         f"kaiwudb_replicas: {cluster_size.nodes}",
         f"kaiwudb_storage_size: {cluster_size.disk}Gi",
         f'kaiwudb_cpu: "{cluster_size.cores}"',
         f"kaiwudb_memory: {cluster_size.memory}Gi",
+    ]
+
+
+def _format_partition_advice(load: Load) -> list[str]:
+    """Return comment lines, because a variable `kaiwudb_databases` would replace the one in the inventory."""
+    if load.partition_interval == partitions.DEFAULT_INTERVAL:
+        return []
+    days = load.partition_interval // partitions.DAY
+    default_bytes = replace(load, partition_interval=partitions.DEFAULT_INTERVAL).disk_bytes_per_data_copy
+    return [
+        f"# Create the database with partition_interval: {days}d in kaiwudb_databases. It cannot change later.",
+        f"# With the default interval, each copy needs up to {format_bytes(default_bytes)}.",
     ]

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """How full the disks are, and when they will be full at the present growth of time series. Pure.
 
-A table that keeps its rows for a month grows for a month. After that, as many rows are deleted as are added.
+A table that keeps its rows for a month grows for a month and one partition. After that, it loses a partition at a time,
+and grows back to the same peak. The forecast takes every table to stay at its peak.
 """
 
 from __future__ import annotations
@@ -11,10 +12,13 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ..._common.times import format_utc
+from ..._engine import partitions
 from .engine_health import Store
 from .series import DAY, SeriesTable
 
 MAX_FORECAST = 10 * 365 * DAY  # seconds; a later time is not reported
+# Rows are taken to expire if they cover this share of the retention, because the rate of one minute is not exact.
+_EXPIRING_SHARE = 0.9
 
 
 @dataclass(frozen=True)
@@ -26,7 +30,7 @@ class DiskForecast:
     used_percent: int  # used part of the fullest disk, by any program
     growth_per_day: int | None = None  # bytes that time series add each day, on all disks; None: not known
     seconds_until_full: float | None = None  # of the fullest disk; None: it will not be full, or not for years
-    seconds_until_stable: float | None = None  # until retention ends the growth; None: it does not
+    seconds_until_stable: float | None = None  # until all tables have reached their peak; None: they have none
     stable_percent: int | None = None  # per cent of the fullest disk that are used then
 
     def to_dict(self, now: float) -> dict[str, t.Any]:
@@ -78,6 +82,11 @@ def forecast_disk_usage(
     )
 
 
+def estimate_added_bytes(series: t.Sequence[SeriesTable], seconds: float) -> float:
+    """Return by how much the measured tables grow at most within this time, on all disks together."""
+    return sum(speed * min(left, seconds) for speed, left in _estimate_table_growth(series) or () if left > 0)
+
+
 def _calculate_percentage(used: float, capacity: int) -> int:
     return round(100 * used / capacity)
 
@@ -85,11 +94,11 @@ def _calculate_percentage(used: float, capacity: int) -> int:
 def _estimate_table_growth(series: t.Sequence[SeriesTable]) -> list[tuple[float, float]] | None:
     """Return bytes per second and seconds of remaining growth for each table that receives rows.
 
-    The growth ends when as many rows expire as are added; without retention the seconds are infinite. Return None if it
+    The growth ends at the table's peak; without retention the seconds are infinite. Return None if it
     is not known which tables receive rows, or how large a row is.
     """
     written = [(item, item.rate) for item in series if item.rate]
-    measured = [(item.size, item.rows) for item, _rate in written if item.size and item.rows]
+    measured = [(item.size, _estimate_rows_on_disk(item, rate)) for item, rate in written if item.size and item.rows]
     if not written:
         return [] if series and all(item.rate is not None for item in series) else None
     if not measured:
@@ -97,7 +106,17 @@ def _estimate_table_growth(series: t.Sequence[SeriesTable]) -> list[tuple[float,
     mean_row_size = sum(size for size, _rows in measured) / sum(rows for _size, rows in measured)
     estimates = []
     for item, rate in written:
-        rows = item.rows or 0
+        rows = _estimate_rows_on_disk(item, rate)
         row_size = item.size / rows if item.size and rows else mean_row_size
-        estimates.append((rate * row_size, item.kept - rows / rate if item.kept else float("inf")))
+        peak = partitions.calculate_peak_seconds(item.kept, item.partition_interval or partitions.DEFAULT_INTERVAL)
+        estimates.append((rate * row_size, peak - rows / rate if item.kept else float("inf")))
     return estimates
+
+
+def _estimate_rows_on_disk(item: SeriesTable, rate: float) -> float:
+    """Return the rows with the expired ones: those are not counted, but are part of the table's size."""
+    rows = item.rows or 0
+    if not item.kept or item.newest is None or rows < _EXPIRING_SHARE * item.kept * rate:
+        return rows
+    interval = item.partition_interval or partitions.DEFAULT_INTERVAL
+    return rows + rate * partitions.calculate_expired_seconds(item.kept, interval, item.newest)

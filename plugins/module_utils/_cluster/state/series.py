@@ -9,6 +9,7 @@ limit. What was not queried in time is None.
 
 from __future__ import annotations
 
+import functools
 import time
 import typing as t
 from dataclasses import dataclass, field, replace
@@ -19,6 +20,7 @@ from ..._common.times import format_utc, parse_duration
 from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_identifier
+from ..._sql.objects.databases import find_duration_in_create_statement
 
 QUERY_TIME_LIMIT = 5.0  # seconds for all queries together
 HOUR, DAY = 3600, 86400
@@ -50,6 +52,7 @@ class SeriesTable:
     size: int | None = None  # bytes on the disks of all nodes
     steady: bool | None = False  # whether it received rows throughout the day before its newest value
     time_column: str = field(default="", compare=False)
+    partition_interval: int | None = None  # seconds; only queried if it receives rows that expire
 
     @property
     def name(self) -> str:
@@ -110,6 +113,10 @@ def query_series_tables(
             return None  # the table was dropped a moment ago, or this release cannot tell it
         return [float(text or 0) for row in rows if (text := row.get(column)) is not None]
 
+    @functools.cache
+    def query_interval(database: str) -> int | None:
+        return _query_partition_interval(engine, database) if time.monotonic() - began < time_limit else None
+
     names = frozenset((row.get("database_name") or "", row.get("name") or "") for row in tables)
     series = []
     for row in tables:
@@ -137,18 +144,30 @@ def query_series_tables(
         last = previous_tables.get(item.name)
         if must_measure or last is None or last.rows is None or last.size is None:
             item = _query_rows_and_size(item, query_numbers)
+        if item.rate and item.kept and (must_measure or last is None or last.partition_interval is None):
+            item = replace(item, partition_interval=query_interval(item.database))
         completed.append(_fill_gaps_from_previous(item, last))
     return SeriesReport(now, tuple(completed), names, now if must_measure else previous.measured_at)
 
 
+def _query_partition_interval(engine: Engine, database: str) -> int | None:
+    try:
+        rows = engine.run_queries(f"SHOW CREATE DATABASE {quote_identifier(database)}")[0]
+    except EngineError:
+        return None
+    statement = "".join(row.get("create_statement") or "" for row in rows)
+    return find_duration_in_create_statement(statement, "partition interval") or None
+
+
 def _fill_gaps_from_previous(item: SeriesTable, previous: SeriesTable | None) -> SeriesTable:
-    """Return the table with its missing rate, rows and size taken from the previous report.
+    """Return the table with its missing figures taken from the previous report.
 
     The newest value is not taken from there, because an old one would look as if the table received nothing.
     """
     if previous is None or item.newest is None:
         return item
-    missing = {name: getattr(previous, name) for name in ("rate", "rows", "size") if getattr(item, name) is None}
+    figures = ("rate", "rows", "size", "partition_interval")
+    missing = {name: getattr(previous, name) for name in figures if getattr(item, name) is None}
     return replace(item, **missing)
 
 

@@ -112,12 +112,12 @@ def _plan_alteration(database: Database, existing: Row, run_query: RunQuery) -> 
         raise _build_unchangeable_refusal(database, "is relational and cannot store time series")
     if database.retentions is not None or database.interval is not None:
         text = run_query(f"SHOW CREATE DATABASE {name}")[0]["create_statement"]
-        interval = _find_duration_in_create_statement(text, "partition interval")
+        interval = find_duration_in_create_statement(text, "partition interval")
         if database.interval not in (None, interval):
             problem = f"has partition_interval={interval // 86400}d, which cannot be changed"
             raise _build_unchangeable_refusal(database, problem)
         if database.retentions is not None:
-            retention = _find_duration_in_create_statement(text, "retentions")
+            retention = find_duration_in_create_statement(text, "retentions")
             changes += _plan_retention_change(database, database.retentions, retention, run_query)
     current_comment = existing["comment"] or ""
     if database.comment not in (None, current_comment):
@@ -179,7 +179,7 @@ def _describe_retention_change(old_seconds: int, new_seconds: int) -> str:
     return f"{_describe_retention(new_seconds)}, {before}"
 
 
-def _find_duration_in_create_statement(statement: str, keyword: str) -> int:
+def find_duration_in_create_statement(statement: str, keyword: str) -> int:
     """Return the duration after a keyword in seconds, as in `partition interval 10d`; 0 if it is missing."""
     match = re.search(rf"\b{keyword} (\d+[a-z]+)", statement, re.IGNORECASE)
     return int(times.parse_duration(match[1]) or 0) if match else 0

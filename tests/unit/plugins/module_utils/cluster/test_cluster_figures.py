@@ -32,20 +32,44 @@ def forecast_for(free, *tables):
     return growth.forecast_disk_usage(stores, {1, 2, 3}, tables)
 
 
-def test_disks_stop_growing_when_retention_deletes_as_much_as_arrives():
+def test_disks_stop_growing_one_partition_after_the_retention():
     forecast = forecast_for([400] * 3, replace(METERS, kept=30 * DAY))
-    assert (forecast.seconds_until_full, forecast.stable_percent) == (None, 42)  # from 20 %
-    assert forecast.seconds_until_stable == pytest.approx(30 * DAY - 10_000)
-    assert forecast.to_dict(NOW)["levels_at"] == "2027-01-21T21:33:20Z"
+    assert (forecast.seconds_until_full, forecast.stable_percent) == (None, 49)  # from 20 %
+    assert forecast.seconds_until_stable == pytest.approx(40 * DAY - 10_000)
+    assert forecast.to_dict(NOW)["levels_at"] == "2027-01-31T21:33:20Z"
+
+
+@pytest.mark.parametrize(("kept", "interval"), [(1, 1), (1, 10), (7, 10), (30, 3), (90, 10)])
+def test_forecast_names_the_same_peak_on_every_day_of_a_partition(kept, interval):
+    """Each day adds 1 % of the disk. Expired rows are part of the size, but are not counted."""
+    days_on_disk, sizes, peaks = [], [], set()
+    for today in range(1, 200):
+        days_on_disk.append(today - 1)
+        sizes.append(len(days_on_disk))
+        days_on_disk = [day for day in days_on_disk if day - day % interval + interval + max(kept, 2) > today]
+        size, rows = len(days_on_disk) * DAY, min(today, kept) * DAY
+        table = SeriesTable(
+            "plant", "t", kept * DAY, today * DAY, rate=1.0, rows=rows, size=size, partition_interval=interval * DAY
+        )
+        if today < 0.9 * kept or today > kept:
+            disk = Store(1, 100 * DAY + 1, 100 * DAY + 1 - size, size)
+            peaks.add(growth.forecast_disk_usage([disk], {1}, [table]).stable_percent)
+    assert peaks == {max(sizes)}
+
+
+@pytest.mark.parametrize(("kept", "days"), [(0, 28), (90, 28), (7, 16)])
+def test_growth_of_four_weeks_ends_at_the_peak(kept, days):
+    one_day_old = SeriesTable("plant", "t", kept * DAY, NOW, rate=1.0, rows=DAY, size=DAY)
+    assert growth.estimate_added_bytes([one_day_old], 28 * DAY) == days * DAY
 
 
 @pytest.mark.parametrize(
-    ("free", "until_full", "until_stable", "percent"), [(250, 150, None, None), (300, 200, None, None), (400, None, 200, 90)]
+    ("free", "until_full", "until_stable", "percent"), [(250, 150 * DAY, None, None), (300, 200 * DAY, None, None), (400, None, 200 * DAY, 90)]
 )  # fmt: skip
 def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_full, until_stable, percent):
-    """Each table adds a byte per second to a disk of 1,000 bytes, one for 100 seconds and the other for 200."""
-    tables = [SeriesTable("plant", "t", kept, rate=1.0, rows=10, size=10) for kept in (110, 210)]
-    forecast = growth.forecast_disk_usage([Store(1, 1000, free, 0)], {1}, tables)
+    """Each table adds a thousandth of the disk each day, one for 100 days and the other for 200."""
+    tables = [SeriesTable("plant", "t", kept * DAY, rate=1.0, rows=DAY, size=DAY) for kept in (91, 191)]
+    forecast = growth.forecast_disk_usage([Store(1, 1000 * DAY, free * DAY, 0)], {1}, tables)
     assert (forecast.seconds_until_full, forecast.seconds_until_stable) == (until_full, until_stable)
     assert forecast.stable_percent == percent
 
@@ -56,8 +80,8 @@ def test_disk_fills_more_slowly_after_one_table_has_stopped_growing(free, until_
         pytest.param([SeriesTable("plant", "meters", newest=NOW)], None, id="not-measured"),
         ([], None),
         ([SeriesTable("plant", "meters", newest=NOW - DAY, rate=0.0)], 0),
-        # Retention deletes as much as arrives.
-        ([SeriesTable("plant", "meters", 60, NOW, rate=10.0, rows=600, size=27000)], 0),
+        # It received more in the past, so it is beyond its peak.
+        ([SeriesTable("plant", "meters", 60, NOW, rate=10.0, rows=200 * DAY, size=GIB)], 0),
         ([METERS, SeriesTable("plant", "unmeasured", newest=NOW, rate=1000.0, rows=5)], 4000 * 45 * DAY),
         ([METERS, SeriesTable("plant", "uncounted", 1, newest=NOW, rate=1.0, size=5)], 3001 * 45 * DAY),
         ([SeriesTable("plant", "idle", rate=0.0), SeriesTable("plant", "unmeasured")], None),

@@ -40,6 +40,10 @@ class Database:
             relational = {"database_name": "shop", "name": "orders", "column_name": "id", "lifetime": None}
             table = {"database_name": "plant", "column_name": "ts", "lifetime": "86400"}
             return [[relational, *(table | {"name": name} for name in self.silence)]]
+        if query == 'SHOW CREATE DATABASE "plant"':
+            return [
+                [{"create_statement": "CREATE TS DATABASE plant\n\t retentions 86400s \n\t partition interval 2d "}]
+            ]
         table = re.findall(r'"plant"."public"."(\w+)"', query)[0]
         silence = self.silence[table]
         if table == "dropped":
@@ -68,12 +72,19 @@ def tables_in(database):
 def test_series_report_has_newest_value_rate_rows_and_size_of_each_table(clock):
     measured = {"rows": 30000, "size": 1350000}
     assert tables_in(Database(clock, meters=2.0, states=7200.0, new=None, dropped=1.0)) == {
-        "meters": SeriesTable("plant", "meters", DAY, NOW - 2, rate=300.02, **measured),
+        "meters": SeriesTable("plant", "meters", DAY, NOW - 2, rate=300.02, partition_interval=2 * DAY, **measured),
         "states": SeriesTable("plant", "states", DAY, NOW - 7200, rate=0.0, steady=True, **measured),
         "new": SeriesTable("plant", "new", DAY, empty=True, rate=0.0, **measured),
         "dropped": SeriesTable("plant", "dropped", DAY),
     }
     assert series.query_series_tables(Database(clock, new=None)).tables == {("shop", "orders"), ("plant", "new")}
+
+
+def test_partition_interval_is_queried_once_for_a_database(clock):
+    database = Database(clock, meters=1.0, states=1.0)
+    report = series.query_series_tables(database, previous=series.query_series_tables(database))
+    assert [item.partition_interval for item in report.series] == [2 * DAY] * 2
+    assert sum("SHOW CREATE" in query for query in database.asked) == 1
 
 
 def test_series_report_of_400_tables_ends_at_the_time_limit(clock):

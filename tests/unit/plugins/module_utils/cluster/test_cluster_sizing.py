@@ -2,6 +2,9 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The proposed size of a cluster grows with the load, and consists of valid options."""
 
+import re
+from collections import Counter
+
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values, sizing
@@ -12,17 +15,47 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
     ("load", "nodes_cores_memory_disk"),
     [
         ((10, "1m", 1, "1d"), (3, 4, 8, 10)),  # the minimum
-        ((3000, "1s", 1, "7d"), (3, 4, 8, 13)),
-        ((3000, "1s", 1, "365d"), (3, 4, 8, 670)),
-        ((30_000, "1s", 1, "1d"), (3, 6, 12, 19)),
-        ((200_000, "1s", 1, "1d"), (7, 16, 32, 52)),  # more nodes for their cores
-        ((3000, "1s", 20, "365d"), (10, 4, 8, 4000)),  # more nodes for their disks
-        ((100_000, "1s", 10, "2y"), (323, 4, 8, 4100)),  # rounded up beyond the largest disk
-        ((32_000_000, "1s", 1, "1h"), (1000, 16, 32, 10)),  # the maximum
+        ((3000, "1s", 1, "7d"), (3, 4, 8, 15)),
+        ((3000, "1s", 1, "365d"), (3, 4, 8, 680)),
+        ((30_000, "1s", 1, "1d"), (3, 6, 12, 55)),
+        ((200_000, "1s", 1, "1d"), (7, 16, 32, 160)),  # more nodes for their cores
+        ((3000, "1s", 20, "365d"), (10, 4, 8, 4100)),  # more nodes for their disks
+        ((100_000, "1s", 10, "2y"), (328, 4, 8, 4100)),  # rounded up beyond the largest disk
+        ((32_000_000, "1s", 1, "1h"), (1000, 16, 32, 180)),  # the maximum
     ],
 )
 def test_proposed_cluster_size_grows_with_the_load(load, nodes_cores_memory_disk):
     assert sizing.calculate_cluster_size(sizing.parse_load(*load)) == sizing.Size(*nodes_cores_memory_disk)
+
+
+def simulate_peak_days(retention, interval):
+    """Return the most days of rows that a disk holds.
+
+    A partition goes when its end has expired and is two days old. The hourly vacuum may need three rounds for that.
+    """
+    days_by_end, held, peak = Counter(), 0, 0
+    for day in range(retention + 3 * interval + 3):
+        days_by_end[day - day % interval + interval] += 1
+        held += 1
+        peak = max(peak, held + 3 / 24)
+        age = day + 1 - (oldest := next(iter(days_by_end)))
+        if age >= retention and age >= 2:
+            held -= days_by_end.pop(oldest)
+    return peak
+
+
+def test_peak_use_of_the_proposed_disk_is_at_most_75_percent_for_retentions_up_to_five_years():
+    for days in range(1, 5 * 365 + 2):
+        text = "\n".join(sizing.format_size_proposal(sizing.parse_load(3000, "1s", 10, f"{days}d")))
+        printed = {name: int(number) for name, number in re.findall(r"(\w+): (\d+)", text)}
+        peak_bytes = simulate_peak_days(days, printed.get("partition_interval", 10)) * 86400 * 3000 * 10 * 5 * 3
+        assert 0.6 < peak_bytes / (printed["kaiwudb_replicas"] * printed["kaiwudb_storage_size"] * 2**30) <= 0.75, text
+
+
+@pytest.mark.parametrize(("retention", "advice"), [("1h", ["1d"]), ("30d", ["3d"]), ("90d", []), ("5y", [])])
+def test_shorter_partitions_are_proposed_for_short_retentions(retention, advice):
+    lines = sizing.format_size_proposal(sizing.parse_load(3000, retention=retention))
+    assert re.findall(r"partition_interval: (\w+)", str(lines)) == advice
 
 
 def test_proposed_size_is_printed_as_inventory_variables():
@@ -53,5 +86,5 @@ def test_invalid_load_is_refused_with_the_name_of_its_option(requested, option):
 
 
 def test_sizing_refuses_a_load_that_needs_too_many_nodes():
-    with pytest.raises(InputError, match="1,613,353 database nodes"):
+    with pytest.raises(InputError, match="1,617,773 database nodes"):
         sizing.calculate_cluster_size(sizing.parse_load(10_000_000, "1s", 100, "10y"))
