@@ -122,7 +122,7 @@ sections:
       kaiwudb_resources:
         zh: Kubernetes 格式的容器资源，优先于前两项；空值表示不申请。默认值见 [CPU 和内存](sizing.md#cpu-和内存)。
       kaiwudb_cache:
-        zh: 数据库的 `--cache`：容量（`2GiB`）或内存占比（`.25`、`25%`）。
+        zh: 数据库的 `--cache`：容量（`2GiB`）或内存占比（`.25`、`25%`）。新建的生产集群为 `auto`：Pod 内存上限的四分之一，没有上限时按申请值计算。
       kaiwudb_max_sql_memory:
         zh: 数据库的 `--max-sql-memory`，写法同上。
       kaiwudb_extra_args:

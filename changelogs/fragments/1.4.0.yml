@@ -40,6 +40,9 @@ breaking_changes:
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
 minor_changes:
   - >-
+    kaiwudb_cluster - new production clusters get ``auto`` for ``cache`` and ``max_sql_memory``, which follows the pod's memory request if it has no limit.
+    Existing clusters keep a quarter of the machine until you set ``auto``. Earlier releases of the collection refuse a cluster with this value.
+  - >-
     kaiwudb_cluster - the default of ``backup_image`` is ``docker.io/library/python:3.13``, which CRI-O accepts. The next ``deploy`` changes the CronJob,
     and starts one backup. If your nodes find short names in another registry, set ``backup_image``.
   - >-

@@ -27,7 +27,7 @@ VALUES_BY_KIND = {
     "seconds": [1, 3],
     "port": [*FREE_NODE_PORTS, 26257],  # the last one is outside the range of node ports
     "replicas": [3, 4],
-    "memory_share": ["64MiB", "20%"],
+    "memory_share": ["64MiB", "20%", "auto"],
     "texts": [{"example.com/a": "one"}, {"example.com/b": "two"}, {}],
     "hosts": [["a.example.com"], ["b.example.com", "203.0.113.7"], []],
     "networks": [["203.0.113.0/24"], ["198.51.100.7", "2001:db8::/32"], []],

@@ -223,7 +223,8 @@ class History(RuleBasedStateMachine):
     def accept_what_a_stopped_cluster_has_taken(self, inventory, forget):
         in_force = self.site.options_in_force()
         taken = {name: value for name, value in inventory.items() if self.site.is_same(name, value, in_force)}
-        forgotten = [name for name in forget if self.site.is_same(name, BY_NAME[name].default, in_force)]
+        defaults = {name: "auto" if BY_NAME[name].kind == "memory_share" else BY_NAME[name].default for name in forget}
+        forgotten = [name for name in forget if self.site.is_same(name, defaults[name], in_force)]
         kept = {name: value for name, value in self.inventory.items() if name not in forgotten}
         self.accept(kept | {name: value for name, value in taken.items() if BY_NAME[name].scope != "run"}, forgotten)
 

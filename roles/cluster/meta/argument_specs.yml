@@ -237,6 +237,7 @@ argument_specs:
       kaiwudb_cache:
         description:
           - 'C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).'
+          - 'A new production cluster gets V(auto): a quarter of the pod''s memory limit, or else of its request.'
           - A change restarts the nodes, one by one.
           - 'Default for a new cluster: V(.25).'
         type: str

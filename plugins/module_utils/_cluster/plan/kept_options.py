@@ -14,6 +14,7 @@ import typing as t
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import user_option_name
 from ..._kube import masking
+from ..spec import caches
 from ..spec.options import FORGETTABLE, default_options
 from ..spec.spec import Spec
 from ..state.observed import Observed
@@ -39,6 +40,7 @@ def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple
         is_derived = (
             name in _SET_WITHOUT_INVENTORY
             or (name == "resources" and not since)  # from the size of the Kubernetes nodes
+            or (name in caches.FLAGS and value == caches.AUTO)
             or (name == "run_as" and value == "openshift" and not since)
             or (name == "storage_size" and spec.storage_limit)  # volumes grow by themselves
         )

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import difflib
 import typing as t
+from dataclasses import replace
 from decimal import Decimal
 
 from ..._common.errors import InputError, Reason, Refusal
@@ -17,6 +18,7 @@ from ..._common.quantities import parse_quantity
 from ..._common.wording import pluralize, user_option_name
 from ..._engine import start_command
 from ..._engine.profiles import START_SINGLE_REPLICA
+from ..spec import caches
 from ..spec.allowed_values import parse_option
 from ..spec.names import annotations_of
 from ..spec.options import BY_NAME
@@ -205,8 +207,14 @@ def choose_default_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
     return spec.with_derived_option("locality", "node", "the Kubernetes nodes have zones")
 
 
+def choose_automatic_caches(spec: Spec, options: t.Iterable[str] = tuple(caches.FLAGS)) -> Spec:
+    """Return the spec with `auto` for those of these caches that neither the user nor the profile has sized."""
+    unset = [name for name in options if name not in spec.requested and spec.values[name] == caches.QUARTER]
+    return replace(spec, values={**spec.values, **dict.fromkeys(unset, caches.AUTO)})
+
+
 def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
-    """Return the spec with the locality, start mode and resources of a running pod, after the StatefulSet was lost."""
+    """Return the spec with the locality, start mode, resources and caches of a pod whose StatefulSet was lost."""
     pod = observed.pods[min(observed.pods)]
     if not spec.locality and any(volume["name"] == "topology" for volume in pod["spec"].get("volumes") or ()):
         own_region = any(start_command.OWN_REGION in word for word in find_database_container(pod).get("command") or ())
@@ -219,6 +227,11 @@ def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
     resources = find_database_container(pod).get("resources")
     if resources and all(spec.values[name] is None for name in ("cpu", "memory", "resources")):
         spec = spec.with_derived_option("resources", resources, "as its pods run")
+    size = caches.calculate_automatic_size(find_database_container(pod))
+    if command and size != caches.QUARTER:
+        spec = choose_automatic_caches(
+            spec, [name for name, flag in caches.FLAGS.items() if (flag, size) in command.flags]
+        )
     return spec
 
 

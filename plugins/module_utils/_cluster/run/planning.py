@@ -54,7 +54,7 @@ _MAX_NODES_LISTED_SINGLY = 10
 def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *, volumes_only: bool = False) -> Spec:
     """Return the spec, with automatically chosen values for options that the user has not set.
 
-    For a new cluster choose storage, domain, user, locality and resources. For an existing one only choose forgotten
+    For a new cluster choose storage, domain, user, caches, locality and resources. For an existing one only choose forgotten
     options, and take over the size to which its volumes have grown. If its StatefulSet and journal are gone, read its
     options from its pods.
     """
@@ -71,6 +71,7 @@ def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *,
         )
         spec = new_cluster.detect_cluster_domain(spec, lambda: _read_coredns_config(client))
         spec = openshift.choose_run_as(spec, _read_typical_namespace(client, observed))
+        spec = new_cluster.choose_automatic_caches(spec)
     spec = new_cluster.take_options_from_local_volumes(spec, observed)
     if spec.storage == "local" and observed.volumes_denied:
         raise Refusal(

@@ -15,7 +15,7 @@ from ..._common.times import UTC_FORMAT, parse_time
 from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._common.wording import user_option_name
 from ..._sql.objects import declared
-from . import cron
+from . import caches, cron
 from .gate_catalog import WAIVABLE
 from .options import FORGETTABLE, MAX_NETWORKS, MAX_REPLICAS, OPERATIONS, OPTIONS, Option, Options
 
@@ -169,8 +169,10 @@ def _parse_memory_share(option: Option, value: t.Any) -> str:
         percent = float(share["percent"]) if share["percent"] else float(text) * 100
         if not 1 <= percent < 100:
             raise ValueError(f"{text!r} is not allowed. Use a share from 1% to 99%")
-    elif not (_SIZE.fullmatch(text) or _POD_VARIABLE.search(text)):
-        raise ValueError(f"{text!r} is neither a size nor a share of the memory. Write it like 2GiB, .25 or 25%")
+    elif not (text == caches.AUTO or _SIZE.fullmatch(text) or _POD_VARIABLE.search(text)):
+        raise ValueError(
+            f"{text!r} is neither a size nor a share of the memory. Write it like 2GiB, .25 or 25%, or use auto"
+        )
     return text
 
 

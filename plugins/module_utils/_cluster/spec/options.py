@@ -291,6 +291,7 @@ OPTIONS: tuple[Option, ...] = (
         "cache",
         "memory_share",
         "C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).",
+        "A new production cluster gets V(auto): a quarter of the pod's memory limit, or else of its request.",
         default=".25",
         trial="128MiB",
         scope="template",

@@ -8,6 +8,7 @@ import typing as t
 
 from ..._engine import start_command
 from ..._engine.profiles import Profile
+from . import caches
 from .diff import merge_overrides
 from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, ZONE_LABEL, Manifest, drop_empty_fields
 from .spec import Spec
@@ -211,6 +212,16 @@ def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: b
     return merge_overrides(pod_template, spec.pod_overrides) if spec.pod_overrides else pod_template
 
 
+def _resolve_cache_size(spec: Spec, size: str) -> str:
+    if size != caches.AUTO:
+        return size
+    container = {"resources": _build_requests_and_limits(spec)}
+    for override in ((spec.pod_overrides or {}).get("spec") or {}).get("containers") or ():
+        if isinstance(override, dict) and override.get("name") == CONTAINER:
+            container = merge_overrides(container, override)
+    return caches.calculate_automatic_size(container)
+
+
 def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
     names = spec.names
     command = start_command.build_start_command(
@@ -225,8 +236,8 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         single_node=spec.single_node,
         single_replica=spec.single_replica,
         certs_dir=start_command.CERTS_DIR if spec.is_secure else None,
-        cache=spec.cache,
-        max_sql_memory=spec.max_sql_memory,
+        cache=_resolve_cache_size(spec, spec.cache),
+        max_sql_memory=_resolve_cache_size(spec, spec.max_sql_memory),
         extra=list(spec.extra_args),
     )
     return start_command.wrap_in_preparation_script(

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 from ..._common import quantities
 from ..._common.errors import InputError
 from ..._common.wording import user_option_name
+from . import caches
 from .allowed_values import escape_environment_variables, parse_option
 from .names import Names
 from .option_types import OptionTypes
@@ -125,6 +126,10 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
                 values[name] = value if name in ("replicas", "image") else parse_option(BY_NAME[name], value)
         if "security" in remembered:  # otherwise the recorded options are lost
             _refuse_change_of_fixed_options(requested, values)
+    for name in forgotten.intersection(caches.FLAGS):
+        # An inventory may forget an option in every run. That must not restart the pods of an earlier release.
+        if values[name] == caches.QUARTER and (remembered or {}).get(name) != caches.QUARTER:
+            values[name] = caches.AUTO
     # Another spelling of the same quantity, such as 500m for 0.5, must not restart pods.
     changed = {
         name: value

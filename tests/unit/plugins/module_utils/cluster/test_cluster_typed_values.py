@@ -78,7 +78,7 @@ def test_memory_size_that_the_database_accepts_stays_as_it_is(size):
 @pytest.mark.parametrize(
     ("option", "value"),
     [
-        *(("cache", size) for size in ("$(expr $MIB / 4)MiB", "$MIB", "auto", "2GiBs", "100%", ".001", " 2GiB", "２G")),
+        *(("cache", size) for size in ("$(expr $MIB / 4)MiB", "$MIB", "half", "2GiBs", "100%", ".001", " 2GiB", "２G")),
         ("max_sql_memory", "half"),
         ("replicas", 1_000_000),
     ],
