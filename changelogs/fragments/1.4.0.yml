@@ -40,6 +40,8 @@ breaking_changes:
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
 minor_changes:
   - >-
+    kaiwudb_cluster - the plan warns if a new cluster's storage class is a network file system such as NFS, and if local volumes exceed their disk.
+  - >-
     kaiwudb_cluster - new production clusters get ``auto`` for ``cache`` and ``max_sql_memory``, which follows the pod's memory request if it has no limit.
     Existing clusters keep a quarter of the machine until you set ``auto``. Earlier releases of the collection refuse a cluster with this value.
   - >-

@@ -31,6 +31,7 @@ from ..state.kube_nodes import localities_by_kube_node, obstacles_by_kube_node
 from ..state.pods import find_database_container
 from ..state.volumes import is_retired, is_smaller
 from .machines import may_get_more_machines
+from .volumes.suitability import warn_of_shared_file_system
 
 if t.TYPE_CHECKING:
     from ..._common.types import Object
@@ -171,14 +172,16 @@ def _can_pod_lose_its_volume(spec: Spec, storage_class: Object, read_kube_nodes:
 def warn_of_unsafe_storage_class(
     spec: Spec, read_storage_classes: _ObjectReader, kube_nodes: _ListedObjects
 ) -> tuple[str, ...]:
-    """Return a warning if the requested storage class does not keep pods on the Kubernetes node that has their data."""
-    if spec.storage != "dynamic" or "storage" not in spec.requested:
+    """Return a warning if the storage class is a network file system, or does not keep pods with their data."""
+    if spec.storage != "dynamic":
         return ()
     matching_class = next(
         (item for item in read_storage_classes() or () if is_requested_storage_class(item, spec.storage_class)), None
     )
-    if matching_class is None or not _can_pod_lose_its_volume(spec, matching_class, lambda: kube_nodes):
+    if matching_class is None:
         return ()
+    if "storage" not in spec.requested or not _can_pod_lose_its_volume(spec, matching_class, lambda: kube_nodes):
+        return tuple(warn_of_shared_file_system(spec, matching_class))
     return (
         f"{spec.name}: the data does not stay on one Kubernetes node with storage class "
         f"{matching_class['metadata']['name']}: if a pod starts on another node, its volume is empty. For "

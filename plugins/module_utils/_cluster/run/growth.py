@@ -39,7 +39,7 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str,
         return spec, (f"{spec.name}: {growth.LOCAL_VOLUME_ADVICE}",)
     if volumes.is_smaller(size, spec.storage_size):  # they grow already
         return spec, ()
-    stores = _read_database_stores(ctx)
+    stores = read_database_stores(ctx)
     fullest = growth.find_nearly_full_volume(_measure_volume_use(ctx, size, stores))
     if fullest is None:
         return spec, ()
@@ -61,7 +61,7 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str,
     return growth.copy_spec_with_volume_size(spec, new_size), ()
 
 
-def _read_database_stores(ctx: Context) -> tuple[Store, ...]:
+def read_database_stores(ctx: Context) -> tuple[Store, ...]:
     """Return the stores of all database nodes, also of those that are down; () if the database does not answer."""
     if ctx.observed.nodes is not None:
         with contextlib.suppress(EngineError):

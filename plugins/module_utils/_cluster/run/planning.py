@@ -29,7 +29,7 @@ from ..plan.remove import plan_removal
 from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
 from ..plan.step_kinds import Trait
-from ..plan.volumes import growth, make, released, resize
+from ..plan.volumes import growth, make, released, resize, suitability
 from ..plan.zone_forecast import may_change_zones
 from ..spec.spec import Spec
 from ..state.copied_namespace import warn_of_copied_claims
@@ -45,6 +45,7 @@ from ..steps.actions import evaluate_step_gates
 from ..steps.remove import check_deletion_protection, check_no_backup_runs
 from ..steps.rollout import release_gates, upgrade_warnings
 from . import backup_claim, dry_run, missing_rights, storage_class
+from .growth import read_database_stores
 from .login_secrets import mark_undeletable_as_denied, refuse_unwritable_login_secrets
 
 # For up to this number of nodes, pods are listed for each node. For more, all pods are listed at once.
@@ -179,6 +180,9 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         elif _has_pods_with_unknown_options(observed):
             warnings.append(new_cluster.format_lost_options_warning(spec))
     warnings += ctx.growth_warnings
+    warnings += suitability.warn_of_size_beyond_system_disks(spec, plan.steps, nodes or ())
+    if is_first and spec.storage == "local" and any(step.has(Trait.ENLARGES_CLAIMS) for step in plan.steps):
+        warnings += suitability.warn_of_size_beyond_stores(spec, observed, read_database_stores(ctx))
     if is_first and spec.strict:
         kept_options.refuse_options_kept_from_earlier_runs(plan.kept)
     if is_first and not volumes_only:

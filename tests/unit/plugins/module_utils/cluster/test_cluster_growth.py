@@ -334,3 +334,16 @@ def test_size_that_the_api_server_refuses_for_a_claim_changes_nothing(clock):
     world.validate = refuse_claims
     with refused("api_refused", "can be resized.* storage_size to 10Gi", untouched=world):
         run_once(world, options={**ASKED, "storage_size": "20Gi"})
+
+
+@pytest.mark.parametrize("check", [True, False])
+@pytest.mark.parametrize(("size", "disk", "warns"), [("999999Ti", 252, True), ("256Gi", 252, False), ("1Ti", 0, False)])
+def test_local_volumes_grow_beyond_their_disk_with_a_warning(clock, monkeypatch, size, disk, warns, check):
+    stores = (Store(2, disk * GIB, 0, 0), Store(9, GIB, 0, 0))  # node 9 has left
+    monkeypatch.setattr(growth.look, "read_store_capacities", lambda _engine: stores)
+    world = LivingWorld(clock)
+    for ordinal in range(3):
+        world[f"{PVC}/{NAMES.claim_name(ordinal)}"]["spec"]["resources"] = {"requests": {"storage": "10Gi"}}
+    result = run_once(world, options={"storage_size": size}, check=check)
+    assert "rebind/kw-1" in result["steps"]
+    assert re.findall(r"(\S+) has only (\S+)", str(result["warnings"])) == ([("kw-1", "252.0")] if warns else [])

@@ -312,3 +312,33 @@ def test_new_cluster_warns_of_an_unknown_storage_class(classes, name, count):
 )  # fmt: skip
 def test_memory_limit_of_a_new_cluster_that_is_too_low_for_time_series_caches_gives_a_warning(requested, warns):
     assert bool(warn_of_low_memory_limit(spec(**requested))) is warns
+
+
+@pytest.mark.parametrize(
+    ("provisioner", "parameters", "warns"),
+    [
+        ("cluster.local/nfs-subdir-external-provisioner", {}, True), ("nfs.csi.k8s.io", {}, True), ("efs.csi.aws.com", {}, True),
+        ("file.csi.azure.com", {}, True), ("smb.csi.k8s.io", {}, True), ("rook-ceph.cephfs.csi.ceph.com", {}, True),
+        ("nasplugin.csi.alibabacloud.com", {}, True), ("filestore.csi.storage.gke.io", {}, True),
+        ("csi.trident.netapp.io", {"backendType": "ontap-nas"}, True), ("csi.trident.netapp.io", {"backendType": "ontap-san"}, False),
+        ("ebs.csi.aws.com", {"fsType": "xfs"}, False), ("rook-ceph.rbd.csi.ceph.com", {}, False), ("rancher.io/local-path", {}, False),
+        ("disk.csi.azure.com", {}, False), ("truenas-iscsi", {}, False), ("driver.longhorn.io", {"nfsOptions": "nfsvers=4.2"}, False),
+    ],
+)  # fmt: skip
+def test_new_cluster_warns_of_a_network_file_system_that_it_would_use(provisioner, parameters, warns):
+    client = server(FAST, {**storage_class("shared", provisioner, default=True), "parameters": parameters})
+    for requested in ({}, {"storage": "dynamic"}, {"storage_class": "shared"}):
+        assert ("shared is a network file" in str(plan_new_cluster(client, **requested)["warnings"])) is warns
+    for requested in ({"storage": "local"}, {"storage_class": "fast"}):
+        assert not plan_new_cluster(client, **requested)["warnings"]
+
+
+@pytest.mark.parametrize(
+    ("requested", "warns"),
+    [({}, True), ({"storage_size": "256Gi"}, False), ({"local_path": "/data"}, False), ({"local_pv_prepare": "ssh"}, False), ({"storage": "dynamic"}, False)],
+)  # fmt: skip
+def test_new_cluster_warns_of_local_volumes_beyond_the_system_disk(requested, warns):
+    nodes = [sized_node(f"w{number}", "8", "32Gi") for number in range(3)]
+    nodes[1]["status"]["capacity"]["ephemeral-storage"] = "252Gi"
+    found = plan_new_cluster(server(nodes=nodes), **{"storage_size": "999999Ti", **requested})
+    assert ("w1 has only 252.0 GiB" in str(found["warnings"])) is warns
