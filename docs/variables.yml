@@ -143,7 +143,7 @@ sections:
       kaiwudb_anti_affinity:
         zh: 反亲和性：`required` 要求每个 Pod 各占一台机器，`preferred` 允许机器不足时共用。
       kaiwudb_locality:
-        zh: 告知数据库的节点位置：`zone` 为地域和可用区，`node` 还让每个节点自成一个 region。有可用区的新集群默认为 `node`，否则为 `none`。
+        zh: 告知数据库的节点位置：`zone` 为地域和可用区，`node` 还让每个节点自成一个 region。有可用区或尚无机器的新集群默认为 `node`，否则为 `none`。
       kaiwudb_node_selector:
         zh: Kubernetes 节点必须具有的标签。
       kaiwudb_tolerations:

@@ -40,6 +40,9 @@ breaking_changes:
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
 minor_changes:
   - >-
+    kaiwudb_cluster - a cluster that is created before its machines gets ``locality=node``, and requests 4 cores and 8Gi. If your autoscaler has no machine
+    with room for that, set ``resources``. Runs also wait for machines of ACK's node instant scaling.
+  - >-
     kaiwudb_cluster - the plan warns if a new cluster's storage class is a network file system such as NFS, and if local volumes exceed their disk.
   - >-
     kaiwudb_cluster - new production clusters get ``auto`` for ``cache`` and ``max_sql_memory``, which follows the pod's memory request if it has no limit.

@@ -300,8 +300,8 @@ argument_specs:
           - 'V(node): the same, and each database node is also a region of its own, named after its pod (C(region=orders-0)).
             C(ALTER TABLE … CONFIGURE ZONE USING REBALANCE) and constraints for a single node need this.'
           - 'V(none): no location. The database then treats each node as its own region (C(region=NODE1)).'
-          - 'Default: V(node) for a new cluster on Kubernetes nodes with zones, else V(none). A cluster without
-            replicas always has V(none).'
+          - 'Default: V(node) for a new cluster on Kubernetes nodes with zones or without machines yet, else V(none).
+            A cluster without replicas always has V(none).'
           - One of V(zone), V(node), V(none).
           - A change restarts the nodes, one by one.
         type: str

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tells a pod that waits for a new machine from one that can never be placed.
 
-The events are those of the Cluster Autoscaler (kubernetes/autoscaler, cluster-autoscaler/FAQ.md) and of Karpenter.
+The events are those of the Cluster Autoscaler (kubernetes/autoscaler, cluster-autoscaler/FAQ.md), of Karpenter, and of
+ACK's node instant scaling.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from ..state.verdict import Verdict
 from .context import Context
 from .stuck_pods import read_events
 
-_MACHINE_COMES = ("TriggeredScaleUp", "Nominated")
+_MACHINE_COMES = ("TriggeredScaleUp", "Nominated", "ProvisionNode")
 _NO_MACHINE_FITS = "NotTriggerScaleUp"
 ANSWER_SECONDS = 30.0  # the Cluster Autoscaler looks at waiting pods every 10 s
 _MAX_PODS_ASKED = 10

@@ -27,6 +27,13 @@ def may_get_more_machines(spec: Spec, kube_nodes: t.Sequence[Object] | None) -> 
     return any(node["spec"].get("providerID", "").partition(":")[0] not in _NO_CLOUDS for node in kube_nodes)
 
 
+def awaits_first_machine(spec: Spec, kube_nodes: t.Sequence[Object] | None) -> bool:
+    """Return whether it is known that every pod needs a machine that an autoscaler has yet to add."""
+    if kube_nodes is None or not may_get_more_machines(spec, kube_nodes):
+        return False
+    return all(obstacles_by_kube_node(spec, kube_nodes).values())
+
+
 def warn_of_too_few_kube_nodes(spec: Spec, observed: Observed, kube_nodes: t.Sequence[Object] | None) -> list[str]:
     """Return a warning if new pods can only start when an autoscaler adds machines."""
     if kube_nodes is None or spec.replicas <= observed.replicas or not may_get_more_machines(spec, kube_nodes):

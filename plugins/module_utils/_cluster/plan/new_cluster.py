@@ -30,7 +30,7 @@ from ..state.dns import parse_corefile_domains
 from ..state.kube_nodes import localities_by_kube_node, obstacles_by_kube_node
 from ..state.pods import find_database_container
 from ..state.volumes import is_retired, is_smaller
-from .machines import may_get_more_machines
+from .machines import awaits_first_machine, may_get_more_machines
 from .volumes.suitability import warn_of_shared_file_system
 
 if t.TYPE_CHECKING:
@@ -201,13 +201,17 @@ def detect_cluster_domain(spec: Spec, read_corefile: t.Callable[[], str]) -> Spe
 
 
 def choose_default_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
-    """Return the spec with `locality=node` if the option is not set and the Kubernetes nodes have zones.
+    """Return the spec with `locality=node` if the option is not set and the Kubernetes nodes have zones, or may get them.
 
     This is decided only once, so that pods do not restart when somebody labels the nodes later.
     """
-    if spec.locality or not spec.is_replicated or not localities_by_kube_node(kube_nodes):
+    if spec.locality or not spec.is_replicated:
         return spec
-    return spec.with_derived_option("locality", "node", "the Kubernetes nodes have zones")
+    if localities_by_kube_node(kube_nodes):
+        return spec.with_derived_option("locality", "node", "the Kubernetes nodes have zones")
+    if awaits_first_machine(spec, kube_nodes):
+        return spec.with_derived_option("locality", "node", "the machines that are yet to come may have zones")
+    return spec
 
 
 def choose_automatic_caches(spec: Spec, options: t.Iterable[str] = tuple(caches.FLAGS)) -> Spec:
@@ -228,7 +232,7 @@ def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
     if not spec.run_as and REQUIRED_SCC in annotations_of(pod):
         spec = spec.with_derived_option("run_as", "openshift", "as its pods run")
     resources = find_database_container(pod).get("resources")
-    if resources and all(spec.values[name] is None for name in ("cpu", "memory", "resources")):
+    if resources and not _has_resource_options(spec):
         spec = spec.with_derived_option("resources", resources, "as its pods run")
     size = caches.calculate_automatic_size(find_database_container(pod))
     if command and size != caches.QUARTER:
@@ -253,6 +257,13 @@ def choose_default_resource_requests(
 
     `read_pods` lists the pods on these nodes, and is only called if needed.
     """
+    resources = {"requests": dict(_RECOMMENDED_REQUESTS)}
+    if not _has_resource_options(spec) and awaits_first_machine(spec, kube_nodes):
+        explanation = (
+            "KaiwuDB advises it for production, and autoscalers choose machines by it. "
+            f"For machines of up to 4 cores or 8Gi, set {user_option_name('resources')}"
+        )
+        return spec.with_derived_option("resources", resources, explanation)
     sizes = _find_sizes_of_usable_nodes(spec, kube_nodes, "allocatable")
     if not sizes or warn_of_small_nodes(spec, kube_nodes):  # then the warning says that pods request nothing
         return spec
@@ -274,7 +285,6 @@ def choose_default_resource_requests(
     if full_nodes:
         explanation = f"{', '.join(full_nodes)} does not have {amounts} free, which KaiwuDB advises for production"
         return spec.with_derived_option("resources", {}, explanation)
-    resources = {"requests": dict(_RECOMMENDED_REQUESTS)}
     return spec.with_derived_option("resources", resources, "KaiwuDB advises it for production")
 
 
@@ -307,12 +317,16 @@ def warn_of_low_memory_limit(spec: Spec) -> tuple[str, ...]:
     )
 
 
+def _has_resource_options(spec: Spec) -> bool:
+    return any(spec.values[name] is not None for name in ("cpu", "memory", "resources"))
+
+
 def _find_sizes_of_usable_nodes(spec: Spec, kube_nodes: _ListedObjects, status_field: str) -> dict[str, Object]:
     """Return CPU and memory of each Kubernetes node that can run a pod; {} if the user has set resources for pods.
 
     `status_field` is `allocatable` or `capacity`.
     """
-    if kube_nodes is None or any(spec.values[name] is not None for name in ("cpu", "memory", "resources")):
+    if kube_nodes is None or _has_resource_options(spec):
         return {}
     usable_nodes = {name for name, reason in obstacles_by_kube_node(spec, kube_nodes).items() if not reason}
     sizes = {node["metadata"]["name"]: node.get("status", {}).get(status_field) for node in kube_nodes}

@@ -16,6 +16,7 @@ from .runs import context, failure
     [
         ("dynamic", {"kw-0": "TriggeredScaleUp"}, "timeout", 600),
         ("dynamic", {"kw-0": "Nominated"}, "timeout", 600),
+        ("dynamic", {"kw-0": "ProvisionNode"}, "timeout", 600),
         ("dynamic", {"kw-1": "TriggeredScaleUp"}, "timeout", 600),
         ("dynamic", {"kw-0": "NotTriggerScaleUp", "kw-1": "TriggeredScaleUp"}, "unschedulable", 30),
         ("dynamic", {}, "unschedulable", 30),

@@ -272,6 +272,33 @@ def test_unusable_nodes_do_not_influence_default_requests():
         assert warn_of_small_nodes(wanted, [*LARGE, node]) == ()
 
 
+SYSTEM_POOL = {
+    **sized_node("system", "2", "4Gi"),
+    "spec": {"providerID": "aws:///i-1", "taints": [{"key": "CriticalAddonsOnly", "effect": "NoSchedule"}]},
+}
+
+
+@pytest.mark.parametrize("nodes", [[], [SYSTEM_POOL]])
+@pytest.mark.parametrize(
+    ("requested", "chosen"),
+    [
+        ({}, ["locality", "resources"]),
+        ({"profile": "trial"}, ["locality"]),
+        ({"single_node": True}, ["resources"]),
+        ({"locality": "none", "memory": "8Gi"}, []),
+    ],
+)
+def test_cluster_that_is_created_before_its_machines_gets_zones_and_requests(nodes, requested, chosen):
+    expected = {"locality": "node", "resources": {"requests": {"cpu": "4", "memory": "8Gi"}}}
+    rows = plan_new_cluster(server(STANDARD, nodes=nodes), storage="dynamic", **requested)["plan"]["decided"]
+    assert {row["option"]: row["value"] for row in rows} == {name: expected[name] for name in chosen}
+
+
+def test_machines_that_may_not_be_listed_are_not_taken_for_missing():
+    wanted = spec(storage="dynamic")
+    assert choose_requests(choose_default_locality(wanted, None), None) is wanted
+
+
 # ---- warnings
 
 
