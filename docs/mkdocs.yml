@@ -62,6 +62,7 @@ nav:
           - docs/en/live-page.md
       - Availability and recovery:
           - docs/en/high-availability.md
+          - docs/en/durability.md
           - docs/en/backup.md
           - docs/en/rebuild.md
           - docs/en/lost-node.md
@@ -101,6 +102,7 @@ nav:
           - docs/zh/live-page.md
       - 高可用与容灾:
           - docs/zh/high-availability.md
+          - docs/zh/durability.md
           - docs/zh/backup.md
           - docs/zh/rebuild.md
           - docs/zh/lost-node.md

@@ -95,13 +95,13 @@ sections:
       kaiwudb_single_replica:
         zh: 多节点[单副本模式](sizing.md#单副本集群)：写入更快，但不能容错，也不能缩容。
       kaiwudb_storage_size:
-        zh: 每个节点的存储卷容量，如 `500Gi`。只能[扩容](disks.md#存储卷扩容)。
+        zh: 每个节点的存储卷容量，如 `500Gi`。可以[扩容](disks.md#存储卷扩容)，动态卷也可以[换成更小的](disks.md#存储类迁移)。
       kaiwudb_storage_limit:
         zh: '[自动扩容](disks.md#自动扩容)的上限，需要支持扩展的 StorageClass。默认不自动扩容。'
       kaiwudb_storage:
         zh: 使用本地卷还是 StorageClass。默认值见[存储选型](disks.md#存储选型)。
       kaiwudb_storage_class:
-        zh: PVC 的 StorageClass。动态卷默认使用 Kubernetes 的默认值，本地卷为 `kaiwudb-local`。
+        zh: PVC 的 StorageClass。动态卷默认使用 Kubernetes 的默认值，本地卷为 `kaiwudb-local`。动态卷可以[迁移](disks.md#存储类迁移)到别的 StorageClass。
       kaiwudb_local_path:
         zh: Kubernetes 节点上的目录，每个卷在其中有一个子目录。
       kaiwudb_local_nodes:
@@ -121,6 +121,8 @@ sections:
         zh: 每个节点的内存 request 和 limit。
       kaiwudb_resources:
         zh: Kubernetes 格式的容器资源，优先于前两项；空值表示不申请。默认值见 [CPU 和内存](sizing.md#cpu-和内存)。
+      kaiwudb_durability:
+        zh: 时序数据[何时落盘](durability.md)：`sync` 先落盘再确认，`fast` 写入更快。新建的生产集群为 `sync`，其他为 `fast`。
       kaiwudb_cache:
         zh: 数据库的 `--cache`：容量（`2GiB`）或内存占比（`.25`、`25%`）。新建的生产集群为 `auto`：Pod 内存上限的四分之一，没有上限时按申请值计算。
       kaiwudb_max_sql_memory:
@@ -245,7 +247,7 @@ sections:
       kaiwudb_defer:
         zh: 不允许的变更不导致拒绝，而是在 `remaining` 中返回。
       kaiwudb_confirm:
-        zh: 填写集群名，确认缩容、全部停机、删除集群、开放非安全集群或缩短保留期。缩容也可填减少的节点数，缩短保留期也可填库名。
+        zh: 填写集群名，确认缩容、更换存储卷、全部停机、删除集群、开放非安全集群或缩短保留期。缩容也可填减少的节点数，缩短保留期也可填库名。
       kaiwudb_deletion_protection:
         zh: 拒绝删除有用户表的集群。
       kaiwudb_forget:
@@ -259,7 +261,7 @@ sections:
       kaiwudb_wait_timeout:
         zh: 等待多少秒仍无进展即失败。
       kaiwudb_stall_timeout:
-        zh: 多少秒没有副本迁出即认为下线停滞。默认为最大分片传输时间的三倍，至少 300。
+        zh: 多少秒没有副本迁出即认为下线停滞。默认为最大分片传输时间的十倍，至少 300。
       kaiwudb_paused:
         zh: '`true` 冻结此后的所有变更和修复，直到设为 `false`。playbook `pause` 忽略清单中的值。'
       kaiwudb_pause:

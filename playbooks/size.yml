@@ -14,7 +14,7 @@
         failure: "{{ __kaiwudb_size.failure }}"
       vars:
         __kaiwudb_reason: invalid_option
-        __kaiwudb_reads: [size_*]
+        __kaiwudb_reads: [size_*, durability]
         __kaiwudb_size: >-
           {{ kaiwudb_size_devices | default('') | kaiwudb.kubernetes.sizing(kaiwudb_size_every | default('1s', true), kaiwudb_size_values | default(1, true),
-          kaiwudb_size_retention | default('365d', true)) }}
+          kaiwudb_size_retention | default('365d', true), kaiwudb_durability | default('')) }}

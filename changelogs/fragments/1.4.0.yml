@@ -30,6 +30,14 @@ bugfixes:
   - >-
     kaiwudb_cluster - pods of a new cluster do not start in a copy of their namespace, as Velero makes one, because they would join the original.
     Runs in the copy fail with the reason ``namespace_copied``. Existing clusters keep their pod template, and their copies get a warning.
+  - >-
+    scale, decommission and replace_node - the limit for a stall follows the largest range, so the transfer of a large one is no longer a failure.
+    Progress and time left count bytes. Gate ``space`` no longer counts rows that have moved away.
+  - >-
+    status and ui - with thousands of tables they ask those in ``kaiwudb_max_silence`` first, and ``status`` says how many it did not reach. The size
+    of a table with more than 200 million rows is estimated.
+  - >-
+    kaiwudb_cluster - after it has renewed expired certificates, it restarts the pods that had started with them. They never became ready.
 security_fixes:
   - >-
     all modules - with ansible-core 2.22, a registered result contained the passwords and keys of its task in clear text. If your plays have saved whole
@@ -38,7 +46,20 @@ breaking_changes:
   - >-
     roles - with ``kaiwudb_strict``, a role fails on a wanted change that it leaves undone, unless the play has the role for it under ``roles`` or in
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
+major_changes:
+  - >-
+    kaiwudb_cluster - the option ``durability`` says whether time series reach the disk before they are acknowledged. New production clusters get
+    ``sync``, also from ``rebuild``. They survive power failures, but write up to ten times slower: set ``fast`` for the former behaviour. Existing
+    clusters stay as they are. ``size`` counts the price, and ``status`` says what a power failure would do.
 minor_changes:
+  - >-
+    status - it recognises nodes that crash on damaged stores, and prints the commands for the cure.
+  - >-
+    kaiwudb_cluster - another ``storage_class`` or a smaller ``storage_size`` replaces the volumes of a storage class one by one, after a confirmation.
+  - >-
+    upgrade, restart and maintain_node - gate ``nodes_caught_up`` waits until a node that was away has the writes that it missed.
+  - >-
+    restore and rebuild - rows of time series are inserted by device.
   - >-
     kaiwudb_cluster - a cluster that is created before its machines gets ``locality=node``, and requests 4 cores and 8Gi. If your autoscaler has no machine
     with room for that, set ``resources``. Runs also wait for machines of ACK's node instant scaling.

@@ -30,6 +30,10 @@ options:
     description: How long rows are kept.
     type: str
     default: 365d
+  durability:
+    description: The cluster's option C(durability), V(sync) or V(fast). By default V(sync), as in a new production cluster.
+    type: str
+    version_added: 1.4.0
 """
 
 EXAMPLES = r"""
@@ -51,11 +55,11 @@ from ..module_utils._common.errors import InputError
 
 
 def propose_cluster_size(
-    devices: t.Any, every: t.Any = "1s", values: t.Any = 1, retention: t.Any = "365d"
+    devices: t.Any, every: t.Any = "1s", values: t.Any = 1, retention: t.Any = "365d", durability: t.Any = ""
 ) -> dict[str, t.Any]:
     """Return inventory lines with a cluster size for this load (`lines`), or an error message (`failure`)."""
     try:
-        return {"lines": format_size_proposal(parse_load(devices, every, values, retention)), "failure": ""}
+        return {"lines": format_size_proposal(parse_load(devices, every, values, retention, durability)), "failure": ""}
     except InputError as error:
         return {"lines": [], "failure": f"kaiwudb_{error.msg}"}
 

@@ -261,6 +261,10 @@ time_series:
     newest:
       description: Time of the newest value (UTC). V(null) if there is none.
       type: str
+    asked:
+      description: Whether the database told the newest value in time. Tables that O(max_silence) names are asked first, the others in random order.
+      type: bool
+      version_added: 1.4.0
     rows:
       description: Number of rows.
       type: int
@@ -268,7 +272,7 @@ time_series:
       description: New rows per second, as the average of the last minute.
       type: float
     size:
-      description: Bytes on the disks of all nodes. V(null) before KWDB 3.1.
+      description: Bytes on the disks of all nodes. V(null) before KWDB 3.1. Estimated for more than 200 million rows.
       type: int
     kept_for:
       description: Seconds after which rows are deleted. V(null) if they are kept.
@@ -276,6 +280,18 @@ time_series:
     silent:
       description: Whether the table has received nothing for too long. See O(max_silence).
       type: bool
+power_failure:
+  description: What a power failure of all machines would do to time series. Read together with RV(time_series); V(null) if it is not known.
+  returned: success
+  type: dict
+  version_added: 1.4.0
+  contains:
+    synced:
+      description: Whether every node syncs rows before it acknowledges them. V(null) if a node could not be asked.
+      type: bool
+    why:
+      description: The consequence and the remedy, as a sentence.
+      type: str
 streams:
   description: The database's streams. Read together with RV(time_series); empty if no node answers.
   returned: success

@@ -68,7 +68,7 @@ options:
   stall_timeout:
     description:
       - Seconds without a moved replica after which the decommission counts as stalled.
-      - Default is three times the longest time for the largest range at the database's snapshot rate, at least 300.
+      - Default is ten times as long as the largest range needs at the database's snapshot rate, at least 300.
     type: str
 seealso:
   - module: kaiwudb.kubernetes.kaiwudb_node_decommission

@@ -66,6 +66,7 @@ KNOWN = frozenset(
         "kaiwudb_deletion_protection",
         "kaiwudb_details",
         "kaiwudb_directly_below",
+        "kaiwudb_durability",
         "kaiwudb_engine",
         "kaiwudb_env",
         "kaiwudb_expect_server",

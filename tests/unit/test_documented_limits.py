@@ -17,8 +17,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.c
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import (
     growth,
     journal,
-    ranges,
     store_identity,
+    transfers,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import profiles
@@ -51,7 +51,7 @@ WORDS = {3: "three", 10: "ten"}
     ("plugins/doc_fragments/cluster.py", "The CA is valid for {} years", WORDS.get(CA_DAYS / 365)),
     ("plugins/modules/kaiwudb_cluster_info.py", "not within {:g} years", growth.MAX_FORECAST / (365 * 86400)),
     ("plugins/modules/kaiwudb_cluster_info.py", "together take {} seconds at most", WORDS.get(figures._MAX_READ_SECONDS)),
-    ("plugins/modules/kaiwudb_node_replace.py", "snapshot rate, at least {:g}.", ranges.MIN_STALL_SECONDS),
+    ("plugins/modules/kaiwudb_node_replace.py", "snapshot rate, at least {:g}.", transfers.MIN_STALL_SECONDS),
     ("plugins/modules/kaiwudb_sql.py", "runs it again, at most {} times", WORDS.get(run.SERIALIZATION_RETRIES)),
 ])  # fmt: skip
 def test_constant_in_the_code_has_the_value_that_the_documentation_promises(page, promise, value):

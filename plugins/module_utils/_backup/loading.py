@@ -24,6 +24,7 @@ from .restore_plan import RestoredItem
 T = t.TypeVar("T")
 Devices = dict[Row, Row]  # all tags of each device, by its primary tags
 _ROWS_AT_A_TIME = 1000  # rows that are converted to text at a time
+_MOST_GROUPED_VALUES = 1_000_000  # values that a session keeps in memory to group their rows by device
 
 
 @dataclass(frozen=True)
@@ -133,15 +134,18 @@ class TableLoader:
         )
 
     def read_rows_to_insert(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
-        """Return the columns and the rows of a part, with the NOT NULL tags of its device added to each row."""
+        """Return the columns and the rows of a part. Those of a time series come by device, with its NOT NULL tags."""
         item, rows = table_part.without_secondary_tags, self._read_saved_rows(table_part)
         primary, _secondary, required = tags.parse_tag_columns(table_part.table.item)
-        if not item.series or not required:
+        if not item.series:
+            return item, rows
+        positions = [item.columns.index(column) for column in primary]
+        rows = _group_by_device(rows, positions, _MOST_GROUPED_VALUES // len(item.columns))
+        if not required:
             return item, rows
         if item.id not in self.required_tags:
             self.required_tags[item.id] = self._read_required_tags(table_part.table)
         devices = self.required_tags[item.id]
-        positions = [item.columns.index(column) for column in primary]
         unknown: list[str | None] = [None] * len(required)
         return replace(item, columns=item.columns + required), (
             [*row, *devices.get(tuple(row[position] for position in positions), unknown)] for row in rows
@@ -235,6 +239,15 @@ class TableLoader:
 
     def _read_device_tags(self, table: RestoredItem) -> t.Iterator[Row]:
         return saved_rows.read_device_tags(self.destination, self.backup, table.item)
+
+
+def _group_by_device(rows: t.Iterator[Row], tag_positions: t.Sequence[int], most_rows: int) -> t.Iterator[Row]:
+    """Yield the rows so that those of a device are adjacent, and in their order, among `most_rows` at a time.
+
+    A cluster with `durability=sync` syncs its disks for each device in a statement.
+    """
+    while chunk := list(itertools.islice(rows, most_rows)):
+        yield from sorted(chunk, key=lambda row: [row[position] or "" for position in tag_positions])
 
 
 def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, explanation: str) -> TableComparison:

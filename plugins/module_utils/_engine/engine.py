@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import TypeVar
 
@@ -122,6 +122,13 @@ class Engine:
         rows = self.run_query(f"SHOW CLUSTER SETTING {name}")
         return str(next(iter(rows[0].values()), "") or "") if rows else ""
 
+    def read_settings(self, names: Iterable[str], pod: str | None = None) -> dict[str, str]:
+        """Return the values of those cluster settings that this release has. If `pod` is given, ask only that."""
+        table = f"{self.profile.virtual_schema}.cluster_settings"
+        listed = ", ".join(f"'{name}'" for name in names)
+        rows = self.run_query(f"SELECT variable, value FROM {table} WHERE variable IN ({listed})", pod)  # noqa: S608 - our own words
+        return {str(row["variable"]): str(row["value"]) for row in rows}
+
     def run_sql_in_pod(
         self,
         statement: str,
@@ -192,10 +199,10 @@ class Engine:
 
     # ---- decommissioning; these commands may be repeated
 
-    def read_decommission_state(self, node_id: int) -> tuple[bool, int]:
-        """Return whether a node is being decommissioned, and how many ranges list it as holding a replica.
+    def read_decommission_state(self, node_id: int) -> tuple[bool, list[int]]:
+        """Return whether a node is being decommissioned, and the ids of the ranges that list it as holding a replica.
 
-        Replicas that are still being copied to the node are not listed, so 0 does not mean that it is empty.
+        Replicas that are still being copied to the node are not listed, so it may not be empty without any.
         `decommission` counts those, too.
         """
         schema = self.profile.virtual_schema
@@ -205,7 +212,7 @@ class Engine:
             f"SELECT range_id FROM {schema}.ranges_no_leases AS r JOIN {schema}.kv_store_status AS s "  # noqa: S608
             f"ON s.store_id = ANY (r.replicas) WHERE s.node_id = {number}",
         )
-        return any(row["decommissioning"] == "true" for row in liveness), len(ranges)
+        return any(row["decommissioning"] == "true" for row in liveness), [int(row["range_id"] or 0) for row in ranges]
 
     def decommission(self, node_ids: Sequence[int], *, pods: Sequence[str] | None = None) -> DecommissionReport:
         """Begin to decommission nodes, without waiting for the end. Repeat the call to see how many replicas are left."""

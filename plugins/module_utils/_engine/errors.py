@@ -122,7 +122,7 @@ def _find_error_or_warning(text: str) -> str:
 
 # A fatal log entry, a panic of Go, or the error that ends the command, up to the stack traces or "Failed running".
 _FATAL = re.compile(
-    r"^(?:F\d{6} [\d:.]+ \d+ \S+ +|panic: |fatal error: |ERROR: )(.+?)(?=^ERROR: |^goroutine |^Failed running |\Z)",
+    r"^(?:F\d{6} [\d:.]+ \d+ \S+ +|panic: |fatal error: |ERROR: )(.+?)(?=^ERROR: |^goroutine |^\S+\n\t|^Failed running |\Z)",
     re.MULTILINE | re.DOTALL,
 )
 _SHOWN_LOG_LINES = 20  # how many lines of a log are shown to the user

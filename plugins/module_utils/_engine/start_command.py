@@ -47,6 +47,20 @@ _DELETE_OLD_LOGS = (
     'for f in $(ls -t TsEngine.*.log); do n=$((n + $(stat -c %s "$f"))); [ $n -le 100000000 ] || rm -f "$f"; done; done) '
     "</dev/null >/dev/null 2>&1 & "
 )
+# The engine ignores the setting ts.wal.wal_level at its start, until the table of settings is written (TSOpen and
+# UpdateSetting in KWDB 3.2.2). So each pod writes to that table, without changing a value, until its node has the level.
+_TOUCH_WAL_LEVEL = (
+    r"""UPDATE system.settings SET \"lastUpdated\" = now() WHERE name = 'ts.wal.wal_level' """
+    "AND value != (SELECT wal_level::STRING FROM kwdb_internal.kwdb_tse_info)"
+)
+# The engine never syncs the files of a new or altered table, and crashes at its start if they are incomplete. The SQLSTATEs
+# are those of a release that does not know the statement.
+_KEEP_STORE_SYNCED = (
+    f'(n=0; until timeout -s KILL 20 "$1" sql CONNECTION -e "{_TOUCH_WAL_LEVEL}" 2>&1 '
+    "| grep -qE 'UPDATE 0|SQLSTATE: (42|0A)'; do n=$((n + 1)); sleep $((n < 30 ? 1 : 5)); done; sync -f STORE; "
+    "while sleep 1; do find STORE/tsdb/schema -maxdepth 2 -mmin -1 | grep -q . && sync -f STORE; done) "
+    "</dev/null >/dev/null 2>&1 & "
+)
 # A copy of a pod in another namespace has the addresses and the identity of the original, and would join its cluster.
 NAMESPACE_VARIABLE = "KAIWUDB_POD_NAMESPACE"
 # The slashes keep `parse_start_command` from taking a namespace named `start` for the subcommand.
@@ -100,7 +114,7 @@ def build_start_command(
     if single_node:
         subcommand = profile.start_single
     arguments = [binary or profile.binary, subcommand, "--logtostderr"]
-    arguments.append(f"--certs-dir={certs_dir}" if certs_dir else "--insecure")
+    arguments.append(_format_security_flag(certs_dir))
     arguments += [f"--listen-addr=0.0.0.0:{sql}", f"--advertise-addr={host}:{port or sql}"]
     arguments.append(f"--http-addr=0.0.0.0:{http_port or profile.http_port}")
     if profile.brpc_port and not single_node:  # start-single-node sets it to 127.0.0.1 itself
@@ -119,6 +133,7 @@ def wrap_in_preparation_script(
     own_region: bool = False,
     provisioned_store: str = "",
     only_namespace: str = "",
+    sync_script: str = "",
 ) -> list[str]:
     """Wrap the start command in a shell script if the pod must check or prepare something.
 
@@ -130,6 +145,7 @@ def wrap_in_preparation_script(
         own_region: make the pod a region of its own within its locality.
         provisioned_store: the directory of the store, if a storage class provides it. The pod then waits for its file.
         only_namespace: the namespace outside which the pod refuses to start.
+        sync_script: the result of `build_sync_script`, if rows must survive a power failure.
     """
     locality = _ADD_LOCALITY
     if provisioned_store:
@@ -137,6 +153,7 @@ def wrap_in_preparation_script(
     if own_region:
         locality = locality.replace("=$where", f"=$where{OWN_REGION}")
     preparation = (_COPY_CERTIFICATES if copy_certificates else "") + (locality if add_locality else "")
+    preparation += sync_script
     if preparation:
         preparation += _DELETE_OLD_LOGS
     if only_namespace:
@@ -144,6 +161,20 @@ def wrap_in_preparation_script(
     # "exec" replaces the shell by the engine, so that the engine gets SIGTERM.
     script = f'{preparation}exec "$@"'
     return ["/bin/sh", "-c", script, "sh", *command] if preparation else list(command)
+
+
+def build_sync_script(*, store: str, sql_port: int, certs_dir: str | None) -> str:
+    """Return the part of the start script that makes up for what the engine fails to sync."""
+    connection = f"{_format_security_flag(certs_dir)} --host=localhost:{sql_port}"
+    return _KEEP_STORE_SYNCED.replace("CONNECTION", connection).replace("STORE", store)
+
+
+def has_sync_script(container: Mapping[str, Any]) -> bool:
+    return any(_TOUCH_WAL_LEVEL in word for word in container.get("command") or ())
+
+
+def _format_security_flag(certs_dir: str | None) -> str:
+    return f"--certs-dir={certs_dir}" if certs_dir else "--insecure"
 
 
 def remove_log_deletion_from_script(script: str) -> str:

@@ -394,7 +394,14 @@ class Watcher:
             # Without a majority the query might never end.
             if engine.health is None or engine.health.assess_replication(ctx.observed).unavailable:
                 return engine if engine.series.queried_at else replace(engine, series=series.SeriesReport(time.time()))
-            return replace(engine, series=series.query_series_tables(ctx.engine, previous=engine.series))
+            return replace(
+                engine,
+                series=series.query_series_tables(
+                    ctx.engine, previous=engine.series, silence_limits=self._cluster.limits
+                ),
+            )
+        if name == "sizes" and engine.health and len(engine.health.ranges) > look.MOST_MEASURED_RANGES:
+            return replace(engine, sizes=None)
         query = database.TABLE_SIZES_QUERY if name == "sizes" else database.JOBS_QUERY
         rows: t.Any = None
         problem = ""

@@ -151,7 +151,8 @@ argument_specs:
         type: str
       kaiwudb_storage_size:
         description:
-          - Size of each node's volume, a Kubernetes quantity such as V(500Gi). Volumes can grow, but never shrink.
+          - Size of each node's volume, a Kubernetes quantity such as V(500Gi). A smaller size replaces the volumes,
+            like another O(kaiwudb_storage_class).
           - 'If the storage class expands volumes, no pod restarts. Local volumes get new claims one by one: each
             pod restarts after its gates, with the same data and directory. With other storage classes each node
             leaves in turn and comes back with an empty volume.'
@@ -182,7 +183,8 @@ argument_specs:
             share.
           - 'Default: for C(kaiwudb_storage=dynamic) the default class of the Kubernetes cluster, for C(kaiwudb_storage=local)
             V(kaiwudb-local).'
-          - Cannot change later.
+          - With C(kaiwudb_storage=dynamic), another class replaces the volumes one by one. That needs O(kaiwudb_confirm)
+            and four nodes.
         type: str
       kaiwudb_local_path:
         description:
@@ -234,6 +236,17 @@ argument_specs:
             of other namespaces, it requests nothing.
           - A change restarts the nodes, one by one.
         type: raw
+      kaiwudb_durability:
+        description:
+          - What a power failure does to time series. Relational tables are safe either way.
+          - 'V(sync): rows reach the disk before they are acknowledged. Writing is several times slower. This needs
+            KWDB 3.1 or later.'
+          - 'V(fast): the database''s default. A power failure can lose the last minute, and damage the stores.'
+          - A new production cluster gets V(sync). Without this option, all others have V(fast). O(kaiwudb_settings)
+            take precedence.
+          - One of V(sync), V(fast).
+          - A change restarts the nodes, one by one.
+        type: str
       kaiwudb_cache:
         description:
           - 'C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).'
@@ -556,8 +569,8 @@ argument_specs:
         type: str
       kaiwudb_confirm:
         description:
-          - The cluster's name, to confirm a run that removes nodes, stops all nodes, removes the cluster, opens
-            an insecure one to the outside, or shortens the C(retentions) of a database.
+          - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, removes
+            the cluster, opens an insecure one to the outside, or shortens the C(retentions) of a database.
           - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
             To shorten the C(retentions) of one database, you can also give the name of this database.
         type: str
@@ -593,8 +606,8 @@ argument_specs:
       kaiwudb_stall_timeout:
         description:
           - Seconds without a moved replica after which a decommission counts as stalled.
-          - 'Default: three times the longest time for the largest range at the database''s snapshot rate, at least
-            300. Pauses of some seconds are normal.'
+          - 'Default: ten times as long as the largest range needs at the database''s snapshot rate, at least 300.
+            That is 7 hours for 38 GiB.'
         type: str
       kaiwudb_soak:
         description:

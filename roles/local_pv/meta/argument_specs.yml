@@ -79,7 +79,8 @@ argument_specs:
         type: str
       kaiwudb_storage_size:
         description:
-          - Size of each node's volume, a Kubernetes quantity such as V(500Gi). Volumes can grow, but never shrink.
+          - Size of each node's volume, a Kubernetes quantity such as V(500Gi). A smaller size replaces the volumes,
+            like another O(kaiwudb_storage_class).
           - 'If the storage class expands volumes, no pod restarts. Local volumes get new claims one by one: each
             pod restarts after its gates, with the same data and directory. With other storage classes each node
             leaves in turn and comes back with an empty volume.'
@@ -91,7 +92,8 @@ argument_specs:
             share.
           - 'Default: for C(kaiwudb_storage=dynamic) the default class of the Kubernetes cluster, for C(kaiwudb_storage=local)
             V(kaiwudb-local).'
-          - Cannot change later.
+          - With C(kaiwudb_storage=dynamic), another class replaces the volumes one by one. That needs O(kaiwudb_confirm)
+            and four nodes.
         type: str
       kaiwudb_local_path:
         description:
@@ -126,8 +128,8 @@ argument_specs:
         type: str
       kaiwudb_confirm:
         description:
-          - The cluster's name, to confirm a run that removes nodes, stops all nodes, removes the cluster, opens
-            an insecure one to the outside, or shortens the C(retentions) of a database.
+          - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, removes
+            the cluster, opens an insecure one to the outside, or shortens the C(retentions) of a database.
           - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
             To shorten the C(retentions) of one database, you can also give the name of this database.
         type: str

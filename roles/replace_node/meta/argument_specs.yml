@@ -49,8 +49,8 @@ argument_specs:
       kaiwudb_stall_timeout:
         description:
           - Seconds without a moved replica after which a decommission counts as stalled.
-          - 'Default: three times the longest time for the largest range at the database''s snapshot rate, at least
-            300. Pauses of some seconds are normal.'
+          - 'Default: ten times as long as the largest range needs at the database''s snapshot rate, at least 300.
+            That is 7 hours for 38 GiB.'
         type: str
       kaiwudb_node:
         description:

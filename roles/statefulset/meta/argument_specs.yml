@@ -58,7 +58,8 @@ argument_specs:
         type: str
       kaiwudb_storage_size:
         description:
-          - Size of each node's volume, a Kubernetes quantity such as V(500Gi). Volumes can grow, but never shrink.
+          - Size of each node's volume, a Kubernetes quantity such as V(500Gi). A smaller size replaces the volumes,
+            like another C(kaiwudb_storage_class).
           - 'If the storage class expands volumes, no pod restarts. Local volumes get new claims one by one: each
             pod restarts after its gates, with the same data and directory. With other storage classes each node
             leaves in turn and comes back with an empty volume.'

@@ -191,6 +191,27 @@ def test_larger_storage_size_replaces_the_volumes_if_the_storage_class_cannot_ex
 
 
 @pytest.mark.thorough
+def test_killed_move_to_another_class_and_a_smaller_size_is_completed_by_a_plain_run(four_nodes, place):
+    other = {key: value for key, value in default_class().items() if key != "metadata"}
+    kubectl("create", "--filename=-", stdin={**other, "metadata": {"name": place.namespace}})
+    try:
+        how = {"storage_class": place.namespace, "storage_size": "1Gi"}
+        assert place.refused(NAME, "invalid_option", confirm=None, **how).writes == []
+        place.await_gates(NAME, **how)
+        assert place.kill_when(NAME, "a node leaves", lambda: "renew" in str(place.journal(NAME)["operation"]), **how)
+        place.defaults["storage_size"] = None
+        place.good(NAME, seconds=900, confirm=None)
+        claims = [read_claim(place, ordinal)["spec"] for ordinal in range(4)]
+        moved = {(claim["storageClassName"], claim["resources"]["requests"]["storage"]) for claim in claims}
+        assert moved == {(place.namespace, "1Gi")}
+        assert_all_rows_exist(place)
+        place.defaults |= how
+        place.assert_settled(NAME)
+    finally:
+        kubectl("delete", "storageclass", place.namespace)
+
+
+@pytest.mark.thorough
 def test_cluster_is_created_again_from_retained_volumes_with_all_rows(four_nodes, place):
     volumes, cluster_id = volumes_of(place), place.journal(NAME)["cluster_id"]
     ids = [place.node_id(NAME, ordinal) for ordinal in range(len(volumes))]

@@ -107,8 +107,7 @@ def test_certificates_and_ca_are_replaced_without_failed_statements(place, appli
     assert place.good(NAME, **SECURE, ca_since=now).writes == []
 
 
-def test_cluster_starts_with_new_certificates_after_they_expired_while_it_was_stopped(place, login):
-    place.good(NAME, state="stopped")
+def let_certificates_expire(place):
     secret, ca = place.secret(f"{NAME}-certificates"), place.secret(f"{NAME}-ca")
     authority = certificates.CertificateAndKey(ca["ca.crt"], ca["ca.key"])
     for name, user in (("node", "node"), ("client.root", "root")):
@@ -118,6 +117,19 @@ def test_cluster_starts_with_new_certificates_after_they_expired_while_it_was_st
         secret |= {f"{name}.crt": ended.certificate, f"{name}.key": ended.key}
     place.patch("secret", f"{NAME}-certificates", {"stringData": secret})
 
+
+def test_deploy_restarts_pods_that_have_started_with_expired_certificates(place):
+    let_certificates_expire(place)
+    place.kubectl("delete", "pods", "--all", "--grace-period=1")
+    until("the pods run", lambda: [pod["status"]["phase"] for pod in place.pods(NAME).values()] == ["Running"] * 3)
+    assert "which had started with expired certificates" in " ".join(place.good(NAME, **SECURE).data["progress"])
+    assert place.ready(NAME, 3)
+    place.assert_settled(NAME, **SECURE)
+
+
+def test_cluster_starts_with_new_certificates_after_they_expired_while_it_was_stopped(place, login):
+    place.good(NAME, state="stopped")
+    let_certificates_expire(place)
     assert place.good(NAME, state="started").steps[0] == "certificates/renew"
     assert place.ready(NAME, 3)
     with psycopg.connect(**login()) as application:

@@ -30,7 +30,15 @@ FILES = {
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
     "rebuild-logins": ("rebuild", "rebuild_released"),
 }
-ELSEWHERE = (*stages.ALONE, "installation", "small_cluster", "time_series", "rebuild_with_devices")
+ELSEWHERE = (
+    *stages.ALONE,
+    "installation",
+    "small_cluster",
+    "time_series",
+    "rebuild_with_devices",
+    "power_failure",
+    "damaged_store",
+)
 COMPILES = "the first run compiles for 10 to 30 minutes"
 PRODUCT = "needs the product's images"
 BINARY = "needs the product's binary: KAIWUDB_KWBASE=PATH"
@@ -118,6 +126,8 @@ PARTS = (
         )
         for name, words in (("restarts", "not node"), ("nodes", "node"))
     ),
+    on_cluster("power", partial(stages.on_product, name="power_failure"), not_by_commit=PRODUCT),
+    on_cluster("damaged-stores", partial(stages.on_product, name="damaged_store"), not_by_commit=PRODUCT),
     on_cluster("failing-pair", partial(stages.on_product, name="failing_pair"), not_by_commit=PRODUCT),
     on_cluster("rebuild-devices", stages.rebuild_with_devices, not_by_commit=PRODUCT),
     on_cluster("devices", stages.devices, not_by_commit=PRODUCT),

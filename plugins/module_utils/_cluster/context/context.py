@@ -27,9 +27,10 @@ from ..state.journal import Journal
 from ..state.observed import Observed
 from ..state.pods import find_database_container
 from ..state.run_progress import RunProgress
-from .empty_stores import list_pods_without_data
+from .unready_pods import list_pods_without_data
 
 POLL_SECONDS = 2.0  # seconds between two queries, because the database offers nothing to watch
+_RANGES_PER_SECOND = 2500  # the most ranges that polling lists in a second; 25,000 cost the database up to 2.5 s of CPU
 
 
 class CallTimeOver(Exception):
@@ -75,6 +76,7 @@ class Context:
         self.run_progress = RunProgress()  # what the run is doing, for others who look at the cluster
         # Resource version from which the next watch of the pods starts; "" if they must be listed first.
         self._pods_version = ""
+        self._shortest_pause = 0.0  # seconds between two polls, from the number of ranges
 
     @property
     def handover(self) -> Handover:
@@ -159,6 +161,7 @@ class Context:
         kept_for = timers.ranges_available.count_seconds_true(is_true_now=ranges is not None and not ranges.unavailable)
         if state is None:
             return None
+        self._shortest_pause = len(state.ranges) / _RANGES_PER_SECOND
         return replace(state, whole_for=whole_for, kept_for=kept_for, apart=float(self.profile.liveness_seconds))
 
     def reset_range_health_timers(self) -> None:
@@ -180,11 +183,12 @@ class Context:
             raise TaskError(cause, Reason.LOCK_LOST, resumable=True)
 
     def wait_for_pod_change(self, seconds: float = POLL_SECONDS) -> None:
-        """Wait until one of the cluster's pods changes, but no longer than `seconds`.
+        """Wait until one of the cluster's pods changes, but no longer than `seconds`; with many ranges, a little longer.
 
         Raise CallTimeOver if the time limit of this call is reached, or TaskError if another run has taken the lock.
         """
         self.raise_if_time_over_or_lock_lost()
+        seconds = max(seconds, self._shortest_pause)
         if self.deadline is not None:
             seconds = min(seconds, max(0.05, self.deadline - time.monotonic()))
         if not self._pods_version:

@@ -6,7 +6,9 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration
+from ..state.transfers import LARGE_BYTES
 
 REPORT_INTERVAL = 5.0  # minimum seconds between two progress lines about the same work
 
@@ -23,13 +25,14 @@ class Countdown:
         self._unit, self._run_id = unit, run_id
         # first, left: the highest and the last count. since, from: time and count of this run's first reading.
         # moved: when the count last changed. still: the seconds since then.
+        # bytes, bytes_moved: the size of the items that are left, and of those that this run has seen go.
         self._state = dict(earlier_state or {})
         if self._state.get("run") != run_id:
             self._state = {key: value for key, value in self._state.items() if key in ("first", "left", "still")}
         self._reported_at: float | None = None
 
-    def record_count_and_format_progress(self, remaining: int, now: float) -> str:
-        """Record how many items are left, and return a progress line.
+    def record_count_and_format_progress(self, remaining: int, now: float, remaining_bytes: int = 0) -> str:
+        """Record how many items are left, and their size if they are large. Return a progress line.
 
         Return "" if the count has not changed, or if it is not 0 and the last line is less than
         `REPORT_INTERVAL` seconds old.
@@ -44,6 +47,9 @@ class Countdown:
             state.update(run=self._run_id, first=highest, left=remaining, moved=moved_at)
             state.setdefault("since", now)
             state.setdefault("from", remaining)
+            if remaining_bytes or "bytes" in state:
+                moved_bytes = state.get("bytes_moved", 0) + max(0, state.get("bytes", 0) - remaining_bytes)
+                state.update(bytes=remaining_bytes, bytes_moved=moved_bytes)
         state["still"] = self.seconds_without_progress(now)
         is_too_soon = self._reported_at is not None and now - self._reported_at < REPORT_INTERVAL
         if not is_new_count or (remaining and is_too_soon):
@@ -55,14 +61,25 @@ class Countdown:
     def progress_text(self) -> str:
         """The progress, such as `120 of 341 replicas left   2.1/s   about 1 min left`."""
         left, rate = self._state["left"], self.items_per_second
-        estimate = f"   {rate:.1f}/s   about {format_rounded_duration(left / rate)} left" if rate and left else ""
-        return f"{left} of {self._state['first']} {self._unit} left{estimate}"
+        text = f"{left} of {self._state['first']} {self._unit} left"
+        rate_text = f"{rate:.1f}/s" if rate >= 0.05 else f"{rate * 3600:.1f}/h"
+        if self._state.get("bytes"):
+            left, moved = self._state["bytes"], self._state["bytes_moved"]
+            text += f", {format_bytes(left)}"
+            rate = (
+                moved / self._seconds_of_work if moved >= LARGE_BYTES else 0.0
+            )  # small items say nothing of the speed
+            rate_text = f"{format_bytes(rate)}/s"
+        return f"{text}   {rate_text}   about {format_rounded_duration(left / rate)} left" if rate and left else text
 
     @property
     def items_per_second(self) -> float:
         """Completed items per second between this run's first count and the last change."""
-        completed, seconds = self._state["from"] - self._state["left"], self._state["moved"] - self._state["since"]
-        return max(0.0, float(completed / max(seconds, 1.0)))
+        return max(0.0, float(self._state["from"] - self._state["left"]) / self._seconds_of_work)
+
+    @property
+    def _seconds_of_work(self) -> float:
+        return max(1.0, float(self._state["moved"] - self._state["since"]))
 
     def seconds_without_progress(self, now: float) -> float:
         """Return the seconds since the count last changed. Time in which no run was active does not count."""

@@ -46,7 +46,9 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
         refuse_failed_gates(ctx, [gate for gate in gates if not gate.may_pass_later], step)
         if failed := select_failed_gates(gates):
             gate = failed[0]
-            return Verdict(False, f"gate {gate.name}: {gate.sentence}", kind=gate.progress_detection_key)
+            return Verdict(
+                False, f"gate {gate.name}: {gate.sentence}", kind=gate.progress_detection_key, may_last=gate.may_last
+            )
         ctx.handover.proven |= {gate.name: f"{gate.value}{' (waived)' if gate.waived else ''}" for gate in gates}
         return DONE
 

@@ -92,7 +92,8 @@ def read_container_log_tail(ctx: Context, pod: str, container_name: str = "") ->
     """
     name = container_name or ctx.get_database_container_name(pod)
     logs = (ctx.client.logs(ctx.names.namespace, pod, name, tail=2000, previous=before) for before in (True, False))
-    return next(filter(str.strip, logs), "")
+    # The kubelet answers with this text for a container that it has just cleaned up.
+    return next((log for log in logs if log.strip() and not log.startswith("unable to retrieve container logs")), "")
 
 
 def make_controller_retry_pod_creation(ctx: Context, pod: str) -> bool:

@@ -16,6 +16,7 @@ from ..._engine.errors import NO_SPACE, STORE_IN_USE, UNREACHABLE, find_crash_ca
 from ..._kube.errors import KubeError, suppress_http_status
 from ..plan.volumes import growth, missing_directories
 from ..spec.images import suggest_other_names
+from ..state.damaged_stores import shows_damaged_store
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
@@ -88,7 +89,7 @@ def wait_until_done(
             if is_reported and not verdict.never and verdict.pod:
                 verdict = _add_mount_error_to_verdict(ctx, verdict)
             _raise_if_failure_is_permanent(ctx, verdict, step_id)
-            if now - unchanged_since > (stall_limit or ctx.spec.wait_timeout):
+            if now - unchanged_since > max(stall_limit or ctx.spec.wait_timeout, verdict.may_last):
                 raise _build_timeout_error(ctx, verdict, step_id, now - unchanged_since)
             ctx.wait_for_pod_change(min(poll_seconds, 1.0) if verdict.never else poll_seconds)
     except CallTimeOver:
@@ -213,6 +214,8 @@ def _build_permanent_failure_error(
         )
     elif verdict.never == Reason.CONTAINER_CRASH and is_upgrade_stuck(ctx.refresh_database_nodes()):
         remedy = f"{explain_stuck_upgrade(ctx.observed)}."
+    elif verdict.never == Reason.CONTAINER_CRASH and shows_damaged_store(ctx.observed, "\n".join(evidence["log"])):
+        remedy = "Its store is probably damaged. Playbook status shows the cure once it has crashed three times."
     elif verdict.never == Reason.IMAGE_PULL and ctx.spec.image:
         remedy = f"{_describe_remedy_for_reason(verdict.never)} {suggest_other_names(ctx.spec.image)}".rstrip()
     elif verdict.never == Reason.VOLUME_MOUNT:

@@ -17,6 +17,7 @@ from ..state.observed import Observed
 from ..state.pods import is_being_deleted, may_database_be_running
 from ..state.scheduling import CORDONED, NOT_READY, TAINTED
 from ..state.stuck_ranges import find_stuck_ranges
+from ..state.transfers import calculate_long_wait_seconds
 from ..state.volumes import has_lost_volume
 from ..state.way_back import describe_how_to_make_node_schedulable, describe_kube_node_remedy
 from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any, build_minimum_duration_gate
@@ -50,7 +51,7 @@ def check_underreplicated_ranges(
     remedy = " ".join(item.message for item in stuck_ranges) or "Wait until the database has restored them."
     explanation = f"Range {ranges.format_ranges(underreplicated_ranges)} has too few live replicas. {remedy}"
     gate = build_gate_that_fails_if_any("ranges_underreplicated", underreplicated_ranges, explanation)
-    return replace(gate, hopeless=bool(stuck_ranges))
+    return replace(gate, hopeless=bool(stuck_ranges), may_last=calculate_long_wait_seconds(health, observed))
 
 
 def check_replicas_can_move(observed: Observed, health: EngineHealth, leaving_ids: t.Collection[int]) -> Gate:
@@ -135,6 +136,18 @@ def check_before_disruption(
 def check_before_pod_restart(observed: Observed, health: EngineHealth | None) -> list[Gate]:
     """Return the gates before a pod is restarted or evicted: those before any disruption, and one for its claim and volume."""
     return [*check_before_disruption(observed, health), check_pods_have_volumes(observed)]
+
+
+def check_nodes_caught_up(observed: Observed, health: EngineHealth | None) -> list[Gate]:
+    """Return the gate that checks whether the other nodes could take over at once while one is away."""
+    if health is None or observed.keeps_single_copy:
+        return []
+    lag = health.describe_lag(observed)
+    explanation = (
+        f"A node is behind by {lag}. Writes would hang if another one stopped now. Wait until it has caught up."
+    )
+    seconds = calculate_long_wait_seconds(health, observed)
+    return [Gate("nodes_caught_up", lag or "yes", "yes", not lag, explanation, may_last=seconds)]
 
 
 def check_before_stopping_cluster(observed: Observed, health: EngineHealth | None) -> list[Gate]:

@@ -27,6 +27,7 @@ class Gate:
     sentence: str = ""
     waived: bool = False
     hopeless: bool = False  # whether waiting cannot help this time, although it may help with such gates
+    may_last: float = 0.0  # seconds for which its value may stay the same, if that is longer than `wait_timeout`
 
     @property
     def makes_run_wait(self) -> bool:
@@ -46,7 +47,7 @@ class Gate:
 
     def to_module_result(self) -> dict[str, t.Any]:
         # The sentence describes a failure, so it is left out if the gate holds.
-        fields = {name: value for name, value in asdict(self).items() if name != "hopeless"}
+        fields = {name: value for name, value in asdict(self).items() if name not in ("hopeless", "may_last")}
         return {**fields, "sentence": "" if self.holds else self.sentence, "waits": self.makes_run_wait}
 
     def to_progress_entry(self) -> dict[str, t.Any]:

@@ -88,6 +88,21 @@ def _check_disk_space(moved_and_free_bytes: tuple[int, int] | None) -> Gate:
     return Gate("space", format_bytes(moved_bytes), limit, moved_bytes <= free_bytes, explanation)
 
 
+def check_data_fits_volumes(observed: Observed, health: EngineHealth, volume_bytes: int) -> Gate:
+    """Return the gate that checks whether all data fits smaller volumes, also while the last node is being replaced."""
+    live_ids = {node.id for node in observed.live_nodes()}
+    stores = [store for store in health.stores if store.node in live_ids]
+    if not stores or not all(store.used for store in stores):
+        return _check_disk_space(None)
+    share = sum(store.bytes_to_move for store in stores) // max(1, observed.replicas - 1)
+    room = volume_bytes * MAX_FILL_PERCENT // 100
+    explanation = (
+        f"While one node is replaced, each other one holds {format_bytes(share)}, but a new volume only has room for "
+        f"{format_bytes(room)}: it counts as full at {MAX_FILL_PERCENT} %. Choose a larger size, or add nodes."
+    )
+    return Gate("space", format_bytes(share), f"≤ {format_bytes(room)}", share <= room, explanation)
+
+
 def _check_zone_constraints(observed: Observed, health: EngineHealth, leaving_ids: t.Collection[int]) -> Gate:
     """Return the gate that checks whether the remaining nodes can meet the constraints of all zone configurations.
 

@@ -13,7 +13,6 @@ from ..._common.wording import pluralize, user_option_name
 from ..._engine.profiles import Profile
 from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
 from ..spec.spec import Spec
-from ..state import volumes
 from ..state.engine_health import EngineHealth
 from ..state.journal import NODE_OPERATIONS
 from ..state.kube_nodes import zones_by_kube_node
@@ -42,8 +41,9 @@ from .rollout import plan_rollout
 from .spread import plan_range_split_setting
 from .step import Changes, LoginStep, Step, VolumeStep
 from .step_kinds import Kind, Trait
+from .sync_settings import plan_sync_settings
 from .updates import mark_updates
-from .volumes import claims, identity, lost_volumes, make, missing_directories, placement, resize
+from .volumes import claims, identity, lost_volumes, make, migration, missing_directories, placement, resize
 from .zone_forecast import foresee_zone_loss
 
 
@@ -88,6 +88,7 @@ def plan_cluster(
         *_plan_statefulset_creation(spec, observed, kube_nodes, changes),
         *_plan_initialization(spec, observed),
         *plan_range_split_setting(spec, observed, changes),
+        *plan_sync_settings(spec, observed, changes),
         *switch,
         *certificates.plan_application_user(spec, observed, changes),
         *after_switch,
@@ -192,6 +193,7 @@ def _refuse_or_warn_of_risks(
     # Also for remaining steps: a restart records all options, and the next run would take the opening for confirmed.
     exposure.refuse_unconfirmed_opening(spec, observed, (*plan.steps, *plan.remaining))
     single_replica.refuse_node_removal_or_unconfirmed_outage(spec, observed, plan.steps)
+    migration.refuse_unconfirmed_migration(spec, observed, plan.steps)
     claims.refuse_loss_of_terminating_volumes(observed, plan.steps)
     return replace(plan, warnings=(*plan.warnings, *warnings))
 
@@ -259,6 +261,7 @@ def _plan_scaling_and_rollout(
     """
     steps = [
         *identity.plan_store_identity_corrections(spec, observed),
+        *resize.plan_migration(spec, observed, changes),
         *resize.plan_larger_claims(spec, observed, can_expand_volumes, changes),
         *scale.plan_scale_in(spec, observed, changes),
     ]
@@ -356,16 +359,7 @@ def _refuse_impossible_changes(spec: Spec, observed: Observed) -> None:
     """Raise TaskError if the user asks for a change that is impossible on an existing cluster."""
     if observed.statefulset is None:
         return
-    size = resize.find_smallest_claim_size(observed)
-    is_smaller = size is not None and volumes.is_smaller(spec.storage_size, size)
-    # Claims of an adopted cluster may be larger than its template.
-    if (
-        is_smaller
-        and "storage_size" in spec.requested
-        and resize.needs_other_claim_template(spec, observed.statefulset)
-    ):
-        problem = f"{spec.storage_size} would shrink the volumes from {size}; allowed are {size} and more"
-        raise InputError("storage_size", problem)
+    migration.refuse_impossible_migration(spec, observed)
     # The API server would drop an unchanged port in silence.
     if spec.sql_node_port and spec.service_type == "ClusterIP":
         problem = f"{spec.sql_node_port} has no effect with {user_option_name('service_type')}=ClusterIP"

@@ -220,9 +220,19 @@ def choose_automatic_caches(spec: Spec, options: t.Iterable[str] = tuple(caches.
     return replace(spec, values={**spec.values, **dict.fromkeys(unset, caches.AUTO)})
 
 
+def choose_durability(spec: Spec) -> Spec:
+    """Return the spec with `durability=sync` for production, unless the option is set."""
+    if spec.durability or spec.profile != "production" or spec.engine != "kwdb":
+        return spec
+    explanation = "time series reach the disk before they are acknowledged; fast writes them several times faster"
+    return spec.with_derived_option("durability", "sync", explanation)
+
+
 def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
-    """Return the spec with the locality, start mode, resources and caches of a pod whose StatefulSet was lost."""
+    """Return the spec with the locality, start mode, durability, resources and caches of a pod that lost its StatefulSet."""
     pod = observed.pods[min(observed.pods)]
+    if not spec.durability and start_command.has_sync_script(find_database_container(pod)):
+        spec = spec.with_derived_option("durability", "sync", "as its pods run")
     if not spec.locality and any(volume["name"] == "topology" for volume in pod["spec"].get("volumes") or ()):
         own_region = any(start_command.OWN_REGION in word for word in find_database_container(pod).get("command") or ())
         spec = spec.with_derived_option("locality", "node" if own_region else "zone", "as its pods run")

@@ -26,7 +26,7 @@ from ..state.observed import Observed
 from ..state.pods import claim_names_of, find_database_container
 from . import backup_schedule, cert_manager, monitoring, rollout
 from .step import Changes, ObjectStep, Step, plan_deletions
-from .volumes import resize
+from .volumes import migration, resize
 
 
 def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:
@@ -177,9 +177,10 @@ def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> l
     Return [] if the annotation is up to date, or if pods restart, because the restart saves the options itself.
     """
     recorded = annotations_of(observed.statefulset).get(OPTIONS)
-    if resize.needs_other_claim_template(spec, observed.statefulset):
+    new_class = migration.find_requested_other_class(spec, observed)
+    if new_class or resize.needs_other_claim_template(spec, observed.statefulset):
         # An earlier step of this plan writes it.
-        recorded = resize.build_options_annotation_with_size(observed, spec.storage_size)
+        recorded = resize.build_options_annotation_with_size(observed, spec.storage_size, new_class)
     desired = manifests.format_options_annotation(spec)
     if _has_same_options(recorded, desired) or rollout.changed_template_options(spec, observed):
         return []

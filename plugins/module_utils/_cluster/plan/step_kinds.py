@@ -98,6 +98,7 @@ class Kind(StrEnum):
     INITIALIZE = "initialize"
     REMEMBER = "remember"
     SPREAD = "spread"
+    DURABILITY = "durability"
     SCALE_OUT = "scale_out"
     SCALE_IN = "scale_in"
     DECOMMISSION = "decommission"
@@ -148,7 +149,7 @@ class Trait(Enum):
     KEEPS_NODE = auto()  # cancels the decommissioning of a node
     DISCARDS_VOLUME = auto()  # gives an existing pod a new, empty volume
     REPLACES_CLAIM = auto()  # gives the pod's volume another claim
-    ENLARGES_CLAIMS = auto()  # gives claims the size of option `storage_size`
+    ENLARGES_CLAIMS = auto()  # gives claims the size of option `storage_size`, which is usually larger
     UNBLOCKS_RANGES = auto()  # corrects what may prevent ranges from moving
     CHANGES_PLAN = auto()  # only its result shows which steps have to follow
     ONLY_RECORDS = auto()  # only ends an earlier operation in the journal
@@ -270,6 +271,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         traits={Trait.HARMLESS, Trait.REFRESHES_STATE, Trait.WAITS}, permissions=(_EXEC, _PATCH_CLAIM)
     ),
     Kind.SPREAD: StepKind(traits={Trait.HARMLESS, Trait.UNBLOCKS_RANGES}, permissions=(_EXEC,)),
+    Kind.DURABILITY: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,), corrected_drift="settings"),
     Kind.SCALE_OUT: StepKind(
         traits={Trait.REFRESHES_STATE, Trait.WAITS, Trait.STARTS_PODS, Trait.STOPS_STREAMS, Trait.ADDS_NODE},
         permissions=(_EXEC, _PATCH_SET, _PATCH_CLAIM),

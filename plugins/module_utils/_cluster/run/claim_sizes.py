@@ -13,7 +13,7 @@ from ..._kube.errors import KubeError
 from ..context.context import Context
 from ..plan.plan import Plan
 from ..plan.step_kinds import Trait
-from ..plan.volumes import resize
+from ..plan.volumes import migration, resize
 from ..state import look, quota, volumes
 from ..steps.volumes.resize import request_larger_size
 
@@ -21,8 +21,9 @@ from ..steps.volumes.resize import request_larger_size
 def quota_needed_for_size(ctx: Context, size: str) -> dict[str, Decimal]:
     """Return the additional quota for all claims that stay, if they had this size."""
     claims = map(ctx.observed.claim, range(min(ctx.observed.replicas, ctx.spec.replicas)))
+    new_class = ctx.spec.storage_class if migration.is_migrating(ctx.spec, ctx.observed) else None
     return quota.quota_needed_for_larger_claims(
-        [claim for claim in claims if claim and volumes.requested_size(claim)], size
+        [claim for claim in claims if claim and volumes.requested_size(claim)], size, new_class
     )
 
 
@@ -48,10 +49,12 @@ def refuse_claims_that_cannot_grow(ctx: Context, plan: Plan) -> None:
     # A step for one pod replaces its claim. The step for all pods changes them.
     if not cause and any(step.has(Trait.ENLARGES_CLAIMS) and not step.pod for step in plan.steps):
         cause = _find_expansion_error(ctx)
+    if cause and migration.is_migrating(spec, ctx.observed):
+        raise Refusal(f"the volumes cannot be replaced: {cause}", Reason.API_REFUSED, "Raise the quota, and run again.")
     if cause:
         is_automatic = spec.storage_limit and "storage_size" not in spec.requested
         option = user_option_name("storage_limit" if is_automatic else "storage_size")
-        remedy = f"Remove this obstacle, or set {option} to {resize.find_smallest_claim_size(ctx.observed)}."
+        remedy = f"Remove this obstacle, or set {option} to {migration.find_smallest_claim_size(ctx.observed)}."
         raise Refusal(f"the volumes cannot grow to {spec.storage_size}: {cause}", Reason.API_REFUSED, remedy)
 
 

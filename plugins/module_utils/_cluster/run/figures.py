@@ -12,9 +12,11 @@ from dataclasses import dataclass, field
 from ..._common.quantities import format_bytes
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_exact_duration, format_rounded_duration, format_utc
-from ..._common.wording import pluralize
+from ..._common.types import Object
+from ..._common.wording import pluralize, user_option_name
+from ..._engine.errors import EngineError
 from ..context.context import Context
-from ..state import failed_statements, growth, series
+from ..state import failed_statements, growth, power_failure, series
 from ..state.each_node import NodeSessions
 from ..state.engine_health import EngineHealth
 from ..state.failed_statements import ERROR_LABELS
@@ -38,6 +40,7 @@ class Figures:
     failures_per_second: float | None = None
     silence_limits: SilenceLimits = field(default_factory=dict)
     streams: t.Sequence[StreamState] = ()
+    power_risk: power_failure.PowerFailureRisk | None = None
 
     @property
     def tables_without_new_rows(self) -> list[series.SeriesTable]:
@@ -63,13 +66,27 @@ def read_series_and_error_statistics(
 
     with closing(NodeSessions(ctx.client, ctx.names.namespace, ctx.get_certificate_files)) as sessions:
         before, began = read_error_counts(), time.monotonic()
-        report = series.query_series_tables(ctx.engine, _MAX_READ_SECONDS)
+        report = series.query_series_tables(ctx.engine, _MAX_READ_SECONDS, silence_limits=silence_limits)
         if before:  # the rate of failures is measured over at least a second
             time.sleep(max(0.0, began + 1.0 - time.monotonic()))
         after, seconds = read_error_counts(), time.monotonic() - began
+        power_risk = _read_power_failure_risk(ctx, sessions, pods)
     total = failed_statements.sum_error_counts({**before, **after})
     rate = failed_statements.compute_failures_per_second(before, after, seconds)
-    return Figures(report, total, rate, silence_limits, read_streams_if_possible(ctx.engine, ctx.observed) or ())
+    streams = read_streams_if_possible(ctx.engine, ctx.observed) or ()
+    return Figures(report, total, rate, silence_limits, streams, power_risk)
+
+
+def _read_power_failure_risk(
+    ctx: Context, sessions: NodeSessions, pods: t.Mapping[str, Object]
+) -> power_failure.PowerFailureRisk | None:
+    try:
+        settings = ctx.engine.read_settings(power_failure.SETTING_NAMES) if ctx.profile.has_time_series else {}
+    except EngineError:
+        return None
+    answers = sessions.query_each_node(power_failure.NODE_LEVEL_QUERY, pods) if settings else {}
+    levels = {pod: str(row["wal_level"]) for pod, rows in answers.items() for row in rows}
+    return power_failure.judge_power_failure(ctx.observed, settings, levels)
 
 
 def forecast_disks_of_live_nodes(
@@ -80,11 +97,12 @@ def forecast_disks_of_live_nodes(
 
 
 def build_statistics_result(figures: Figures, disks: growth.DiskForecast | None, now: float) -> dict[str, t.Any]:
-    """Return the keys `disks`, `time_series` and `errors` of the result of `kaiwudb_cluster_info`."""
+    """Return the keys `disks`, `time_series`, `power_failure` and `errors` of the result of `kaiwudb_cluster_info`."""
     silent = {item.name for item in figures.tables_without_new_rows}
     return {
         "disks": None if disks is None else disks.to_dict(now),
         "time_series": [{**item.to_dict(), "silent": item.name in silent} for item in figures.series_report.series],
+        "power_failure": figures.power_risk._asdict() if figures.power_risk else None,
         "errors": {"by_sqlstate": dict(figures.error_counts), "a_second": figures.failures_per_second},
     }
 
@@ -108,8 +126,13 @@ def format_stream_lines(entries: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]
 
 
 def format_statistics_lines(figures: Figures, disks: growth.DiskForecast | None, now: float) -> list[str]:
-    """Return the status lines about disks, time series and failed statements."""
-    return [*_format_disk_forecast(disks, now), *_format_time_series(figures), *_format_failed_statements(figures)]
+    """Return the status lines about power failures, disks, time series and failed statements."""
+    return [
+        *([f"  power    {figures.power_risk.why}"] if figures.power_risk and figures.series_report.series else []),
+        *_format_disk_forecast(disks, now),
+        *_format_time_series(figures),
+        *_format_failed_statements(figures),
+    ]
 
 
 def _format_disk_forecast(disks: growth.DiskForecast | None, now: float) -> list[str]:
@@ -120,9 +143,12 @@ def _format_disk_forecast(disks: growth.DiskForecast | None, now: float) -> list
         return [text]
     if not disks.growth_per_day:
         return [f"{text}, time series do not grow"]
-    text += f", time series add {format_bytes(disks.growth_per_day)} a day"
+    text += f", time series add {'at least ' if disks.is_partial else ''}{format_bytes(disks.growth_per_day)} a day"
     if disks.seconds_until_full is not None:
-        return [f"{text}: full on {format_utc(now + disks.seconds_until_full)[:10]} at this pace"]
+        day = format_utc(now + disks.seconds_until_full)[:10]
+        return [f"{text}: full on {day} {'at the latest' if disks.is_partial else 'at this pace'}"]
+    if disks.is_partial:
+        return [text]
     if disks.seconds_until_stable is not None:
         day = format_utc(now + disks.seconds_until_stable)[:10]
         return [
@@ -146,7 +172,7 @@ def _format_time_series(figures: Figures) -> list[str]:
             "none yet" if item.empty else _format_newest_value_age(item, queried_at),
             "?" if item.rate is None else f"{item.rate:,.{1 if 0 < item.rate < 10 else 0}f}",
             "?" if item.rows is None else f"{item.rows:,}",
-            "?" if item.size is None else format_bytes(item.size),
+            "?" if item.size is None else f"{'about ' if item.is_size_estimated else ''}{format_bytes(item.size)}",
             format_exact_duration(item.kept) if item.kept else "for ever",
             "RECEIVES NOTHING" if item in silent else "",
         )
@@ -156,7 +182,13 @@ def _format_time_series(figures: Figures) -> list[str]:
     lines = format_table(head, rows, max_width=UNLIMITED_WIDTH, right_aligned=(2, 3, 4))
     if more := len(tables) - len(rows):
         rate = sum(item.rate or 0 for item in tables)
-        lines.append(f"and {pluralize(more, 'more table')}; {rate:,.0f} rows/s in all")
+        at_least = "at least " if any(item.rate is None for item in tables) else ""
+        lines.append(f"and {pluralize(more, 'more table')}; {at_least}{rate:,.0f} rows/s in all")
+    if skipped := sum(not item.was_asked for item in tables):
+        lines.append(
+            f"NOT LOOKED AT in time: {skipped:,} of {pluralize(len(tables), 'table')}, which may receive nothing. "
+            f"Those named in {user_option_name('max_silence')} come first"
+        )
     return [f"  {line}" for line in lines]
 
 

@@ -29,7 +29,7 @@ from ..plan.remove import plan_removal
 from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
 from ..plan.step_kinds import Trait
-from ..plan.volumes import growth, make, released, resize, suitability
+from ..plan.volumes import growth, make, migration, released, resize, suitability
 from ..plan.zone_forecast import may_change_zones
 from ..spec.spec import Spec
 from ..state.copied_namespace import warn_of_copied_claims
@@ -55,9 +55,9 @@ _MAX_NODES_LISTED_SINGLY = 10
 def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *, volumes_only: bool = False) -> Spec:
     """Return the spec, with automatically chosen values for options that the user has not set.
 
-    For a new cluster choose storage, domain, user, caches, locality and resources. For an existing one only choose forgotten
-    options, and take over the size to which its volumes have grown. If its StatefulSet and journal are gone, read its
-    options from its pods.
+    For a new cluster choose storage, domain, user, caches, durability, locality and resources. For an existing one only
+    choose forgotten options, and take over the size to which its volumes have grown. If its StatefulSet and journal are
+    gone, read its options from its pods.
     """
     if _has_pods_with_unknown_options(observed):
         return new_cluster.restore_options_from_pods(spec, observed)
@@ -72,7 +72,7 @@ def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *,
         )
         spec = new_cluster.detect_cluster_domain(spec, lambda: _read_coredns_config(client))
         spec = openshift.choose_run_as(spec, _read_typical_namespace(client, observed))
-        spec = new_cluster.choose_automatic_caches(spec)
+        spec = new_cluster.choose_durability(new_cluster.choose_automatic_caches(spec))
     spec = new_cluster.take_options_from_local_volumes(spec, observed)
     if spec.storage == "local" and observed.volumes_denied:
         raise Refusal(
@@ -89,9 +89,11 @@ def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed, *,
 
 
 def _choose_forgotten_options(client: Client, spec: Spec, observed: Observed) -> Spec:
-    """Return the spec with the values that a new cluster would get for forgotten options that depend on Kubernetes."""
+    """Return the spec with the values that a new cluster would get for forgotten options without a fixed default."""
     if "locality" in spec.forget:
         spec = new_cluster.choose_default_locality(spec, list_objects_if_allowed(client, "Node"))
+    if "durability" in spec.forget:
+        spec = new_cluster.choose_durability(spec)
     if "run_as" in spec.forget:
         spec = openshift.choose_run_as(spec, observed.namespace)
     return spec
@@ -179,6 +181,10 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
             warnings += _list_new_cluster_warnings(ctx, nodes)
         elif _has_pods_with_unknown_options(observed):
             warnings.append(new_cluster.format_lost_options_warning(spec))
+    if migration.asks_for_other_class(spec, observed):
+        warnings += new_cluster.warn_of_unsafe_storage_class(
+            spec, lambda: list_objects_if_allowed(client, "StorageClass"), nodes
+        )
     warnings += ctx.growth_warnings
     warnings += suitability.warn_of_size_beyond_system_disks(spec, plan.steps, nodes or ())
     if is_first and spec.storage == "local" and any(step.has(Trait.ENLARGES_CLAIMS) for step in plan.steps):

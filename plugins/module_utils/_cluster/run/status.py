@@ -25,6 +25,7 @@ from ..plan.volumes import growth, placement
 from ..spec.names import RETIRED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import resolve_spec
 from ..state import backups, copied_namespace, look, pods, releases, sleep, store_identity
+from ..state.damaged_stores import has_damaged_store
 from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.no_cluster import explain_missing_cluster
@@ -83,6 +84,7 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
     zones = zones_by_kube_node(list_kube_nodes_if_allowed(client))
     plan_result = plan_run_with_inventory_options(ctx, requested)
     has_active_run = not ctx.observed.journal.operation or lock.may_have_active_run(client, ctx.names)
+    crash_logs = _read_crash_logs(ctx)
     schedule = backups.find_schedule_cronjob(ctx.observed, ctx.spec)
     cluster_info = build_cluster_info(
         ctx,
@@ -94,41 +96,58 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
         database_figures=figures.Figures()
         if limits is None
         else figures.read_series_and_error_statistics(ctx, health, limits),
-        pod_problems=_read_pod_start_problems(ctx),
+        pod_problems=_read_pod_start_problems(ctx, crash_logs),
+        damaged_pods=[pod for pod, log in crash_logs.items() if has_damaged_store(ctx.observed, pod, log)],
     )
     return {**cluster_info, "status": [*cluster_info["status"], *memory_maps.read_memory_map_warning(ctx)]}
 
 
-def _read_pod_start_problems(ctx: Context) -> dict[str, str]:
+def _read_crash_logs(ctx: Context) -> dict[str, str]:
+    """Return the last log of each pod whose database has crashed lately, as far as they may be read."""
+    logs = {}
+    for name in ctx.observed.expected_pods():
+        pod = ctx.observed.pods.get(name)
+        if pod and (pods.is_in_crash_loop(pod, ctx.observed.at.timestamp()) or _has_crashed(pod)):
+            with contextlib.suppress(KubeError):
+                logs[name] = stuck_pods.read_container_log_tail(ctx, name)
+    return logs
+
+
+def _has_crashed(pod: Object) -> bool:
+    """Return whether the pod is not ready, and a crash is the likely cause."""
+    failure = pods.find_start_failure(pod)
+    has_crashed = failure.never == Reason.CONTAINER_CRASH if failure else pods.restart_count_of(pod) > 0
+    return has_crashed and not pods.is_pod_ready(pod)
+
+
+def _read_pod_start_problems(ctx: Context, crash_logs: t.Mapping[str, str]) -> dict[str, str]:
     """Read from logs and events why pods do not start. Return the reasons by pod, as far as they may be read."""
     problems = {}
     for name in ctx.observed.expected_pods():
         with contextlib.suppress(KubeError):
-            problems[name] = _read_pod_start_problem(ctx, name, ctx.observed.pods.get(name))
+            problems[name] = _read_pod_start_problem(ctx, name, ctx.observed.pods.get(name), crash_logs.get(name, ""))
     return problems
 
 
-def _read_pod_start_problem(ctx: Context, pod_name: str, pod: Object | None) -> str:
+def _read_pod_start_problem(ctx: Context, pod_name: str, pod: Object | None, crash_log: str) -> str:
     """Return why a pod is missing, has crashed or waits for its volume; "" if this is unknown."""
     if pod is None:
         return stuck_pods.read_pod_creation_error(ctx, pod_name)
-    failure = pods.find_start_failure(pod)
-    if pods.is_pod_ready(pod) or (failure and failure.never != Reason.CONTAINER_CRASH):
+    if _has_crashed(pod):
+        return _explain_crash(ctx, crash_log)
+    if pods.is_pod_ready(pod) or pods.find_start_failure(pod):
         return ""
-    if failure or pods.restart_count_of(pod):
-        return _read_crash_reason(ctx, pod_name)
     if pods.was_database_ever_started(pod) or not pod["spec"].get("nodeName"):
         return ""
     failures = stuck_pods.read_event_messages(ctx, pod_name, "FailedMount", pod)
     return f"cannot mount its volume: {pods.extract_cause_from_kubelet_message(failures[-1])}" if failures else ""
 
 
-def _read_crash_reason(ctx: Context, pod: str) -> str:
-    """Return why the database in this pod crashed, according to its last log; "" if the log does not say."""
-    text = stuck_pods.read_container_log_tail(ctx, pod)
-    if NO_SPACE in text:
+def _explain_crash(ctx: Context, log: str) -> str:
+    """Return why the database crashed, according to its last log; "" if the log does not say."""
+    if NO_SPACE in log:
         return growth.explain_full_volume(ctx.spec, ctx.observed)
-    return find_crash_cause(text)[0] if text else ""
+    return find_crash_cause(log)[0] if log else ""
 
 
 def build_cluster_info(
@@ -141,6 +160,7 @@ def build_cluster_info(
     has_active_run: bool,
     database_figures: figures.Figures,
     pod_problems: t.Mapping[str, str] = MappingProxyType({}),
+    damaged_pods: t.Sequence[str] = (),
 ) -> Result:
     """Build the result of `kaiwudb_cluster_info` from what was last read, without any further request.
 
@@ -149,6 +169,7 @@ def build_cluster_info(
         plan_result: what a run with the inventory's options would do.
         has_active_run: whether a run is working on the operation in the journal.
         pod_problems: for each pod, why it does not start.
+        damaged_pods: the pods that crash on their own files.
     """
     observed = ctx.observed
     journal = ctx.observed.journal
@@ -164,7 +185,14 @@ def build_cluster_info(
     streams = figures.build_stream_entries(database_figures, observed)
     data_lines = [*figures.format_stream_lines(streams), *figures.format_statistics_lines(database_figures, disks, now)]
     lines = format_status_lines(
-        ctx, nodes, health, shown_drift, has_active_run=has_active_run, backup=backup, data_lines=data_lines
+        ctx,
+        nodes,
+        health,
+        shown_drift,
+        has_active_run=has_active_run,
+        backup=backup,
+        data_lines=data_lines,
+        damaged_pods=damaged_pods,
     )
     if any(step.get("update") for step in pending_steps):
         lines.append("  update   playbook deploy brings objects of another release of the collection up to date")
@@ -183,7 +211,7 @@ def build_cluster_info(
         "placement": placement.build_volume_table(ctx.spec, observed, (), zones),
         "ranges": summarize_ranges(health, observed),
         "jobs": [{"id": job.id, "type": job.kind} for job in health.jobs] if health else [],
-        "stores": list(map(asdict, health.stores)) if health else [],
+        "stores": [store.to_dict() for store in health.stores] if health else [],
         **figures.build_statistics_result(database_figures, disks, now),
         "streams": streams,
         "journal": {

@@ -16,6 +16,7 @@ from ..plan import single_replica
 from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_certificates
 from ..plan.volumes import claims
 from ..state import backups, sleep, zone_loss
+from ..state.damaged_stores import describe_cure
 from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
 from ..state.lost_majority import explain_lost_majority
@@ -40,6 +41,7 @@ def format_status_lines(
     has_active_run: bool = True,
     backup: backups.BackupState = backups.BackupState(),  # noqa: B008 - it cannot change
     data_lines: t.Sequence[str] = (),
+    damaged_pods: t.Sequence[str] = (),
 ) -> list[str]:
     """Return the status of a cluster as lines of text.
 
@@ -49,12 +51,21 @@ def format_status_lines(
     """
     observed = ctx.observed
     remedies = {pod: describe_kube_node_remedy(observed, pod) for pod in observed.expected_pods()}
+    cure = describe_cure(observed, health, damaged_pods)
+    lost_majority = "" if cure else explain_lost_majority(observed, causes_known=True)
+    lag = health.describe_lag(observed) if health else ""
     return [
         _format_headline(ctx, health),
         *_format_node_table(nodes),
-        *([f"  majority {down}"] if (down := explain_lost_majority(observed, causes_known=True)) else []),  # pylint: disable=used-before-assignment
+        *(f"  {'' if number else 'damaged':<9}{line}" for number, line in enumerate(cure)),
+        *([f"  majority {lost_majority}"] if lost_majority else []),
         *(f"  pods     {pod}: {remedy}" for pod, remedy in remedies.items() if remedy),
         *(f"  ranges   {item['why']}" for item in (summarize_ranges(health, observed) or {}).get("stuck", ())),
+        *(
+            [f"  behind   a node is catching up with {lag}"]
+            if health and (lag := health.describe_lag(observed))
+            else []
+        ),
         _format_operations_and_drift(observed, ", ".join(drift) or "none", has_active_run=has_active_run),
         *_format_unfinished_changes(observed),
         # pylint: disable-next=used-before-assignment

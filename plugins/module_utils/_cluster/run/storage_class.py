@@ -13,6 +13,7 @@ from ..plan.new_cluster import is_requested_storage_class
 from ..plan.plan import Plan
 from ..plan.step import OldStoreStep, Step
 from ..plan.step_kinds import Trait
+from ..plan.volumes.migration import asks_for_other_class
 from ..plan.volumes.old_stores import find_reusable_claim
 from ..state.look import list_objects_if_allowed
 from ..state.observed import Observed
@@ -29,7 +30,9 @@ def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
     if statefulset is None:
         lacks_claim = any(ctx.observed.claim(ordinal) is None for ordinal in range(ctx.spec.replicas))
         is_needed = bool(class_name) and lacks_claim and any(step.creates_object("StatefulSet") for step in plan.steps)
-    else:  # the claim template of an existing StatefulSet cannot change
+    elif asks_for_other_class(ctx.spec, ctx.observed):
+        is_needed = any(step.has(Trait.DISCARDS_VOLUME) for step in plan.steps)
+    else:
         templates = statefulset["spec"].get("volumeClaimTemplates")
         if not templates:
             return
@@ -49,7 +52,7 @@ def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
     problem = f"storage class {class_name} does not exist" if class_name else "no storage class is the default"
     hint = f"Existing storage classes: {', '.join(existing_classes) or 'none'}"
     remedy = "Create it again, and run again."
-    if statefulset is None:
+    if statefulset is None or asks_for_other_class(ctx.spec, ctx.observed):
         remedy = f"Create it, or choose another one ({user_option_name('storage_class')}), and run again."
     raise Refusal(f"{problem}, but {ctx.spec.name} needs new volumes. {hint}", Reason.STORAGE_CLASS_MISSING, remedy)
 

@@ -61,6 +61,12 @@ GATE_RULES = (
         mends=True,
     ),
     GateRule(
+        "nodes_caught_up",
+        "upgrade, drain",
+        "no node is behind with the writes that it missed while it was down",
+        mends=True,
+    ),
+    GateRule(
         "node_dead",
         "replace",
         "the database reports the lost node as not live, or as decommissioned and empty",

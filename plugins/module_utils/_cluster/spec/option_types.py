@@ -44,6 +44,7 @@ class OptionTypes:
         cpu: str | None
         memory: str | None
         resources: Object | None
+        durability: str | None
         cache: str
         max_sql_memory: str
         extra_args: tuple[str, ...]

@@ -205,7 +205,7 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "storage_size",
         "quantity",
-        "Size of each node's volume, a Kubernetes quantity such as V(500Gi). Volumes can grow, but never shrink.",
+        "Size of each node's volume, a Kubernetes quantity such as V(500Gi). A smaller size replaces the volumes, like another O(storage_class).",
         "If the storage class expands volumes, no pod restarts. Local volumes get new claims one by one: each pod restarts after its gates, with "
         "the same data and directory. With other storage classes each node leaves in turn and comes back with an empty volume.",
         default="10Gi",
@@ -237,8 +237,8 @@ OPTIONS: tuple[Option, ...] = (
         "dns_name",
         "Storage class of the claims. For C(storage=local) it is only a label that claims and volumes share.",
         "Default: for C(storage=dynamic) the default class of the Kubernetes cluster, for C(storage=local) V(kaiwudb-local).",
+        "With C(storage=dynamic), another class replaces the volumes one by one. That needs O(confirm) and four nodes.",
         scope="volume",
-        fixed=True,
     ),
     _build_option(
         "local_path",
@@ -285,6 +285,16 @@ OPTIONS: tuple[Option, ...] = (
         "If none of these three options is given, each node of a new cluster requests 4 cores and 8Gi, if all Kubernetes nodes that may have a "
         "pod have them free. Otherwise, or if the account may not list the pods of other namespaces, it requests nothing.",
         trial={},
+        scope="template",
+    ),
+    _build_option(
+        "durability",
+        "str",
+        "What a power failure does to time series. Relational tables are safe either way.",
+        "V(sync): rows reach the disk before they are acknowledged. Writing is several times slower. This needs KWDB 3.1 or later.",
+        "V(fast): the database's default. A power failure can lose the last minute, and damage the stores.",
+        "A new production cluster gets V(sync). Without this option, all others have V(fast). O(settings) take precedence.",
+        choices=("sync", "fast"),
         scope="template",
     ),
     _build_option(
@@ -613,8 +623,8 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "confirm",
         "str",
-        "The cluster's name, to confirm a run that removes nodes, stops all nodes, removes the cluster, opens an insecure one to the "
-        "outside, or shortens the C(retentions) of a database.",
+        "The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, removes the cluster, opens an insecure one "
+        "to the outside, or shortens the C(retentions) of a database.",
         "To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns. To shorten the C(retentions) "
         "of one database, you can also give the name of this database.",
     ),
@@ -651,8 +661,7 @@ OPTIONS: tuple[Option, ...] = (
         "stall_timeout",
         "seconds",
         "Seconds without a moved replica after which a decommission counts as stalled.",
-        "Default: three times the longest time for the largest range at the database's snapshot rate, at least 300. Pauses of some seconds are "
-        "normal.",
+        "Default: ten times as long as the largest range needs at the database's snapshot rate, at least 300. That is 7 hours for 38 GiB.",
         minimum=10,
     ),
     _build_option(
@@ -723,7 +732,8 @@ DESCRIBING = tuple(option.name for option in OPTIONS if option.scope != "run" or
 FORGETTABLE = tuple(
     option.name
     for option in OPTIONS
-    if option.scope not in ("identity", "run") and not (option.fixed or option.required or option.name == "replicas")
+    if option.scope not in ("identity", "run")
+    and not (option.fixed or option.required or option.name in ("replicas", "storage_class"))
 )
 
 

@@ -224,6 +224,8 @@ def _resolve_cache_size(spec: Spec, size: str) -> str:
 
 def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
     names = spec.names
+    certs_dir = start_command.CERTS_DIR if spec.is_secure else None
+    sync_script = start_command.build_sync_script(store=profile.store, sql_port=spec.sql_port, certs_dir=certs_dir)
     command = start_command.build_start_command(
         profile,
         binary=spec.binary,
@@ -235,7 +237,7 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         brpc_port=spec.brpc_port if profile.has_brpc else None,
         single_node=spec.single_node,
         single_replica=spec.single_replica,
-        certs_dir=start_command.CERTS_DIR if spec.is_secure else None,
+        certs_dir=certs_dir,
         cache=_resolve_cache_size(spec, spec.cache),
         max_sql_memory=_resolve_cache_size(spec, spec.max_sql_memory),
         extra=list(spec.extra_args),
@@ -247,6 +249,7 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         own_region=spec.locality == "node",
         provisioned_store=profile.store if spec.scheduler_chooses_zones else "",
         only_namespace=spec.namespace if spec.guards_namespace else "",
+        sync_script=sync_script if spec.syncs_time_series else "",
     )
 
 

@@ -22,7 +22,10 @@ GIB = 1024**3
 REPLICAS = 3
 # Measured on KWDB 3.2.1.
 BYTES_PER_VALUE = 5.0  # bytes on disk for a value with two decimals, including its share of the row's timestamp
-ROWS_PER_CORE = 8_000  # rows per second that Telegraf can write for each core of the cluster, all copies included
+# By option `durability`: rows per second for each core of the cluster, all copies included, if each row of a statement
+# is of another device.
+ROWS_PER_CORE = {"fast": 8_000, "sync": 800}
+SYNCS_PER_ROW = 2  # with `sync`, for each copy of such a row
 # Assumptions.
 WRITE_SHARE = 0.25  # share of the cores for writes; the rest is for queries, and for the work of a node that is down
 DATA_SHARE = 2 / 3  # share of a disk for data; the rest is for the data of a node that leaves
@@ -40,6 +43,7 @@ class Load:
     columns: int  # values in a row
     retention: int  # seconds for which rows are kept
     partition_interval: int  # seconds
+    durability: str
 
     @property
     def rows_per_second(self) -> float:
@@ -62,14 +66,27 @@ class Size:
     disk: int  # GiB
 
 
-def parse_load(devices: t.Any, interval: t.Any = "1s", columns: t.Any = 1, retention: t.Any = "365d") -> Load:
-    """Parse the options that say how much devices write. Raise InputError for an invalid value."""
+def parse_load(
+    devices: t.Any, interval: t.Any = "1s", columns: t.Any = 1, retention: t.Any = "365d", durability: t.Any = ""
+) -> Load:
+    """Parse the options that say how much devices write. Raise InputError for an invalid value.
+
+    Without `durability`, it is that of a new production cluster, unless no cluster is large enough for that.
+    """
     device_count, column_count = _parse_count("size_devices", devices), _parse_count("size_values", columns)
     seconds, retention_seconds = _parse_duration("size_every", interval), _parse_duration("size_retention", retention)
     if values.parse_integer(retention) is not None:
         raise InputError("size_retention", f"{retention!r} has no unit; write {retention}d for days")
     kept = int(retention_seconds)
-    return Load(device_count, seconds, column_count, kept, partitions.propose_interval(kept))
+    if durability and durability not in tuple(ROWS_PER_CORE):
+        raise InputError("durability", f"{durability!r} is not allowed. Use sync or fast")
+    load = Load(device_count, seconds, column_count, kept, partitions.propose_interval(kept), durability or "sync")
+    is_too_large = _calculate_cores(load) > MAX_NODES * MAX_NODE_SIZE[0]
+    return replace(load, durability="fast") if is_too_large and not durability else load
+
+
+def _calculate_cores(load: Load) -> float:
+    return load.rows_per_second / ROWS_PER_CORE[load.durability] / WRITE_SHARE
 
 
 def _parse_count(option: str, value: t.Any) -> int:
@@ -88,7 +105,7 @@ def _parse_duration(option: str, value: t.Any) -> float:
 def calculate_cluster_size(load: Load) -> Size:
     """Return the smallest cluster for this load. Raise InputError if no cluster is large enough."""
     disk = load.disk_bytes_per_data_copy * REPLICAS / DATA_SHARE / GIB  # of all nodes
-    cores = load.rows_per_second / ROWS_PER_CORE / WRITE_SHARE
+    cores = _calculate_cores(load)
     nodes = max(3, math.ceil(disk / MAX_NODE_SIZE[1]), math.ceil(cores / MAX_NODE_SIZE[0]))
     if nodes > MAX_NODES:
         remedy = "Keep the rows for a shorter time, or use several clusters"
@@ -118,11 +135,24 @@ def format_size_proposal(load: Load) -> list[str]:
         f"# {rate} rows a second, {load.rows_per_second * load.retention:,.0f} rows, "
         f"up to {format_bytes(load.disk_bytes_per_data_copy)} of disk for each of {REPLICAS} copies.",
         *_format_partition_advice(load),
+        *_format_price_of_durability(load, cluster_size),
+        f"kaiwudb_durability: {load.durability}",
         f"kaiwudb_replicas: {cluster_size.nodes}",
         f"kaiwudb_storage_size: {cluster_size.disk}Gi",
         f'kaiwudb_cpu: "{cluster_size.cores}"',
         f"kaiwudb_memory: {cluster_size.memory}Gi",
     ]
+
+
+def _format_price_of_durability(load: Load, cluster_size: Size) -> list[str]:
+    if load.durability == "fast":
+        return ["# With durability fast, a power failure can lose the last minute of rows, and damage the stores."]
+    syncs = math.ceil(load.rows_per_second * SYNCS_PER_ROW * REPLICAS / cluster_size.nodes)
+    lines = [f"# Each disk must sync up to {syncs:,} times a second; less if a statement has several rows of a device."]
+    smaller = calculate_cluster_size(replace(load, durability="fast"))
+    if smaller != cluster_size:
+        lines.append(f"# With durability fast, {smaller.nodes} nodes with {smaller.cores} cores would do.")
+    return lines
 
 
 def _format_partition_advice(load: Load) -> list[str]:

@@ -25,9 +25,8 @@ _MINIMUMS = {"storage_size": "640Mi", "memory": "256Mi"}
 
 # Options that the database writes into each store when it creates it (start.go, kwbase.start_mode).
 _START_MODES = ("single_node", "single_replica")
-_NEW_CLUSTER_ADVICE = (
-    ". The database writes into each store how it was created. To change this, create another cluster and restore a backup there "
-    "(playbooks backup, deploy and restore)"
+NEW_CLUSTER_ADVICE = (
+    "To change this, create another cluster and restore a backup there (playbooks backup, deploy and restore)"
 )
 
 LOCAL_CLASS = "kaiwudb-local"  # the class of local volumes and their claims; it need not exist as a StorageClass
@@ -65,6 +64,11 @@ class Spec(OptionTypes):
     def is_replicated(self) -> bool:
         """Whether the database keeps several copies of its data."""
         return not (self.single_node or self.single_replica)
+
+    @property
+    def syncs_time_series(self) -> bool:
+        """Whether rows of time series must reach the disk before they are acknowledged."""
+        return self.durability == "sync" and self.engine == "kwdb"
 
     @property
     def passes_zone_to_pods(self) -> bool:
@@ -144,6 +148,8 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
     ended = {name for name in _list_options_without_meaning(requested, values) if values[name] is not None}
     values.update(dict.fromkeys(ended))
     values.update(changed)
+    if remembered and "durability" not in remembered and values["durability"] == "fast":
+        values["durability"] = None  # it means the same, and recording it would restart the pods
     if requested.get("env"):
         values["env"] = escape_environment_variables(requested["env"], (remembered or {}).get("env") or {})
     values["storage"] = values["storage"] or "local"
@@ -172,10 +178,12 @@ def _refuse_missing_required_options(requested: Options, required: t.Collection[
 def _refuse_change_of_fixed_options(requested: Options, values: Options) -> None:
     """Raise InputError if the user gives a new value for an option that cannot change after creation."""
     for option, value in requested.items():
-        if BY_NAME[option].fixed and option not in ("name", "namespace") and value != values[option]:
-            current_value, advice = values[option], _NEW_CLUSTER_ADVICE if option in _START_MODES else ""
+        is_fixed = BY_NAME[option].fixed or (option == "storage_class" and values["storage"] != "dynamic")
+        if is_fixed and option not in ("name", "namespace") and value != values[option]:
+            current_value = values[option]
+            reason = " The database writes into each store how it was created." if option in _START_MODES else ""
             problem = f"cannot change after the cluster is created: it is {current_value!r}, not {value!r}"
-            raise InputError(option, f"{problem}. Keep {current_value!r}{advice}")
+            raise InputError(option, f"{problem}. Keep {current_value!r}.{reason} {NEW_CLUSTER_ADVICE}")
 
 
 def _refuse_invalid_sizes(requested: Options, changed: Options, limit: str | None) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, replace
 
+from ..._common.wording import pluralize
 from . import ranges
 from .observed import Observed
 from .ranges import Constraint, Range, Replication
@@ -16,6 +17,7 @@ MAX_FILL_PERCENT = 85  # per cent: a disk may be filled so far with the data of 
 # stops at 92.5 %.
 _HARD_MAX_PERCENT = 92
 _ALLOCATOR_MAX_PERCENT = 95  # per cent of a store's space; the allocator gives a fuller store no more replicas
+_ENTRIES_IN_FLIGHT = 100  # Raft entries by which healthy nodes may be behind, in addition to one for each range
 
 # Types of jobs that fail or start again if a node restarts. SYNC META CACHE is a schema change of time series. Jobs of
 # other types never end (TS TXN), or remain after each start (RESTART HISTORY).
@@ -45,6 +47,21 @@ class Store:
     available: int  # free space on the disk
     # Size of the store. It is 0 until the node reports it, up to a minute after its start (capacity.stats.period).
     used: int
+    logical: int = 0  # size of its replicas, uncompressed
+    series: int = 0  # the part of `used` that time series take
+    largest_range: int = 0  # uncompressed
+    entries_behind: int = 0  # Raft entries that other nodes lack of the ranges that this store leads
+    waiting_snapshots: int = 0  # ranges that it leads and has to send whole, because the entries are gone
+    incoming_snapshots: int = 0  # ranges that it is receiving
+
+    @property
+    def bytes_to_move(self) -> int:
+        """The size of its data. Rows that have moved away stay on its disk for a day or more."""
+        return min(self.used, self.logical or self.used)
+
+    def to_dict(self) -> dict[str, int]:
+        """Return the store in the format of `kaiwudb_cluster_info`."""
+        return {"node": self.node, "capacity": self.capacity, "available": self.available, "used": self.used}
 
     @property
     def is_full(self) -> bool:
@@ -72,8 +89,8 @@ class EngineHealth:
     constraints: tuple[Constraint, ...] = ()  # what zones require of the nodes with their replicas
     # Database settings that can keep ranges from being copied (`stuck_ranges`).
     settings: t.Mapping[str, str] = field(default_factory=dict)
-    # The largest size that a range may have, in bytes: the maximum of `range_max_bytes` over all zones.
-    max_range_size: int = 0
+    snapshot_rates: t.Mapping[str, str] = field(default_factory=dict)  # the settings that limit transfers of ranges
+    new_replicas: int = 0  # replicas that are being added; only known while a store receives a range
     whole_for: float = 0.0  # seconds for which all ranges have had all their replicas
     kept_for: float = 0.0  # seconds for which every range has had a live majority
     apart: float = 0.0  # seconds that `whole_for` or `kept_for` must reach before a gate holds
@@ -94,6 +111,23 @@ class EngineHealth:
         # range is unavailable, so none is underreplicated.
         return replace(replication, underreplicated=()) if observed.keeps_single_copy else replication
 
+    def describe_lag(self, observed: Observed) -> str:
+        """Return by how much nodes that have been away are behind; "" if they have caught up, or if one is still down.
+
+        The figures have one significant digit, so that only real progress changes the text.
+        """
+        members = observed.member_nodes()
+        if not all(node.is_up for node in members):
+            return ""
+        member_ids = {node.id for node in members}
+        stores = [store for store in self.stores if store.node in member_ids]
+        incoming = max(0, sum(store.incoming_snapshots for store in stores) - self.new_replicas)
+        if whole_ranges := incoming + sum(store.waiting_snapshots for store in stores):
+            return pluralize(whole_ranges, "whole range")
+        entries = sum(store.entries_behind for store in stores)
+        is_behind = entries > _ENTRIES_IN_FLIGHT + len(self.ranges)
+        return f"about {float(f'{entries:.1g}'):,.0f} writes" if is_behind else ""
+
     def bytes_to_move_and_free_bytes(self, observed: Observed, leaving: t.Collection[int]) -> tuple[int, int] | None:
         """Return the bytes that would have to move, and the bytes for which the remaining live nodes have room.
 
@@ -107,7 +141,7 @@ class EngineHealth:
         reported = {store.node for store in self.stores} - {store.node for store in empty}
         if not staying or not must_report <= reported:
             return None
-        moved = sum(store.used for store in self.stores if store.node in leaving)
+        moved = sum(store.bytes_to_move for store in self.stores if store.node in leaving)
         return moved, sum(store.free_bytes_for_moved_replicas for store in self.stores if store.node in staying)
 
 

@@ -32,6 +32,7 @@ class DiskForecast:
     seconds_until_full: float | None = None  # of the fullest disk; None: it will not be full, or not for years
     seconds_until_stable: float | None = None  # until all tables have reached their peak; None: they have none
     stable_percent: int | None = None  # per cent of the fullest disk that are used then
+    is_partial: bool = False  # whether the growth of some tables is not known, so that the disks may fill sooner
 
     def to_dict(self, now: float) -> dict[str, t.Any]:
         """Return the key `disks` of the result of `kaiwudb_cluster_info`."""
@@ -67,7 +68,10 @@ def forecast_disk_usage(
     # For each growing table: bytes per second on one disk, and the seconds until it stops growing.
     growth_per_disk = [(speed / len(live_stores), left) for speed, left in growing if left > 0]
     total_speed = sum(speed for speed, _left in growth_per_disk) * len(live_stores)
-    forecast = replace(forecast, growth_per_day=round(total_speed * DAY))
+    is_partial = any(item.rate is None for item in series)
+    if is_partial and not growth_per_disk:
+        return forecast
+    forecast = replace(forecast, growth_per_day=round(total_speed * DAY), is_partial=is_partial)
     if not growth_per_disk:
         return forecast
     grown, elapsed = 0.0, 0.0
@@ -77,6 +81,8 @@ def forecast_disk_usage(
             until_full = elapsed + (fullest.available - grown) / speed
             return replace(forecast, seconds_until_full=until_full if until_full < MAX_FORECAST else None)
         grown, elapsed = grown + speed * (end - elapsed), end
+    if is_partial:
+        return forecast
     return replace(
         forecast, seconds_until_stable=elapsed, stable_percent=_calculate_percentage(used + grown, fullest.capacity)
     )

@@ -162,6 +162,8 @@ class Journal:
     unfinalized: t.Mapping[str, t.Any] = field(default_factory=dict)
     # The StatefulSet while it is recreated with larger claims, because it is missing for a moment.
     recreate: t.Mapping[str, t.Any] = field(default_factory=dict)
+    # While volumes are replaced by those of another class or a smaller size: the confirmed class and size.
+    migration: t.Mapping[str, t.Any] = field(default_factory=dict)
     # During maintenance: the Kubernetes node, since when, and the engine setting to restore.
     window: t.Mapping[str, t.Any] = field(default_factory=dict)
     # Hash of the certificates that every pod has, since when, and when the first one expires.

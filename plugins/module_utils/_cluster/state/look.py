@@ -21,7 +21,7 @@ from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..spec import cert_manager
 from ..spec.monitoring import MONITORS
 from ..spec.names import Names, has_cluster_labels, ordinal_in_name
-from . import ranges, stuck_ranges, zones
+from . import ranges, stuck_ranges, transfers, zones
 from .engine_health import EngineHealth, Job, Store
 from .journal import Journal
 from .observed import Observed
@@ -50,7 +50,13 @@ ALL_KINDS = (
     "PersistentVolume",
 )
 
-_STORES_QUERY = "SELECT node_id, store_id, capacity, available, used FROM {}.kv_store_status"
+_STORES_QUERY = (
+    "SELECT node_id, store_id, capacity, available, used, logical_bytes, "
+    "metrics->>'capacity.tsdb_used' AS series, bytes_per_replica->>'PMax' AS largest, "
+    "metrics->>'raftlog.behind' AS behind, metrics->>'queue.raftsnapshot.pending' AS waiting, "
+    "metrics->>'replicas.reserved' AS incoming FROM {}.kv_store_status"
+)
+MOST_MEASURED_RANGES = 2000  # the database asks for the size of each range separately
 
 
 def read_cluster_objects(
@@ -262,7 +268,8 @@ def read_store_capacities(engine: Engine) -> tuple[Store, ...]:
 
 
 def _parse_store(row: Row) -> Store:
-    return Store(*(_parse_integer(row[key]) for key in ("node_id", "capacity", "available", "used")))
+    sizes = ("node_id", "capacity", "available", "used", "logical_bytes", "series", "largest")
+    return Store(*(_parse_integer(row.get(column)) for column in (*sizes, "behind", "waiting", "incoming")))
 
 
 def _parse_integer(cell: str | None) -> int:
@@ -272,7 +279,7 @@ def _parse_integer(cell: str | None) -> int:
 def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | None:
     """Read the state of ranges, jobs and stores; return None if SQL does not answer."""
     schema = engine.profile.virtual_schema
-    names = ", ".join(f"'{name}'" for name in stuck_ranges.SETTINGS)
+    names = ", ".join(f"'{name}'" for name in (*stuck_ranges.SETTINGS, *transfers.RATE_SETTINGS))
     try:
         zone_rows, range_rows, jobs, stores, setting_rows = engine.run_queries(
             "SELECT target, range_name, database_name, table_name, index_name, partition_name, raw_config_sql "  # noqa: S608 - our own words
@@ -285,6 +292,7 @@ def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | Non
     except EngineError:
         return None
     settings = {row["variable"] or "": row["value"] or "" for row in setting_rows}
+    rates = {name: settings.pop(name) for name in transfers.RATE_SETTINGS if name in settings}
     series = _read_time_series_ranges(engine) if stuck_ranges.find_settings_that_block_copying(settings) else {}
     partitions = _read_table_partitions(engine) if zones.has_partition_replica_counts(zone_rows) else []
     replicas_for = zones.build_desired_replicas_lookup(zone_rows, partitions)
@@ -308,8 +316,31 @@ def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | Non
         tuple(map(_parse_store, stores)),
         tuple(item for zone in zone_rows for item in parse_zone_constraints(zone)),
         settings,
-        max((zones.parse_zone_field(zone, "range_max_bytes") for zone in zone_rows), default=0),
+        snapshot_rates=rates,
+        new_replicas=_count_new_replicas(engine) if any(_parse_store(row).incoming_snapshots for row in stores) else 0,
     )
+
+
+def _count_new_replicas(engine: Engine) -> int:
+    """Return how many ranges are getting a new replica; 0 if this release does not list that."""
+    table = f"{engine.profile.virtual_schema}.ranges_no_leases"
+    try:
+        return len(engine.run_query(f"SELECT range_id FROM {table} WHERE array_length(learner_replicas, 1) > 0"))  # noqa: S608
+    except EngineError:
+        return 0
+
+
+def read_range_sizes(engine: Engine, health: EngineHealth) -> dict[int, int]:
+    """Return the bytes of each range by its id; {} if all are small. If asking would take long, each has the mean size."""
+    if transfers.find_largest_range_bytes(health.stores) < transfers.LARGE_BYTES:
+        return {}
+    if len(health.ranges) <= MOST_MEASURED_RANGES:
+        with contextlib.suppress(EngineError):
+            rows = engine.run_query(f"SELECT range_id, range_size FROM {engine.profile.virtual_schema}.ranges")  # noqa: S608
+            return {_parse_integer(row["range_id"]): _parse_integer(row["range_size"]) for row in rows}
+    replicas = sum(len(item.replicas) for item in health.ranges)
+    mean = sum(store.logical for store in health.stores) // max(1, replicas)
+    return {item.id: mean for item in health.ranges}
 
 
 def _read_time_series_ranges(engine: Engine) -> dict[int, tuple[str, ...]]:

@@ -56,7 +56,7 @@ def describe_majority_loss_remedy() -> str:
     """Return the advice for a cluster in which most nodes have lost their data permanently."""
     return (
         f"If the data cannot come back, restore a backup: run playbook remove with {user_option_name('volumes')}="
-        f"archive and {user_option_name('deletion_protection')}=false, then deploy, then restore."
+        f"archive and {user_option_name('deletion_protection')}=false, then rebuild."
     )
 
 

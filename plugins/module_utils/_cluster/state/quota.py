@@ -54,13 +54,19 @@ def quota_needed_for_new_pods(pod_count: int, claims: t.Collection[Object]) -> d
     return needed
 
 
-def quota_needed_for_larger_claims(claims: t.Iterable[Object], size: str) -> dict[str, Decimal]:
-    """Return the additional quota that existing claims need if they grow to this size, by resource."""
+def quota_needed_for_larger_claims(
+    claims: t.Iterable[Object], size: str, new_class: str | None = None
+) -> dict[str, Decimal]:
+    """Return the additional quota that existing claims need with this size, and in `new_class` if given, by resource."""
     needed: defaultdict[str, Decimal] = defaultdict(Decimal)
     for claim in claims:
         more = max(Decimal(0), parse_quantity(size) - parse_quantity(claim["spec"]["resources"]["requests"]["storage"]))
         needed["requests.storage"] += more
-        if storage_class := claim["spec"].get("storageClassName"):
+        storage_class = claim["spec"].get("storageClassName")
+        if new_class not in (None, storage_class):
+            needed[f"{new_class}.storageclass.storage.k8s.io/requests.storage"] += parse_quantity(size)
+            needed[f"{new_class}.storageclass.storage.k8s.io/persistentvolumeclaims"] += 1
+        elif storage_class:
             needed[f"{storage_class}.storageclass.storage.k8s.io/requests.storage"] += more
     return needed
 

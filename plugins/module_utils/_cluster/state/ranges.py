@@ -8,12 +8,9 @@ while 16 ranges lacked replicas. Replica lists alone do not suffice, because the
 
 from __future__ import annotations
 
-import contextlib
 import re
 import typing as t
 from dataclasses import dataclass
-
-from ..._common import quantities
 
 
 @dataclass(frozen=True)
@@ -130,20 +127,3 @@ def parse_constraints(zone_name: str, raw_config_sql: str, desired_replicas: int
         if required or forbidden:
             constraints.append(Constraint(zone_name, required, count, forbidden, is_for_all_replicas))
     return constraints
-
-
-MIN_STALL_SECONDS = 300.0  # seconds; pauses of up to 8 s were seen on small ranges, and one snapshot moves at a time
-
-
-def calculate_stall_timeout(largest_range: int, snapshot_rates: t.Iterable[str]) -> float:
-    """Return after how many seconds without progress the copying of replicas counts as stalled.
-
-    That is three times as long as the largest range needs at the slower of the database's two snapshot rates
-    (`kv.snapshot_rebalance.max_rate` and `kv.snapshot_recovery.max_rate`), but at least `MIN_STALL_SECONDS`.
-    `largest_range` is in bytes. A rate is a text, such as `16 MiB` for 16 MiB per second.
-    """
-    speeds = []
-    for rate in snapshot_rates:
-        with contextlib.suppress(ValueError):
-            speeds.append(float(quantities.parse_quantity(rate.replace(" ", "").removesuffix("B"))))
-    return max([MIN_STALL_SECONDS, *(3 * largest_range / speed for speed in speeds if speed)])

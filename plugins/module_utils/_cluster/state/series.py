@@ -2,14 +2,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tables of time series: their newest values, rows per second and sizes.
 
-Each query takes the database a few milliseconds, however large the table is (KWDB 3.2.1: 1,500,000 rows of 3,000
-devices): `last_row` has a cache, and the database knows how many rows a block has. All queries together have a time
-limit. What was not queried in time is None.
+`last_row` and `count` take the database a few milliseconds, however large the table is. Its size is only asked for while
+it is small, because that reads the header of every block. All queries together have a time limit. What was not queried
+in time is None, and the next report begins with other tables.
 """
 
 from __future__ import annotations
 
+import contextlib
 import functools
+import random
 import time
 import typing as t
 from dataclasses import dataclass, field, replace
@@ -19,8 +21,10 @@ from ..._common.errors import InputError
 from ..._common.times import format_utc, parse_duration
 from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
+from ..._engine.parse import Row
 from ..._sql.objects.change import quote_identifier
 from ..._sql.objects.databases import find_duration_in_create_statement
+from .look import read_store_capacities
 
 QUERY_TIME_LIMIT = 5.0  # seconds for all queries together
 HOUR, DAY = 3600, 86400
@@ -28,6 +32,9 @@ _MEASURE_AGAIN_AFTER = 600.0  # seconds after which a table's rows and size are 
 _RECENT_SECONDS = 120.0  # seconds; a table whose newest value is older receives nothing at present
 # Rows are counted from 70 s to 10 s ago. Clients send them in batches, so the newest may not have arrived.
 _COUNT_FROM, _COUNT_TO = 70, 10
+_MOST_MEASURED_ROWS = 200_000_000  # the size of a larger table is estimated; asking would cost each node 0.1 s and more
+
+SilenceLimits = t.Mapping[str, float]
 
 # All existing tables. For time series also the first column, which is the time, and how long rows are kept.
 TABLES_QUERY = (
@@ -53,6 +60,12 @@ class SeriesTable:
     steady: bool | None = False  # whether it received rows throughout the day before its newest value
     time_column: str = field(default="", compare=False)
     partition_interval: int | None = None  # seconds; only queried if it receives rows that expire
+    is_size_estimated: bool = False
+
+    @property
+    def was_asked(self) -> bool:
+        """Whether the database has told its newest value in time."""
+        return self.empty or self.newest is not None
 
     @property
     def name(self) -> str:
@@ -64,6 +77,7 @@ class SeriesTable:
             "database": self.database,
             "table": self.table,
             "newest": None if self.newest is None else format_utc(self.newest),
+            "asked": self.was_asked,
             "rows": self.rows,
             "rows_a_second": self.rate,
             "size": self.size,
@@ -90,11 +104,15 @@ QueryNumbers = t.Callable[[str, str, float], list[float] | None]  # `query_numbe
 
 
 def query_series_tables(
-    engine: Engine, time_limit: float = QUERY_TIME_LIMIT, previous: SeriesReport = _NOTHING_MEASURED
+    engine: Engine,
+    time_limit: float = QUERY_TIME_LIMIT,
+    previous: SeriesReport = _NOTHING_MEASURED,
+    silence_limits: SilenceLimits | None = None,
 ) -> SeriesReport:
     """Query the newest values, rows per second and sizes of all time series tables, within `time_limit` seconds.
 
     Figures that change slowly, or that the database does not return in time, are taken from the `previous` report.
+    Tables that `silence_limits` watches are asked first.
     """
     now = time.time()
     try:
@@ -119,16 +137,12 @@ def query_series_tables(
 
     names = frozenset((row.get("database_name") or "", row.get("name") or "") for row in tables)
     series = []
-    for row in tables:
-        if not (column := row.get("column_name")) or row.get("lifetime") is None:
-            continue
-        kept = int(float(row["lifetime"] or 0))
-        item = SeriesTable(row["database_name"] or "", row["name"] or "", kept, time_column=column)
-        last_row = f"extract(epoch FROM last_row({quote_identifier(column)}))"
+    for item in _order_by_urgency(_parse_series_tables(tables), previous, silence_limits or {}):
+        last_row = f"extract(epoch FROM last_row({quote_identifier(item.time_column)}))"
         newest = query_numbers(f"SELECT {last_row} AS newest FROM {_quote_table_name(item)}", "newest", 0.5)  # noqa: S608
         series.append(replace(item, newest=newest[0] if newest else None, empty=newest == []))
     # Tables that may have stopped receiving rows come first, because a slow database answers only some queries.
-    series.sort(key=lambda item: (not HOUR < now - (item.newest or 0.0) < DAY, -(item.newest or 0.0)))
+    series.sort(key=lambda item: (not HOUR < now - (item.newest or 0.0) < DAY, -(item.newest or 0.0), item.name))
     steady = {(item.name, item.newest) for item in previous.series if item.steady}
     series = [
         replace(item, rate=0.0, steady=True)
@@ -147,7 +161,51 @@ def query_series_tables(
         if item.rate and item.kept and (must_measure or last is None or last.partition_interval is None):
             item = replace(item, partition_interval=query_interval(item.database))
         completed.append(_fill_gaps_from_previous(item, last))
+    completed = _estimate_sizes_of_large_tables(engine, completed)
     return SeriesReport(now, tuple(completed), names, now if must_measure else previous.measured_at)
+
+
+def _parse_series_tables(rows: t.Iterable[Row]) -> list[SeriesTable]:
+    return [
+        SeriesTable(row["database_name"] or "", row["name"] or "", int(float(row["lifetime"] or 0)), time_column=column)
+        for row in rows
+        if (column := row.get("column_name")) and row.get("lifetime") is not None
+    ]
+
+
+def _order_by_urgency(
+    tables: t.Sequence[SeriesTable], previous: SeriesReport, limits: SilenceLimits
+) -> list[SeriesTable]:
+    """Return silent tables first, then watched ones by how exactly they are named, then those left out last time.
+
+    Equal ones come in random order, so that no table is left out by every run.
+    """
+    silent = {item.name for item in find_silent_tables(previous.series, limits, previous.queried_at)}
+    asked = {item.name for item in previous.series if item.was_asked}
+
+    def rank(item: SeriesTable) -> tuple[bool, int, bool]:
+        pattern = _find_longest_matching_pattern(item, limits)
+        return item.name not in silent, -len(pattern) if limits.get(pattern) else 0, item.name in asked
+
+    return sorted(random.sample(tables, len(tables)), key=rank)
+
+
+def _estimate_sizes_of_large_tables(engine: Engine, tables: list[SeriesTable]) -> list[SeriesTable]:
+    """Share out what the other tables leave of the stores' size among the large tables, by their rows."""
+    large = {item.name: item.rows for item in tables if item.rows and item.rows > _MOST_MEASURED_ROWS}
+    if not large or any(item.rows is None for item in tables):
+        return tables
+    unexplained = -sum(item.size or 0 for item in tables if item.name not in large)
+    with contextlib.suppress(EngineError):
+        stores = [store.series or store.used for store in read_store_capacities(engine)]
+        unexplained += sum(stores) if all(stores) else 0  # a store that has just started reports 0
+    if unexplained <= 0:
+        return tables
+    row_size = unexplained / sum(large.values())
+    return [
+        replace(item, size=round(large[item.name] * row_size), is_size_estimated=True) if item.name in large else item
+        for item in tables
+    ]
 
 
 def _query_partition_interval(engine: Engine, database: str) -> int | None:
@@ -203,14 +261,14 @@ def _query_row_rate(item: SeriesTable, query_numbers: QueryNumbers, now: float) 
 def _query_rows_and_size(item: SeriesTable, query_numbers: QueryNumbers) -> SeriesTable:
     """Query the number of rows and the size of a table, and return a copy of it with these; None for no answer."""
     rows = query_numbers(f"SELECT count(*) AS count FROM {_quote_table_name(item)}", "count", 1.0)  # noqa: S608
+    if not rows or rows[0] > _MOST_MEASURED_ROWS:
+        return replace(item, rows=int(rows[0]) if rows else None)
     totals = f"[SHOW DISTRIBUTION FROM TABLE {_quote_table_name(item)}] WHERE level = 'total'"
     sizes = query_numbers(f"SELECT sum(block_size) AS size FROM {totals}", "size", 1.0)  # noqa: S608
-    return replace(item, rows=int(rows[0]) if rows else None, size=int(sizes[0]) if sizes else None)
+    return replace(item, rows=int(rows[0]), size=int(sizes[0]) if sizes else None)
 
 
 # ---- tables that have stopped receiving rows
-
-SilenceLimits = t.Mapping[str, float]
 
 
 def parse_silence_limits(value: t.Any) -> dict[str, float]:
@@ -238,12 +296,14 @@ def find_silent_tables(series: t.Iterable[SeriesTable], silence_limits: SilenceL
     A table that no pattern matches is silent if it received rows steadily and then none for one to 24 hours.
     """
 
-    patterns = sorted(silence_limits, key=len, reverse=True)
-
     def is_silent(item: SeriesTable) -> bool:
-        limit = next((silence_limits[pattern] for pattern in patterns if fnmatchcase(item.name, pattern)), None)
+        limit = silence_limits.get(_find_longest_matching_pattern(item, silence_limits))
         if limit is None:
             return bool(item.steady) and item.newest is not None and HOUR < now - item.newest < DAY
         return limit > 0 and (item.empty or (item.newest is not None and now - item.newest > limit))
 
     return sorted(filter(is_silent, series), key=lambda item: item.newest or 0.0)
+
+
+def _find_longest_matching_pattern(item: SeriesTable, patterns: t.Iterable[str]) -> str:
+    return max((pattern for pattern in patterns if fnmatchcase(item.name, pattern)), key=len, default="")

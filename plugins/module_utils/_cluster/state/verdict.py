@@ -23,6 +23,7 @@ class Verdict:
     container: str = ""
     progress: str = ""  # how far it has come, for a person
     kind: str = ""  # an identifier of the cause, if `why` contains text that varies
+    may_last: float = 0.0  # seconds for which the cause may stay the same, if that is longer than the wait's own limit
 
     @property
     def cause_id(self) -> str:

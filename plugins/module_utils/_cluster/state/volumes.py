@@ -30,7 +30,16 @@ def has_lost_volume(claim: Object) -> bool:
 
 def claim_template_size(statefulset: Object | None) -> str | None:
     """Return the size of the claims that the StatefulSet creates; None if it creates none."""
-    return requested_size(next(iter((statefulset or {}).get("spec", {}).get("volumeClaimTemplates") or ()), None))
+    return requested_size(claim_template_of(statefulset))
+
+
+def claim_template_of(statefulset: Object | None) -> Object | None:
+    return next(iter((statefulset or {}).get("spec", {}).get("volumeClaimTemplates") or ()), None)
+
+
+def storage_class_of(claim: Object | None) -> str | None:
+    """Return the class that a claim names; None if there is no claim, or if it leaves the class to Kubernetes."""
+    return t.cast("str | None", (claim or {}).get("spec", {}).get("storageClassName"))
 
 
 def requested_size(claim: Object | None) -> str | None:

@@ -35,6 +35,7 @@ from . import (
     spread,
     sql_objects,
     streams,
+    sync_settings,
 )
 from .rollout import cluster_version, pre_pull, restart
 from .volumes import claims, identity, lost_volumes, make, old_stores, resize
@@ -70,6 +71,7 @@ PARTS = {
     **spread.PARTS,
     **sql_objects.PARTS,
     **streams.PARTS,
+    **sync_settings.PARTS,
 }
 
 

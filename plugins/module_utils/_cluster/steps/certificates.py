@@ -10,12 +10,14 @@ from functools import partial
 
 from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
+from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._engine import start_command
 from ..._engine.errors import EngineError, NoSession
 from ..._tls import checks, expiry, served_certificate
 from ..._tls.certificates import CertificateAndKey, create_ca, join_certificates, parse_certificates
 from ..context.context import Context
+from ..context.unready_pods import keeps_expired_certificate
 from ..context.waiting import wait_until_done
 from ..plan.step import CertificateStep, Step
 from ..plan.step_kinds import Kind
@@ -25,9 +27,11 @@ from ..spec.names import CERTIFIED
 from ..state import pods, verdict
 from . import login_secrets
 from .part import Part
+from .rollout import statefulset
 
 # The database itself adds a rule for root before these (sql/pgwire/auth.go).
 _REQUIRE_TLS = "hostssl all all all cert-password\nhostnossl all all all reject"
+_GRACE_SECONDS = 10  # a node that cannot connect to itself cannot drain either
 
 
 def apply_certificate_phase(ctx: Context, step: CertificateStep) -> None:
@@ -54,6 +58,7 @@ def apply_certificate_phase(ctx: Context, step: CertificateStep) -> None:
     if pod_count := _wait_until_pods_load_certificates(ctx, files, step):
         loaded = f"{pluralize(pod_count, 'pod')} loaded the new certificates without a restart"
         ctx.report_progress(f"{loaded}; they expire on {expires_at:%Y-%m-%d}")
+    _restart_pods_that_keep_expired_certificates(ctx, step)
     until = format_utc(expires_at.timestamp())
     record = {"hash": certificates.hash_certificate_files(files), "since": format_utc(), "until": until}
     ctx.refresh_objects()
@@ -115,6 +120,37 @@ def _wait_until_pods_load_certificates(ctx: Context, files: Files, step: Step) -
         check = partial(_reload_and_check_certificates, ctx, name, files, fingerprint)
         wait_until_done(ctx, check, step.id, poll_seconds=1.0)
     return len(running)
+
+
+def _restart_pods_that_keep_expired_certificates(ctx: Context, step: Step) -> None:
+    """Restart the pods that have started with expired certificates: a reload does not make them ready.
+
+    They may still vote for ranges, so they restart one by one while another pod serves.
+    """
+    live_pods = dict(ctx.refresh_pods())
+    stuck = [
+        name
+        for name, pod in sorted(live_pods.items())
+        if not pods.is_pod_ready(pod)
+        and pods.check_database_container_running(pod, name).done
+        and keeps_expired_certificate(ctx.client, ctx.spec, name)
+    ]
+    batches = [[name] for name in stuck] if ctx.observed.ready_pods else [stuck]
+    for batch in filter(None, batches):
+        ctx.report_progress(f"restarting {', '.join(batch)}, which had started with expired certificates")
+        for name in batch:
+            statefulset.delete_pod(ctx, live_pods[name], grace=_GRACE_SECONDS)
+        for name in batch:
+            wait_until_done(ctx, partial(_check_pod_recreated, ctx, live_pods[name]), step.id)
+
+
+def _check_pod_recreated(ctx: Context, old_pod: Object) -> verdict.Verdict:
+    name = old_pod["metadata"]["name"]
+    pod = ctx.refresh_pods().get(name)
+    if pod is not None and pod["metadata"]["uid"] == old_pod["metadata"]["uid"]:
+        return verdict.Verdict(False, f"pod {name} is stopping", pod=name)
+    check = pods.check_pod_ready if ctx.observed.initialized else pods.check_database_container_running
+    return check(pod, name)
 
 
 def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerprint: str) -> verdict.Verdict:

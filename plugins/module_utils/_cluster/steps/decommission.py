@@ -11,6 +11,7 @@ from dataclasses import replace
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
+from ..._engine.errors import EngineError
 from ..context.context import POLL_SECONDS, Context
 from ..context.countdown import Countdown
 from ..gates import disruption, scale
@@ -18,13 +19,16 @@ from ..gates.gate import Gate
 from ..plan.step import NodeStep, Step
 from ..plan.step_kinds import Kind, Trait
 from ..spec.names import ordinal_in_name
-from ..state import store_identity
+from ..state import store_identity, transfers
 from ..state.journal import Outcome
-from ..state.ranges import calculate_stall_timeout, format_ranges_by_table
+from ..state.look import read_range_sizes
+from ..state.ranges import Range, format_ranges_by_table
 from ..state.stuck_ranges import find_stuck_ranges
 from .part import Part
 from .volumes import old_stores
 from .volumes.identity import decommissioned_node_ids
+
+_LARGE_POLL_SECONDS = 15.0  # while so much is left that its transfer takes longer
 
 
 def recommission_node(ctx: Context, step: NodeStep) -> None:
@@ -107,10 +111,15 @@ def decommission_node(ctx: Context, step: Step, node_id: int) -> None:
     """
     operation = ctx.observed.journal.operation
     saved_progress = operation.moving if operation.moving.get("node") == node_id else None
-    countdown, stall_limit = Countdown("replicas", ctx.call.run_id, saved_progress), _read_stall_timeout(ctx)
+    countdown = Countdown("replicas", ctx.call.run_id, saved_progress)
+    health = ctx.read_health()
+    if health is None:  # without the sizes, a healthy transfer could be taken for a stall
+        raise EngineError("timeout", "the database did not tell the sizes of its ranges", command="sql")
+    stall_limit = ctx.spec.stall_timeout or transfers.calculate_stall_timeout(health)
+    range_sizes = read_range_sizes(ctx.engine, health)
     ctx.raise_if_lock_lost()  # some time has passed since the last check
     try:
-        _wait_until_node_is_empty(ctx, step, node_id, countdown, stall_limit)
+        _wait_until_node_is_empty(ctx, step, node_id, countdown, stall_limit, range_sizes)
     finally:
         journal = ctx.observed.journal
         # Not if the operation has ended because a stalled node became active again.
@@ -119,13 +128,17 @@ def decommission_node(ctx: Context, step: Step, node_id: int) -> None:
             ctx.write_journal(replace(journal, operation=replace(journal.operation, moving=moving)))
 
 
-def _wait_until_node_is_empty(ctx: Context, step: Step, node_id: int, countdown: Countdown, limit: float) -> None:
+def _wait_until_node_is_empty(
+    ctx: Context, step: Step, node_id: int, countdown: Countdown, limit: float, range_sizes: t.Mapping[int, int]
+) -> None:
     # `wait_until_done` polls at a fixed rate, and its timers end with the run. Here the rate depends on the replicas
     # that are left, and a stall counts over several runs.
     node_text, handover, next_stall_report = f"node {node_id} ({step.pod or 'no pod'})", ctx.handover, 40.0
     while True:
-        remaining = _mark_leaving_and_count_replicas(ctx, step, node_id)
-        if progress := countdown.record_count_and_format_progress(remaining, time.time()):
+        is_marked, range_ids = ctx.engine.read_decommission_state(node_id)
+        remaining = len(range_ids) if is_marked and range_ids else _mark_leaving_and_count_replicas(ctx, step, node_id)
+        remaining_bytes = sum(range_sizes.get(range_id, 0) for range_id in range_ids)
+        if progress := countdown.record_count_and_format_progress(remaining, time.time(), remaining_bytes):
             next_stall_report = 40.0
             if remaining:  # 0 is only shown once it is confirmed
                 ctx.report_progress(f"{node_text}   {progress}")
@@ -141,44 +154,42 @@ def _wait_until_node_is_empty(ctx: Context, step: Step, node_id: int, countdown:
             countdown.reset_stall_time_for_next_run()
             _fail_stalled_decommission(ctx, step, node_id, remaining, limit)
         if stalled_seconds > next_stall_report:
+            is_overdue = stalled_seconds > transfers.MIN_STALL_SECONDS and not ctx.spec.stall_timeout
+            if (
+                is_overdue and _find_causes_of_stall(ctx, node_id)[1]
+            ):  # a large range may take hours, but these never move
+                countdown.reset_stall_time_for_next_run()
+                _fail_stalled_decommission(ctx, step, node_id, remaining, stalled_seconds)
             pause, normal_pause = format_rounded_duration(stalled_seconds), format_rounded_duration(limit)
             stall_text = f"no change for {pause} (normal below {normal_pause})"
             ctx.report_progress(f"{node_text}   {countdown.progress_text}   {stall_text}")
             next_stall_report *= 2
-        # The last replicas move quickly.
-        ctx.wait_for_pod_change(0.5 if remaining < 5 and stalled_seconds < 10 else POLL_SECONDS)
+        if remaining_bytes > transfers.LARGE_BYTES:
+            ctx.wait_for_pod_change(_LARGE_POLL_SECONDS)
+        else:  # the last replicas move quickly
+            ctx.wait_for_pod_change(0.5 if remaining < 5 and stalled_seconds < 10 else POLL_SECONDS)
 
 
 def _mark_leaving_and_count_replicas(ctx: Context, step: Step, node_id: int) -> int:
-    """Mark the node as decommissioning if necessary. Return its replicas; at least 1 until the database confirms 0."""
-    is_marked, remaining = ctx.engine.read_decommission_state(node_id)
-    if is_marked and remaining:
-        return remaining
+    """Mark the node as decommissioning. Return its replicas; at least 1 until the database confirms 0."""
     # Only the report of this command can prove that no replica is left.
     other_pods = [pod for pod in ctx.observed.ready_pods if pod != step.pod]
     report = ctx.engine.decommission([node_id], pods=other_pods or None)
     return report.replicas or int(not report.done)
 
 
-def _read_stall_timeout(ctx: Context) -> float:
-    """Return after how many seconds without a moved replica the decommissioning counts as stalled.
-
-    This is option `stall_timeout`, or else follows from the speed at which the database may copy ranges.
-    """
-    if ctx.spec.stall_timeout:
-        return float(ctx.spec.stall_timeout)
+def _find_causes_of_stall(ctx: Context, node_id: int) -> tuple[list[Range], list[str]]:
+    """Return the ranges that are still on the node, and what is known to keep them there."""
     health = ctx.read_health()
-    names = "('kv.snapshot_rebalance.max_rate', 'kv.snapshot_recovery.max_rate')"
-    settings = f"{ctx.profile.virtual_schema}.cluster_settings"
-    rows = ctx.engine.run_query(f"SELECT value FROM {settings} WHERE variable IN {names}")  # noqa: S608 - no user input
-    return calculate_stall_timeout(health.max_range_size if health else 0, [str(row["value"] or "") for row in rows])
+    if health is None:
+        return [], []
+    unmoved_ranges = [item for item in health.ranges if node_id in item.replicas]
+    return unmoved_ranges, [item.message for item in find_stuck_ranges(health, ctx.observed, unmoved_ranges)]
 
 
 def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining: int, limit: float) -> t.NoReturn:
     """Raise TaskError for a node whose replicas do not move. With `on_failure=rollback`, recommission it first."""
-    health = ctx.read_health()
-    unmoved_ranges = [item for item in health.ranges if node_id in item.replicas] if health else []
-    known_causes = [item.message for item in find_stuck_ranges(health, ctx.observed, unmoved_ranges)] if health else []
+    unmoved_ranges, known_causes = _find_causes_of_stall(ctx, node_id)
     is_rollback = ctx.spec.on_failure == "rollback"
     remedy = "The node is still leaving. Correct the cause and run again."
     if is_rollback:

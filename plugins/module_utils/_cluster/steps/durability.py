@@ -22,9 +22,6 @@ from .part import Part
 
 # For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
 _DURABLE_VALUES = {"ts.wal.wal_level": ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}
-_QUERY = "SELECT variable, value FROM kwdb_internal.cluster_settings WHERE variable IN ({})".format(  # noqa: S608 - our own words
-    ", ".join(map(quote_literal, _DURABLE_VALUES))
-)
 
 
 def make_rows_durable(ctx: Context) -> None:
@@ -52,7 +49,7 @@ def make_rows_durable(ctx: Context) -> None:
 
 def _read_unsafe_settings(ctx: Context, pod: str | None = None) -> dict[str, str]:
     """Return the settings that have a value with which a killed node loses rows, as this or any pod knows them."""
-    values = {str(row["variable"]): str(row["value"]) for row in ctx.engine.run_query(_QUERY, pod)}
+    values = ctx.engine.read_settings(_DURABLE_VALUES, pod)
     return {name: value for name, value in values.items() if value not in _DURABLE_VALUES[name]}
 
 

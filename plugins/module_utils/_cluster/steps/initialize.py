@@ -24,6 +24,7 @@ from ..state.verdict import DONE, Verdict
 from . import health
 from .part import Part
 from .spread import set_range_split_setting_once
+from .sync_settings import set_sync_settings_once
 from .volumes import identity
 
 
@@ -120,7 +121,7 @@ def verify_and_record_initialization(ctx: Context, step: Step) -> None:
     identity.record_store_identities(ctx, cluster_id)
     initialized = {"at": format_utc(), "who": ctx.call.who}
     journal = replace(ctx.observed.journal, cluster_id=cluster_id, initialized=initialized, initializing={})
-    ctx.write_journal(set_range_split_setting_once(ctx, journal))
+    ctx.write_journal(set_sync_settings_once(ctx, set_range_split_setting_once(ctx, journal)))
     ctx.report_progress(f"cluster {cluster_id}: {pluralize(len(ids), 'node')} live")
 
 

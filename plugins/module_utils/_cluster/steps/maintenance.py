@@ -130,6 +130,7 @@ def gates_before_eviction(ctx: Context, step: MaintenanceStep) -> list[Gate]:
         return [*gates, restart_gates.check_data_reachable_from_any_node(ctx)]
     if engine_health is None or row is None:
         return gates
+    gates += disruption.check_nodes_caught_up(ctx.observed, engine_health)
     return [*gates, disruption.check_majority_without_node(ctx.observed, engine_health, row.id, ctx.spec.waive)]
 
 

@@ -4,16 +4,20 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 
 from ..._common.errors import Reason, Refusal
+from ..._engine.errors import EngineError
 from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..gates.gate import Gate
 from ..plan.step import ScaleOutStep, Step
 from ..plan.step_kinds import Kind
 from ..state import pods
+from ..state.look import read_store_capacities
 from ..state.not_serving import describe_decommissioned_store
+from ..state.transfers import describe_rebalancing
 from ..state.verdict import DONE, Verdict
 from . import decommission, health
 from .decommission import gates_before_pod_deletion
@@ -30,6 +34,10 @@ def add_pod(ctx: Context, step: ScaleOutStep) -> None:
     pod = ctx.names.pod_name(step.ordinal)
     wait_until_done(ctx, lambda: check_pod_joined(ctx, pod), step.id)
     identity.record_identities_and_report_join(ctx, pod)
+    if step.ordinal + 1 == ctx.observed.replicas and ctx.spec.is_replicated:
+        with contextlib.suppress(EngineError):
+            if rebalancing := describe_rebalancing(read_store_capacities(ctx.engine), ctx.observed.replicas):
+                ctx.report_progress(rebalancing)
 
 
 def check_pod_joined(ctx: Context, pod: str) -> Verdict:

@@ -26,9 +26,8 @@ def set_range_split_setting_once(ctx: Context, journal: Journal) -> Journal:
     """
     if not ctx.spec.is_replicated or SPLIT_INTERVAL in journal.settings:
         return journal
-    table = f"{ctx.profile.virtual_schema}.cluster_settings"
-    rows = ctx.engine.run_query(f"SELECT value FROM {table} WHERE variable = '{SPLIT_INTERVAL}'")  # noqa: S608 - no user input
-    earlier_value = str(rows[0]["value"]) if rows else ""  # a database without time series lacks this setting
+    # A database without time series lacks this setting.
+    earlier_value = ctx.engine.read_settings([SPLIT_INTERVAL]).get(SPLIT_INTERVAL, "")
     if earlier_value not in ("", SPLITS_ALL):
         ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {SPLIT_INTERVAL} = {SPLITS_ALL}", repeatable=True)
         change = f"{SPLIT_INTERVAL} changed from {earlier_value} to {SPLITS_ALL}"

@@ -15,6 +15,7 @@ from ..state.engine_health import EngineHealth
 from ..state.not_serving import format_node_with_pod
 from ..state.observed import Observed
 from ..state.stuck_ranges import find_stuck_ranges
+from ..state.transfers import calculate_long_wait_seconds
 from ..state.verdict import DONE, Verdict
 
 # Seconds for which the cause must last. After a setting is corrected, it takes a moment until ranges move.
@@ -35,7 +36,9 @@ def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: 
         len({item.id for item in (*ranges.unavailable, *ranges.underreplicated)}), time.time()
     )
     cause = f"{len(ranges.unavailable)} ranges unavailable, {len(ranges.underreplicated)} under-replicated{suffix}"
-    return Verdict(False, cause, progress=countdown.progress_text)
+    return Verdict(
+        False, cause, progress=countdown.progress_text, may_last=calculate_long_wait_seconds(health, observed)
+    )
 
 
 def wait_for_replicas(ctx: Context, step_id: str, *, include_down_nodes: bool = True) -> None:

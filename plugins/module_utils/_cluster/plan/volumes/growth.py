@@ -13,7 +13,7 @@ from ...._common.wording import user_option_name
 from ...spec.spec import Spec
 from ...state.observed import Observed
 from ...state.volumes import claim_template_size, is_smaller
-from .resize import find_smallest_claim_size
+from .migration import find_smallest_claim_size
 
 FULL_PERCENT = 75  # all volumes grow if one of them is fuller than this
 GROWTH_DAYS = 28  # a larger volume has room for the growth of this many days

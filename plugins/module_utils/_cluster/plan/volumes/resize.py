@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that enlarge volumes. Pure.
+"""Plans the steps that enlarge or replace volumes. Pure.
 
 The claim template of a StatefulSet cannot be changed. So step `template` deletes the StatefulSet without its pods and
 creates it again with a larger size. Then the existing claims grow, in one of three ways:
@@ -9,7 +9,7 @@ creates it again with a larger size. Then the existing claims grow, in one of th
 - `rebind`: a local volume gets a new claim that requests more. Its data stays, because the size of a local volume is only a
   number: the directory can use the whole disk.
 - `renew`: if the storage class cannot expand volumes, one pod after the other gets a larger, empty volume. Its database node
-  is decommissioned first and joins again as a new one.
+  is decommissioned first and joins again as a new one. A `migration` to another class or size uses this step, too.
 """
 
 from __future__ import annotations
@@ -26,8 +26,11 @@ from ...spec.spec import Spec
 from ...state.observed import Observed
 from ...state.pods import find_condition, is_being_deleted
 from ...state.verdict import DONE, Verdict
-from ...state.volumes import actual_size, claim_template_size, is_smaller, requested_size
+from ...state.volumes import actual_size, claim_template_size, is_smaller, requested_size, storage_class_of
 from ..step import Changes, Step
+from . import migration
+
+_EMPTY_VOLUME = "an empty volume: the node leaves first and joins again"
 
 
 def needs_other_claim_template(spec: Spec, statefulset: Object | None) -> bool:
@@ -40,27 +43,28 @@ def needs_other_claim_template(spec: Spec, statefulset: Object | None) -> bool:
     return is_smaller(size, spec.storage_size) or is_taken_back
 
 
-def find_smallest_claim_size(observed: Observed) -> str | None:
-    """Return the size that all volumes have reached; that of the claim template if the pods have no claims."""
-    sizes = [size for ordinal in range(observed.replicas) if (size := requested_size(observed.claim(ordinal)))]
-    return min(sizes, key=quantities.parse_quantity, default=claim_template_size(observed.statefulset))
-
-
 def plan_claim_template(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return a step that recreates the StatefulSet with another size in its claim template, if that is needed.
+    """Return a step that recreates the StatefulSet with another size or class in its claim template, if that is needed.
 
     The step is also planned if an earlier recreation was interrupted.
     """
     size = claim_template_size(observed.statefulset)
-    if needs_other_claim_template(spec, observed.statefulset):
-        changes[f"StatefulSet/{spec.name} storage_size"] = (size, spec.storage_size)
-    elif not observed.journal.recreate:
+    has_other_size = needs_other_claim_template(spec, observed.statefulset)
+    has_other_class = migration.asks_for_other_class(spec, observed)
+    if not (has_other_size or has_other_class or observed.journal.recreate):
         return []
+    if has_other_size:
+        changes[f"StatefulSet/{spec.name} storage_size"] = (size, spec.storage_size)
+    desired, former = spec.storage_size, size
+    if has_other_class:
+        former_class = migration.find_class_of_new_claims(observed)
+        changes[f"StatefulSet/{spec.name} storage_class"] = (former_class, spec.storage_class)
+        desired, former = f"{desired} in class {spec.storage_class}", f"{former} in {former_class}"
     title = (
-        f"claims of {spec.storage_size} in its template, was {size}: the StatefulSet is created again, "
-        "its pods keep running"
+        f"claims of {desired} in its template, was {former}: the StatefulSet is created again, its pods keep running"
     )
-    return [Step(f"template/{spec.name}", title, "reconfigure", requested="storage_size" in spec.requested)]
+    is_requested = has_other_class or "storage_size" in spec.requested
+    return [Step(f"template/{spec.name}", title, "reconfigure", requested=is_requested)]
 
 
 def ordinals_with_too_small_claims(spec: Spec, observed: Observed) -> list[int]:
@@ -91,6 +95,26 @@ def warn_of_small_file_systems(observed: Observed) -> list[str]:
     ]
 
 
+def plan_migration(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
+    """Return the steps that replace the claims of a migration. A pod whose replacement has begun comes first."""
+    steps = []
+    is_requested = not {"storage_size", "storage_class"}.isdisjoint(spec.requested)
+    for ordinal in reversed(range(min(observed.replicas, spec.replicas))):
+        pod, claim = observed.names.pod_name(ordinal), observed.claim(ordinal)
+        if migration.must_migrate(spec, observed, claim):
+            former = f"{requested_size(claim)} in {storage_class_of(claim)}"
+            desired = f"{spec.storage_size} in {spec.storage_class or 'the default class'}"
+            changes[f"PersistentVolumeClaim/{observed.names.claim_name(ordinal)} storage"] = (former, desired)
+            title = f"{former} → {desired}, with {_EMPTY_VOLUME}"
+            steps.append(Step(f"renew/{pod}", title, "reconfigure", is_requested, pod))
+    return sorted(steps, key=lambda step: _is_staying(observed, step.pod))
+
+
+def _is_staying(observed: Observed, pod: str) -> bool:
+    node = observed.database_node_of(pod)
+    return node is not None and not node.is_decommissioning
+
+
 def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool, changes: Changes) -> list[Step]:
     """Return the steps that enlarge the existing claims. `can_expand_volumes` is a property of their storage class."""
     steps, small_sizes, unfinished, local = [], [], 0, spec.storage == "local"
@@ -98,6 +122,8 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
     for ordinal in reversed(range(min(observed.replicas, spec.replicas))):
         pod, claim = observed.names.pod_name(ordinal), observed.claim(ordinal)
         former_size = requested_size(claim)
+        if migration.must_migrate(spec, observed, claim):
+            continue
         if claim is None or former_size is None or not is_smaller(former_size, spec.storage_size):
             unfinished += not local and _is_expansion_unfinished(claim, spec.storage_size)
             continue
@@ -107,7 +133,7 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
         if can_expand_volumes and not local:
             small_sizes.append(former_size)
             continue
-        kind, summary = "renew", "an empty volume: the node leaves first and joins again"
+        kind, summary = "renew", _EMPTY_VOLUME
         if local:
             kind, summary = "rebind", "a new claim for the same volume and data"
         title = f"{former_size} → {spec.storage_size}, with {summary}"
@@ -121,13 +147,16 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
     return steps
 
 
-def build_options_annotation_with_size(observed: Observed, size: str) -> str:
-    """Return the annotation with the cluster's stored options, in which only `storage_size` is changed."""
-    return json.dumps({**observed.stored_options, "storage_size": size}, sort_keys=True)
+def build_options_annotation_with_size(observed: Observed, size: str, storage_class: str | None = None) -> str:
+    """Return the annotation with the cluster's stored options, in which only size and class of the claims are changed."""
+    changed = {"storage_size": size, **({"storage_class": storage_class} if storage_class else {})}
+    return json.dumps({**observed.stored_options, **changed}, sort_keys=True)
 
 
-def build_recreated_statefulset(existing: Object, size: str, options_annotation: str) -> dict[str, t.Any]:
-    """Return the manifest with which the StatefulSet is created again with claims of another size.
+def build_recreated_statefulset(
+    existing: Object, size: str, options_annotation: str, storage_class: str | None = None
+) -> dict[str, t.Any]:
+    """Return the manifest with which the StatefulSet is created again with claims of another size or class.
 
     It has the live pod template, so that the running pods still match the newest revision. The partition prevents restarts
     until a run has verified this.
@@ -136,6 +165,8 @@ def build_recreated_statefulset(existing: Object, size: str, options_annotation:
     claim = spec["volumeClaimTemplates"][0]
     metadata = {key: value for key, value in claim["metadata"].items() if key in ("name", "labels", "annotations")}
     claim["spec"]["resources"]["requests"]["storage"] = size
+    if storage_class:
+        claim["spec"]["storageClassName"] = storage_class
     spec["volumeClaimTemplates"][0] = {"metadata": metadata, "spec": claim["spec"]}
     spec["template"].get("metadata", {}).pop("creationTimestamp", None)  # always null
     spec["updateStrategy"] = {"type": "RollingUpdate", "rollingUpdate": {"partition": spec["replicas"]}}

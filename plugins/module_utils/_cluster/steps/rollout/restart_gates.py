@@ -46,9 +46,11 @@ def gates_before_restart(ctx: Context, step: RestartStep) -> list[Gate]:
     ending = [pod for pod in outdated if is_written and is_being_deleted(ctx.observed.pods.get(pod))]
     if all(pod in ending or ctx.observed.is_certainly_down(pod) for pod in outdated):
         return [*check_version_change_allowed(ctx, step), *check_image_pulled(ctx, step)]
-    gates = disruption.check_before_pod_restart(ctx.observed, ctx.read_health())
+    health = ctx.read_health()
+    gates = disruption.check_before_pod_restart(ctx.observed, health)
     if not gates[0].holds:  # no database node answers
         return gates
+    gates += disruption.check_nodes_caught_up(ctx.observed, health)
     place = check_pods_could_start_again(ctx, step, batch if is_written else (*batch, *step.later_pods))
     if place.holds and step.later_pods and not is_written and _RESOURCE_OPTIONS.intersection(step.options):
         # Smaller pods may fit a quota in the end, although the first one does not fit beside the old ones.

@@ -68,7 +68,9 @@ def gates_before_claim_replacement(ctx: Context, step: Step) -> list[Gate]:
     # If the StatefulSet is missing, the present pod shows what its successor will request.
     next_pod = ctx.observed.statefulset["spec"]["template"] if ctx.observed.statefulset else ctx.observed.pods[step.pod]
     can_restart = pod_places.check_pods_could_be_rescheduled(ctx, [step.pod], next_pod, {})
-    return [*disruption.check_before_disruption(ctx.observed, ctx.read_health(), None), can_restart]
+    engine_health = ctx.read_health()
+    caught_up = disruption.check_nodes_caught_up(ctx.observed, engine_health)
+    return [*disruption.check_before_disruption(ctx.observed, engine_health, None), *caught_up, can_restart]
 
 
 def give_volume_to_new_claim(ctx: Context, step: Step) -> None:

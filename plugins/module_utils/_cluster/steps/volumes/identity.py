@@ -87,12 +87,14 @@ def _read_store_ids(ctx: Context) -> dict[int | None, int]:
 
 # Values are passed as arguments and never inserted into the script: $1 is the start mode, $2 its file, which is only
 # written if it is missing, $3 the identity of the store and $4 its file. Each file is written under another name and
-# then renamed, so that nobody reads an incomplete one.
+# then renamed, so that nobody reads an incomplete one. The database does not sync the start mode file, and does not start
+# if a power failure has emptied it.
 _NO_START_MODE = 3  # exit code
 _WRITE_STORE_FILES = f"""
 put() {{ printf "$1" "$2" > "$3.new" && mv -- "$3.new" "$3"; }}
 [ -z "$1" ] || [ -e "$2" ] || put %s "$1" "$2" || exit {_NO_START_MODE}
-put '%s\\n' "$3" "$4"
+put '%s\\n' "$3" "$4" || exit
+sync "$2" "$4" 2>/dev/null || :
 """
 
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Enlarges volumes."""
+"""Enlarges volumes, or replaces them."""
 
 from __future__ import annotations
 
@@ -8,12 +8,14 @@ from dataclasses import replace
 from functools import partial
 
 from ...._common import types
+from ...._common.quantities import parse_quantity
 from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
+from ...gates.scale import check_data_fits_volumes
 from ...plan.step import Step
 from ...plan.step_kinds import Kind
-from ...plan.volumes import resize
+from ...plan.volumes import migration, resize
 from ...plan.volumes.claims import refuse_terminating_volume
 from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
@@ -27,7 +29,7 @@ from .claims import gates_before_claim_replacement, give_volume_to_new_claim
 
 
 def resize_claim_template(ctx: Context, step: Step) -> None:
-    """Recreate the StatefulSet with another size in its claim template, while its pods keep running.
+    """Recreate the StatefulSet with another size or class in its claim template, while its pods keep running.
 
     The new StatefulSet is saved in the journal before the old one is deleted, so that a later run can still create it.
     """
@@ -37,16 +39,37 @@ def resize_claim_template(ctx: Context, step: Step) -> None:
     live = ctx.client.get("StatefulSet", names.name, names.namespace)
     if live is None:
         live = ctx.client.apply(dict(ctx.observed.journal.recreate))
-    if resize.needs_other_claim_template(ctx.spec, live):
-        desired = resize.build_recreated_statefulset(
-            live, size, resize.build_options_annotation_with_size(ctx.observed, size)
-        )
-        ctx.write_journal(replace(ctx.observed.journal, recreate=desired))
+    current = ctx.observed.with_replaced_objects(StatefulSet={names.name: live})
+    new_class = migration.find_requested_other_class(ctx.spec, current)
+    if new_class or resize.needs_other_claim_template(ctx.spec, live):
+        annotation = resize.build_options_annotation_with_size(ctx.observed, size, new_class)
+        desired = resize.build_recreated_statefulset(live, size, annotation, new_class)
+        entry = migration.build_journal_entry(ctx.spec) if _has_claims_to_migrate(ctx) else {}
+        ctx.write_journal(replace(ctx.observed.journal, recreate=desired, migration=entry))
         statefulset.delete_statefulset_but_keep_pods(ctx, live, step.id)
         ctx.client.apply(desired)
     statefulset.wait_until_template_processed(ctx, step.id)
+    _end_migration_if_complete(ctx)
     statefulset.complete_statefulset_recreation(ctx)
-    ctx.report_progress(f"new claims request {ctx.spec.storage_size}; no pod was restarted")
+    ctx.report_progress(
+        f"new claims request {size}{f' of class {new_class}' if new_class else ''}; no pod was restarted"
+    )
+
+
+def _has_claims_to_migrate(ctx: Context) -> bool:
+    ordinals = range(min(ctx.observed.replicas, ctx.spec.replicas))
+    return any(migration.must_migrate(ctx.spec, ctx.observed, ctx.observed.claim(ordinal)) for ordinal in ordinals)
+
+
+def _end_migration_if_complete(ctx: Context) -> None:
+    if ctx.observed.journal.migration:
+        ctx.refresh_objects()
+        if not _has_claims_to_migrate(ctx):
+            ctx.write_journal(replace(ctx.observed.journal, migration={}))
+
+
+def _is_claim_outdated(ctx: Context, claim: types.Object | None) -> bool:
+    return claims.is_claim_too_small(ctx, claim) or migration.must_migrate(ctx.spec, ctx.observed, claim)
 
 
 def request_larger_size(ctx: Context, ordinal: int, *, dry_run: bool = False) -> None:
@@ -91,22 +114,22 @@ def expand_claims(ctx: Context, step: Step) -> None:
 
 def delete_small_claim(ctx: Context, step: Step) -> None:
     """Delete a claim that is too small. The larger claim that replaces it gets the same local volume with its data."""
-    if _was_claim_too_small(ctx, step):
+    if _was_claim_outdated(ctx, step):
         refuse_terminating_volume(read_volume(ctx, step.ordinal), step.pod, f"Pod {step.pod} was not touched.")
         patch = {"spec": {"capacity": {"storage": ctx.spec.storage_size}}}
         ctx.client.patch("PersistentVolume", ctx.observed.volume_name(step.ordinal), None, patch)
-        _delete_claim_if_small(ctx, step.ordinal)
+        _delete_claim_if_outdated(ctx, step.ordinal)
 
 
-def _was_claim_too_small(ctx: Context, step: Step) -> bool:
-    """Return whether the step's claim requested less than option `storage_size` when the cluster was last observed."""
-    return claims.is_claim_too_small(ctx, ctx.observed.claim(step.ordinal))
+def _was_claim_outdated(ctx: Context, step: Step) -> bool:
+    """Return whether the step's claim had the wrong size or class when the cluster was last observed."""
+    return _is_claim_outdated(ctx, ctx.observed.claim(step.ordinal))
 
 
-def _delete_claim_if_small(ctx: Context, ordinal: int) -> bool:
-    """Delete the claim if it still requests too little storage. Return whether it was deleted."""
+def _delete_claim_if_outdated(ctx: Context, ordinal: int) -> bool:
+    """Delete the claim if it still has the wrong size or class. Return whether it was deleted."""
     claim = read_claim(ctx, ordinal)
-    if claim is None or not claims.is_claim_too_small(ctx, claim):
+    if claim is None or not _is_claim_outdated(ctx, claim):
         return False
     if ctx.spec.storage == "dynamic" and ctx.spec.volumes == "archive":
         claims.retain_provisioned_volume(ctx, ordinal)
@@ -115,41 +138,54 @@ def _delete_claim_if_small(ctx: Context, ordinal: int) -> bool:
 
 
 def gates_before_decommission_for_resize(ctx: Context, step: Step) -> list[Gate]:
-    """Return the gates before a node is decommissioned to get a larger volume; [] if it has one already."""
-    if not _was_claim_too_small(ctx, step):
+    """Return the gates before a node is decommissioned to get another volume; [] if it has one already."""
+    if not _was_claim_outdated(ctx, step):
         return []
-    return [*decommission.gates_for_leaving_pod(ctx, step), pod_places.check_quota_admits_pod_again(ctx, step.pod)]
+    advice = (
+        "A node must be spare while its volume is replaced: first add one (playbook scale), and remove it afterwards."
+    )
+    gates = [
+        replace(gate, sentence=f"{gate.sentence.partition('. ')[0]}. {advice}") if gate.name == "nodes_needed" else gate
+        for gate in decommission.gates_for_leaving_pod(ctx, step)
+    ]
+    is_shrinking = volumes.is_smaller(
+        ctx.spec.storage_size, volumes.requested_size(ctx.observed.claim(step.ordinal)) or "0"
+    )
+    if gates and is_shrinking and (health := ctx.read_health()):
+        gates.append(check_data_fits_volumes(ctx.observed, health, int(parse_quantity(ctx.spec.storage_size))))
+    return [*gates, pod_places.check_quota_admits_pod_again(ctx, step.pod)]
 
 
 def decommission_node_for_resize(ctx: Context, step: Step) -> None:
-    """Decommission the node if its claim is too small, so that its data moves to other nodes."""
-    if _was_claim_too_small(ctx, step):
+    """Decommission the node if its claim is outdated, so that its data moves to other nodes."""
+    if _was_claim_outdated(ctx, step):
         decommission.decommission_node_of_pod(ctx, step)
 
 
-def gates_before_small_volume_replacement(ctx: Context, step: Step) -> list[Gate]:
-    """Return the gates before the small claim of a decommissioned node is deleted; [] if it has been replaced already."""
-    return decommission.gates_before_pod_deletion(ctx, step) if _was_claim_too_small(ctx, step) else []
+def gates_before_volume_replacement(ctx: Context, step: Step) -> list[Gate]:
+    """Return the gates before the old claim of a decommissioned node is deleted; [] if it has been replaced already."""
+    return decommission.gates_before_pod_deletion(ctx, step) if _was_claim_outdated(ctx, step) else []
 
 
-def replace_small_volume(ctx: Context, step: Step) -> None:
-    """Delete the claim and pod of the decommissioned node, and wait until it joins again with a new, larger volume."""
+def replace_volume(ctx: Context, step: Step) -> None:
+    """Delete the claim and pod of the decommissioned node, and wait until it joins again with a new volume."""
     ordinal, pod = step.ordinal, step.pod
-    if _was_claim_too_small(ctx, step):
+    if _was_claim_outdated(ctx, step):
         decommission.refuse_pod_with_data_but_no_node(ctx, step)
         live_pod = ctx.observed.pods.get(pod)
-        if _delete_claim_if_small(ctx, ordinal) and live_pod is not None:
+        if _delete_claim_if_outdated(ctx, ordinal) and live_pod is not None:
             delete_object_by_uid(ctx, live_pod)
         ctx.reset_range_health_timers()
 
     def check_volume_renewed() -> Verdict:
         live = read_claim(ctx, ordinal)
-        if live is None or claims.is_claim_too_small(ctx, live):
+        if live is None or _is_claim_outdated(ctx, live):
             return Verdict(False, f"claim {ctx.names.claim_name(ordinal)} is not replaced yet", pod=pod)
         return scale.check_pod_joined(ctx, pod)
 
     wait_until_done(ctx, check_volume_renewed, step.id)
     identity.record_identities_and_report_join(ctx, pod, f" with a volume of {ctx.spec.storage_size}")
+    _end_migration_if_complete(ctx)
 
 
 PARTS = {
@@ -161,6 +197,6 @@ PARTS = {
     ],
     Kind.RENEW: [
         Part(decommission_node_for_resize, gates=gates_before_decommission_for_resize),
-        Part(replace_small_volume, gates=gates_before_small_volume_replacement),
+        Part(replace_volume, gates=gates_before_volume_replacement),
     ],
 }

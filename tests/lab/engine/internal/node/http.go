@@ -56,6 +56,8 @@ func (n *Node) health(w http.ResponseWriter, r *http.Request) {
 	if ready := r.URL.Query().Get("ready"); ready == "1" || ready == "true" {
 		reason := ""
 		switch {
+		case n.bornExpired: // the product's connection to itself keeps that certificate, whatever is reloaded
+			reason = "remote error: tls: expired certificate"
 		case !n.operational.Load():
 			reason = "node is waiting for cluster initialization"
 		case n.draining.Load():

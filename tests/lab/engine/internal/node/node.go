@@ -97,6 +97,7 @@ type Node struct {
 	active      active
 	startStatus string
 	startedAt   time.Time
+	bornExpired bool // its certificate had expired when it started
 	epoch       int
 
 	started     atomic.Bool // has an identity and an engine
@@ -153,6 +154,8 @@ func Start(cfg Config) (*Node, error) {
 		publish: make(chan struct{}, 1), poked: make(chan struct{}, 1), startedAt: time.Now().UTC(),
 		meta: &mirror{id: rangeMeta}, live: &mirror{id: rangeLiveness}, lastWork: map[kv.RangeID]time.Time{}}
 	n.rpc = &clients{secure: n.secure}
+	end := cfg.Certs.Expiration("node.crt")
+	n.bornExpired = end != 0 && end < time.Now().Unix()
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.open(); err != nil {
 		n.Close()

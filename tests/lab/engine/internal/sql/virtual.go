@@ -49,11 +49,30 @@ func (p *planner) ranges() ([]rangeInfo, error) {
 		out[i] = rangeInfo{Descriptor: r, sorted: slices.Sorted(slices.Values(r.Replicas)), desc: byRange[r.ID]}
 		if t := out[i].desc; t != nil {
 			out[i].Database, out[i].Table, out[i].TableID = t.Database, t.Name, t.ID
-			out[i].size = p.sess.srv.data.size(r.ID)
+			out[i].size = p.sess.srv.data.size(r.ID) + p.labNumber("lab.range_size")
 		}
 	}
 	setEnds(out)
 	return out, nil
+}
+
+func (p *planner) labNumber(setting string) int64 {
+	n, _ := strconv.ParseInt(p.sess.srv.Setting(setting), 10, 64)
+	return n
+}
+
+// feignedBytes is what lab.range_size adds to each store.
+func (p *planner) feignedBytes() map[int]int64 {
+	out := map[int]int64{}
+	if size := p.labNumber("lab.range_size"); size > 0 {
+		rs, _ := p.ranges()
+		for _, r := range rs {
+			for _, id := range r.Replicas {
+				out[id] += pick(r.desc != nil, size, 0)
+			}
+		}
+	}
+	return out
 }
 
 func (p *planner) nodes() []kv.Node {
@@ -155,11 +174,12 @@ var views = map[string]struct {
 	}},
 	"kv_store_status": {"node_id:i store_id:i attrs:j capacity:i available:i used:i logical_bytes:i range_count:i lease_count:i writes_per_second:f " +
 		"bytes_per_replica:j writes_per_replica:j metrics:j", func(p *planner, add func(...any)) error {
+		feigned, sizes := p.feignedBytes(), jsonDatum(fmt.Sprintf(`{"PMax": %d}`, p.labNumber("lab.range_size")))
 		for _, n := range p.nodes() {
 			if !n.InGossip {
 				continue
 			}
-			add(n.ID, n.ID, jsonDatum("[]"), n.Capacity, n.CapacityAvailable, n.Used, n.LogicalBytes, n.Ranges, n.Leases, 0.0, jsonDatum("{}"), jsonDatum("{}"), jsonDatum(p.metrics(n.ID)))
+			add(n.ID, n.ID, jsonDatum("[]"), n.Capacity, n.CapacityAvailable, n.Used, n.LogicalBytes+feigned[n.ID], n.Ranges, n.Leases, 0.0, sizes, jsonDatum("{}"), jsonDatum(p.metrics(n.ID)))
 		}
 		return nil
 	}},
@@ -244,6 +264,11 @@ var views = map[string]struct {
 		}
 		return nil
 	}},
+	"kwdb_tse_info": {"wal_level:i", func(p *planner, add func(...any)) error {
+		level, err := strconv.Atoi(p.sess.srv.Setting("ts.wal.wal_level"))
+		add(level)
+		return err
+	}},
 	"partitions": {"table_id:i index_id:i parent_name name columns:i column_names list_value range_value hash_value zone_id:i subzone_id:i", func(*planner, func(...any)) error { return nil }},
 	"tables": {"table_id:i parent_id:i name database_name version:i mod_time:t mod_time_logical:d format_version state sc_lease_node_id:i sc_lease_expiration_time:t drop_time:t audit_mode schema_name",
 		func(p *planner, add func(...any)) error {
@@ -279,7 +304,7 @@ func (p *planner) metrics(id int) string {
 		"capacity": n.Capacity, "capacity.available": n.CapacityAvailable, "capacity.relational_used": n.Used, "capacity.used": n.Used, "keybytes": n.LogicalBytes / 4,
 		"lastupdatenanos": json.RawMessage(strconv.FormatFloat(float64(time.Now().UnixNano()), 'E', -1, 64)), "leases.epoch": n.Leases, "leases.success": n.Leases,
 		"livebytes": n.LogicalBytes, "ranges": n.Leases, "ranges.unavailable": n.RangesUnavailable, "ranges.underreplicated": n.RangesUnderreplicated,
-		"replicas": n.Ranges, "replicas.leaders": n.Leases, "replicas.leaseholders": n.Leases, "valbytes": n.LogicalBytes - n.LogicalBytes/4,
+		"raftlog.behind": p.labNumber("lab.entries_behind"), "replicas": n.Ranges, "replicas.leaders": n.Leases, "replicas.leaseholders": n.Leases, "valbytes": n.LogicalBytes - n.LogicalBytes/4,
 	}
 	for _, name := range idleMetrics {
 		m[name] = 0

@@ -98,6 +98,9 @@ class LivingWorld(World):
             image = self.templates[int(revision[1:]) - 1]["spec"]["containers"][0]["image"]
             self.blueprints["Pod"][NAMES.pod_name(ordinal)] = pod(ordinal, image=image, revision=revision)  # type: ignore[index]
             self.blueprints["PersistentVolumeClaim"].setdefault(NAMES.claim_name(ordinal), claim(ordinal))  # type: ignore[attr-defined]
+            if self.provisions:
+                requested = copied(live["spec"]["volumeClaimTemplates"][0]["spec"])
+                self.blueprints["PersistentVolumeClaim"][NAMES.claim_name(ordinal)]["spec"] = requested  # type: ignore[index]
         super()._reconcile_statefulset()
         if self.provisions:
             self._provision_volumes(live["spec"]["replicas"])

@@ -149,8 +149,8 @@ class Engine:
     def __init__(self, left: int = 7) -> None:
         self.left, self.decommissioned, self.recommissioned = left, list[list[int]](), list[int]()
 
-    def read_decommission_state(self, node_id: int) -> tuple[bool, int]:
-        return any(node_id in ids for ids in self.decommissioned), self.left
+    def read_decommission_state(self, node_id: int) -> tuple[bool, list[int]]:
+        return any(node_id in ids for ids in self.decommissioned), list(range(self.left))
 
     def decommission(self, ids: list[int], **_options: Any) -> parse.DecommissionReport:
         self.decommissioned.append(ids)
@@ -161,6 +161,12 @@ class Engine:
 
     def read_cluster_id(self, _pod: str) -> str:
         return ID
+
+    def run_queries(self, *statements: str) -> list[list[Any]]:
+        return [[] for _statement in statements]
+
+    def read_settings(self, _names: Any) -> dict[str, str]:
+        return {}
 
     def run_query(self, _statement: str, _pod: str | None = None) -> list[Any]:
         return []

@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
@@ -113,11 +114,11 @@ def test_decommission_reports_its_progress_and_pauses_at_growing_intervals(clock
     assert shown_to_others == {"9 of 9", "8 of 9", ""}
 
 
-@pytest.mark.parametrize(("requested", "seconds"), [({}, 384), ({"stall_timeout": 20}, 20)])
+@pytest.mark.parametrize(("requested", "seconds"), [({}, 1280 + 6), ({"stall_timeout": 20}, 20)])
 def test_decommission_stalls_after_stall_timeout_or_a_time_from_range_size_and_snapshot_rate(clock, requested, seconds):
     ctx = draining_context(clock, {0: 7}, **requested)
-    ctx.fixed_health = engine_health(max_range_size=128 * 2**20)
-    ctx.engine.run_query = lambda _statement: [{"value": "1 MiB"}]
+    stores, rates = (Store(5, 1, 1, 1, largest_range=128 * 2**20),), {"kv.snapshot_recovery.max_rate": "1 MiB"}
+    ctx.fixed_health = replace(engine_health(ranges(count=6)), stores=stores, snapshot_rates=rates)
     with refused("stalled", waited=seconds):
         decommission.decommission_node(ctx, LAST, 5)
     assert ctx.engine.reads[-1] == seconds + 2

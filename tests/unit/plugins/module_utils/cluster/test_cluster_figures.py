@@ -119,7 +119,7 @@ def test_failed_statements_are_counted_by_error_code_over_all_nodes():
 def test_rate_of_failed_statements_is_measured_over_at_least_a_second(monkeypatch, clock, query_seconds, rate):
     counts = iter(("5", "15"))
     monkeypatch.setattr(NodeSessions, "query_each_node", lambda *_query: {"kw-0": error_rows({"42703": next(counts)})})
-    monkeypatch.setattr(series, "query_series_tables", lambda *_engine: clock.sleep(query_seconds) or "report")
+    monkeypatch.setattr(series, "query_series_tables", lambda *_engine, **_how: clock.sleep(query_seconds) or "report")
     statistics = figures.read_series_and_error_statistics(context(Client(clock)), engine_health(), {"*": 60})
     assert statistics == figures.Figures("report", (("42703", 15),), rate, {"*": 60})
 
@@ -152,7 +152,7 @@ def test_status_shows_disks_time_series_and_errors():
     assert (meters["table"], meters["kept_for"], meters["silent"]) == ("meters", None, False)
     assert silent_table == {
         "database": "plant", "table": "states", "newest": "2026-12-22T22:20:00Z", "rows": 450, "rows_a_second": 0.0,
-        "size": 42086, "kept_for": 30 * DAY, "silent": True,
+        "size": 42086, "kept_for": 30 * DAY, "silent": True, "asked": True,
     }  # fmt: skip
     assert result["disks"]["full_at"][:10] == "2027-03-15" and result["disks"]["days_left"] == 82
     (problem,) = describe_cluster_problems(pages.info(**result))
@@ -163,7 +163,15 @@ def test_status_lists_time_series_by_rate_and_then_by_their_newest_value():
     facts = (("unknown", None, None), ("old", 0.0, 0.5), ("recent", None, NOW), ("slow", 0.5, NOW - 9))
     tables = tuple(SeriesTable("plant", name, rate=rate, newest=newest) for name, rate, newest in facts)
     lines = figures.format_statistics_lines(figures.Figures(series.SeriesReport(NOW, tables)), None, NOW)
-    assert [line.split()[0] for line in lines[1:]] == ["plant.slow", "plant.recent", "plant.old", "plant.unknown"]
+    assert [line.split()[0] for line in lines[1:-1]] == ["plant.slow", "plant.recent", "plant.old", "plant.unknown"]
+    assert lines[-1].startswith("  NOT LOOKED AT in time: 1 of 4 tables")
+
+
+def test_forecast_from_only_some_tables_is_a_lower_bound():
+    disks = forecast_for([400, 300, 400], METERS, SeriesTable("plant", "not asked"))
+    assert figures.format_statistics_lines(figures.Figures(), disks, NOW) == [
+        "  disks    40 % used, time series add at least 10.9 GiB a day: full on 2027-03-15 at the latest"
+    ]
 
 
 def test_status_of_a_cluster_without_time_series_omits_them():

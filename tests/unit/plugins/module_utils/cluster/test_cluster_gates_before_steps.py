@@ -37,7 +37,7 @@ HEALTH_GATES = (
     "engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "ranges_underreplicated", "ranges_steady", "jobs_running",
 )  # fmt: skip
 LEAVING = (*HEALTH_GATES, "nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space")
-RESTART_GATES = (*HEALTH_GATES, "claims_kept", "place_kept", "version_path")
+RESTART_GATES = (*HEALTH_GATES, "claims_kept", "nodes_caught_up", "place_kept", "version_path")
 LOST = ("engine_answers", "ranges_unavailable", "node_dead", "process_ended", "ranges_can_move", "majority_steady")
 # By the kind of step: the gates before its first write, and those that are checked again in its middle.
 GATES = {
@@ -57,16 +57,16 @@ GATES = {
     "scale_out": ((), ()),  # only for some releases
     "scale_in": (LEAVING, ("emptied",)),
     "decommission": (LEAVING, ()),
-    "reclaim": ((*HEALTH_GATES, "place_kept"), ()),
-    "rebind": ((*HEALTH_GATES, "place_kept"), (*HEALTH_GATES, "place_kept")),
+    "reclaim": ((*HEALTH_GATES, "nodes_caught_up", "place_kept"), ()),
+    "rebind": ((*HEALTH_GATES, "nodes_caught_up", "place_kept"),) * 2,
     "renew": ((*LEAVING, "place_kept"), ("emptied",)),
     "reuse": (("emptied",), ()),
     "drop": (("emptied",), ()),
     "decommission_lost": (LOST, ()),
     "release_volume": (LOST, ()),
     "drained": (tuple(name for name in LEAVING if name not in ("ranges_steady", "rollout_idle")), ("emptied",)),
-    "extend": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
-    "evict": ((*HEALTH_GATES, "claims_kept", "majority_kept"), ()),
+    "extend": ((*HEALTH_GATES, "nodes_caught_up", "claims_kept", "majority_kept"), ()),
+    "evict": ((*HEALTH_GATES, "nodes_caught_up", "claims_kept", "majority_kept"), ()),
 }
 ASKED = {
     "stop": {},

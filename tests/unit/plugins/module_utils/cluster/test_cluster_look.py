@@ -178,8 +178,7 @@ def test_look_takes_defaults_for_null_values_in_zones_ranges_jobs_and_stores():
     found = health_from_tables(zones=[silent_zone], ranges_no_leases=[unheld], jobs=jobs, kv_store_status=[STORE])
     assert found.jobs == (Job("5", "IMPORT"),) and found.stores == (Store(1, 100, 90, 0),)
     assert found.ranges == (Range(7, "", frozenset(), 3),)  # 3 replicas are the engine's default
-    assert (found.constraints, found.max_range_size, found.whole_for, found.apart) == ((), 0, 0.0, 0.0)
-    assert health_from_tables().max_range_size == 0
+    assert (found.constraints, found.snapshot_rates, found.whole_for, found.apart) == ((), {}, 0.0, 0.0)
 
 
 def test_reading_of_ranges_converts_their_store_ids_to_node_ids():

@@ -7,7 +7,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.empty_stores import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.unready_pods import (
     list_pods_without_data,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info

@@ -119,7 +119,7 @@ def test_storage_default_follows_the_kind_of_existing_volumes():
 
 def test_plan_shows_the_chosen_storage_and_the_reason():
     found = plan_new_cluster(server(STANDARD))
-    (decision,) = found["plan"]["decided"]
+    decision, _durability = found["plan"]["decided"]
     assert (decision["option"], decision["value"]) == ("storage", "dynamic")
     assert f"  storage dynamic: {decision['why']}" in found["plan_lines"]
     assert not [step for step in found["steps"] if step.startswith("volume/")]
@@ -197,7 +197,8 @@ def choose_requests(wanted, nodes, other_pods=()):
 
 @pytest.mark.parametrize(
     "requested",
-    [{}, {"locality": "zone"}, {"locality": "node"}, {"single_replica": True}, {"resources": {"requests": {"cpu": "1"}}}],
+    [{}, {"locality": "zone"}, {"locality": "node"}, {"single_replica": True}, {"durability": "sync"},
+     {"resources": {"requests": {"cpu": "1"}}}],
 )  # fmt: skip
 def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(requested):
     """Otherwise the new StatefulSet would restart them without zones or replicas."""
@@ -258,7 +259,7 @@ def test_nodes_of_unknown_size_give_no_warning_and_pods_request_nothing():
 def test_plan_says_why_pods_request_nothing_on_nodes_of_exactly_the_advised_size():
     nodes = [*LARGE, sized_node("exact", "4", "7900Mi")]
     found = plan_new_cluster(server(nodes=nodes), storage="dynamic")
-    (row,) = found["plan"]["decided"]
+    _durability, row = found["plan"]["decided"]
     assert (row["option"], row["value"]) == ("resources", {}) and row["why"].endswith(" on exact")
     assert not found.get("warnings")
     assert statefulset(choose_requests(spec(), nodes)) == statefulset(spec())
@@ -282,14 +283,14 @@ SYSTEM_POOL = {
 @pytest.mark.parametrize(
     ("requested", "chosen"),
     [
-        ({}, ["locality", "resources"]),
+        ({}, ["durability", "locality", "resources"]),
         ({"profile": "trial"}, ["locality"]),
-        ({"single_node": True}, ["resources"]),
-        ({"locality": "none", "memory": "8Gi"}, []),
+        ({"single_node": True}, ["durability", "resources"]),
+        ({"locality": "none", "memory": "8Gi", "durability": "fast"}, []),
     ],
 )
 def test_cluster_that_is_created_before_its_machines_gets_zones_and_requests(nodes, requested, chosen):
-    expected = {"locality": "node", "resources": {"requests": {"cpu": "4", "memory": "8Gi"}}}
+    expected = {"durability": "sync", "locality": "node", "resources": {"requests": {"cpu": "4", "memory": "8Gi"}}}
     rows = plan_new_cluster(server(STANDARD, nodes=nodes), storage="dynamic", **requested)["plan"]["decided"]
     assert {row["option"]: row["value"] for row in rows} == {name: expected[name] for name in chosen}
 

@@ -122,25 +122,3 @@ def test_constraint_matches_the_locality_of_a_node(one, locality, fits):
 
 def test_constraint_is_printed_in_the_syntax_of_the_engine():
     assert for_all("region=a", "rack=1", without=("disk=hdd",)).zone_config_text == "+region=a,+rack=1,-disk=hdd"
-
-
-HALF_GIB = 512 * 1024**2  # range_max_bytes of the default zone
-FLOOR = ranges.MIN_STALL_SECONDS
-
-
-@pytest.mark.parametrize(
-    ("largest", "rates", "seconds"),
-    [
-        (HALF_GIB, ["16 MiB", "16 MiB"], FLOOR),  # the defaults: 3 x 32 s
-        (HALF_GIB, ["16 MiB", "1.0 MiB"], 1536.0),  # the slower one counts
-        (HALF_GIB, ["1.0 MiB", "16 MiB"], 1536.0),
-        (HALF_GIB, ["512 KiB"], 3072.0), (1024 * HALF_GIB, ["1.0 GiB"], 1536.0),
-        (HALF_GIB, ["1048576 B"], 1536.0), (HALF_GIB, ["1048576"], 1536.0), (HALF_GIB, ["1.5 MiB"], 1024.0),
-        (6 * 10**9, ["1 MB"], 18000.0), (6 * 10**8, ["500 kB"], 3600.0),
-        (HALF_GIB * 100 // 32, ["16 MiB"], 300.0),  # exactly the floor
-        (HALF_GIB, [], FLOOR), (HALF_GIB, ["fast", "1 MiB", "0 B", ""], 1536.0),
-        (0, ["1 MiB"], FLOOR),  # the zones could not be read
-    ],
-)  # fmt: skip
-def test_stall_limit_grows_with_range_size_and_slow_snapshots(largest, rates, seconds):
-    assert ranges.calculate_stall_timeout(largest, rates) == pytest.approx(seconds)

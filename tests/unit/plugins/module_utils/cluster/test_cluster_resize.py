@@ -29,7 +29,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
     delete_small_claim,
     expand_claims,
     gates_before_decommission_for_resize,
-    replace_small_volume,
+    replace_volume,
     resize_claim_template,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -489,7 +489,7 @@ def test_claim_that_has_grown_since_it_was_observed_is_not_deleted(gates, monkey
     ctx, client = context_and_server(**DYNAMIC)
     client.put(sized_claim(1, "20Gi"))
     monkeypatch.setattr(identity, "record_store_identities", lambda _ctx: None)
-    replace_small_volume(ctx, RENEW)
+    replace_volume(ctx, RENEW)
     assert client.writes == []
 
 

@@ -77,7 +77,7 @@ def test_gate_image_pullable_waits_until_the_image_has_run_on_every_node(nodes, 
 
 def test_restart_of_a_healthy_pod_has_exactly_these_gates():
     common = gate_names(disruption.check_before_disruption(live(), engine_health()))
-    expected = [*common, "claims_kept", "place_kept", "version_path"]
+    expected = [*common, "claims_kept", "nodes_caught_up", "place_kept", "version_path"]
     assert gate_names(gates_before(live())) == expected
     assert gate_names(gates_before(live(), upgrade_step("w3"))) == [*expected, "image_pullable"]
 

@@ -153,15 +153,15 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
-    "create": ("create ×6, volume ×3, initialize", (127, 38, 13, 15)),
-    "scale_out": ("volume, scale_out", (71, 18, 15, 4)),
-    "scale_in": ("scale_in", (82, 10, 32, 0)),
+    "create": ("create ×6, volume ×3, initialize", (127, 38, 14, 15)),
+    "scale_out": ("volume, scale_out", (71, 18, 16, 4)),
+    "scale_in": ("scale_in", (82, 10, 31, 0)),
     "upgrade": ("prepull, upgrade ×3", (162, 21, 68, 23)),
     "options": ("reconfigure ×3", (203, 13, 59, 38)),
     "larger_volumes": ("template", (49, 10, 5, 0)),
-    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (125, 27, 53, 0)),
+    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (125, 27, 52, 0)),
     "drain": ("extend, cordon, evict", (57, 11, 27, 0)),
-    "decommission": ("decommission", (50, 6, 26, 0)),
+    "decommission": ("decommission", (50, 6, 25, 0)),
     "pause": ("pause", (36, 4, 4, 0)),
     "settled": ("", (10, 0, 1, 0)),
     "remove": ("remove ×5", (47, 22, 3, 0)),

@@ -163,3 +163,35 @@ def test_table_is_silent_beyond_the_limit_of_its_longest_matching_pattern():
     assert series.parse_silence_limits(None) == series.parse_silence_limits("") == {}
     with refuses_option("max_silence", "'soon'"):
         series.parse_silence_limits("soon")
+
+
+def thousands_of_tables(clock):
+    return Database(clock, seconds=0.005, **{f"t{number}": 1.0 for number in range(5000)})
+
+
+def test_report_of_5000_tables_keeps_its_time_limit_and_begins_with_the_watched_ones(clock):
+    began = clock.now
+    report = series.query_series_tables(thousands_of_tables(clock), 5.0, silence_limits={"*": 600, "plant.t4999": 60})
+    asked = {item.table for item in report.series if item.was_asked}
+    assert clock.now - began < 5.1
+    assert len(report.series) == 5000
+    assert "t4999" in asked
+
+
+def test_next_report_asks_the_tables_that_were_left_out(clock):
+    first = series.query_series_tables(thousands_of_tables(clock))
+    second = series.query_series_tables(thousands_of_tables(clock), previous=first)
+    asked = [{item.table for item in report.series if item.was_asked} for report in (first, second)]
+    assert all(asked)
+    assert asked[0].isdisjoint(asked[1])
+
+
+def test_size_of_a_large_table_is_estimated_from_the_stores(clock, monkeypatch):
+    database = Database(clock, meters=1.0, states=1.0)
+    answer = database.run_queries
+    huge = 'SELECT count(*) AS count FROM "plant"."public"."meters"'
+    database.run_queries = lambda query: [[{"count": "23000000000"}]] if query == huge else answer(query)
+    monkeypatch.setattr(series, "read_store_capacities", lambda _engine: [SimpleNamespace(series=10**12)] * 3)
+    meters = tables_in(database)["meters"]
+    assert (meters.size, meters.is_size_estimated) == (3 * 10**12 - 1350000, True)
+    assert not [query for query in database.asked if "DISTRIBUTION" in query and "meters" in query]

@@ -25,7 +25,18 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
     ],
 )
 def test_proposed_cluster_size_grows_with_the_load(load, nodes_cores_memory_disk):
-    assert sizing.calculate_cluster_size(sizing.parse_load(*load)) == sizing.Size(*nodes_cores_memory_disk)
+    assert sizing.calculate_cluster_size(sizing.parse_load(*load, "fast")) == sizing.Size(*nodes_cores_memory_disk)
+
+
+def test_proposal_counts_the_price_of_durability_and_names_the_alternative():
+    lines = sizing.format_size_proposal(sizing.parse_load(3000, "1s", 10, "90d"))
+    assert {"kaiwudb_durability: sync", 'kaiwudb_cpu: "6"'} <= set(lines)
+    assert "up to 6,000 times a second" in lines[2] and "3 nodes with 4 cores" in lines[3]
+
+
+def test_load_that_is_too_large_for_sync_gets_a_proposal_with_fast_and_a_warning():
+    lines = sizing.format_size_proposal(sizing.parse_load(32_000_000, "1s", 1, "1h"))
+    assert "kaiwudb_durability: fast" in lines and any("power failure can lose" in line for line in lines)
 
 
 def simulate_peak_days(retention, interval):

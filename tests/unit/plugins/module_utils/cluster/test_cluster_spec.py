@@ -260,7 +260,7 @@ def test_other_value_for_a_fixed_option_is_refused_with_the_old_and_the_new_valu
     assert resolve_spec({**KW, option: now}, remembered(made)).values[option] == now
     with refuses_option(option, f"{now!r}, not {other!r}") as error:
         resolve_spec({**KW, option: other}, remembered(made))
-    assert ("restore" in error.value.msg) is (option in ("single_node", "single_replica"))
+    assert "restore a backup" in error.value.msg
 
 
 def test_value_of_a_fixed_option_is_accepted_if_no_earlier_value_is_known():
@@ -270,7 +270,8 @@ def test_value_of_a_fixed_option_is_accepted_if_no_earlier_value_is_known():
 
 
 def test_table_of_changed_values_covers_every_fixed_option():
-    assert set(FIXED) | {"name", "namespace"} == {option.name for option in OPTIONS if option.fixed}
+    fixed = {option.name for option in OPTIONS if option.fixed}
+    assert set(FIXED) | {"name", "namespace"} == fixed | {"storage_class"}  # that of local volumes
 
 
 def test_spec_raises_attribute_error_for_an_unknown_option():
@@ -310,7 +311,7 @@ def test_option_table_has_valid_kinds_scopes_texts_and_defaults():
 
 def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving():
     assert set(WAIVABLE) == {
-        "nodes_settled", "ranges_underreplicated", "ranges_steady", "jobs_running",
+        "nodes_caught_up", "nodes_settled", "ranges_underreplicated", "ranges_steady", "jobs_running",
         "nodes_live", "place_kept", "ranges_can_move", "rolling_proven", "series_readable", "space", "template_expected",
     }  # fmt: skip
 

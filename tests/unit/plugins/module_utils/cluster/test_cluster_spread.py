@@ -72,6 +72,6 @@ def test_split_setting_of_a_single_node_is_not_corrected():
 )
 def test_initialization_sets_the_split_setting_of_a_replicated_cluster_once(state, is_set):
     ctx = context_with_settings(state)
-    ctx.engine.run_query = lambda _statement: [{"value": "10"}]
+    ctx.engine.read_settings = lambda _names: {SPLIT_INTERVAL: "10"}
     set_range_split_setting_once(ctx, state.journal)
     assert ctx.engine.asked == [f"SET CLUSTER SETTING {SPLIT_INTERVAL} = 0"] * is_set

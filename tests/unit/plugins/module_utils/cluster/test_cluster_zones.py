@@ -92,16 +92,6 @@ def test_replica_count_of_an_index_applies_only_to_its_ranges():
     assert [item.desired_replicas for item in health_from_tables(zones=zones, ranges_no_leases=rows).ranges] == [7, 5]
 
 
-def test_max_range_size_is_the_largest_limit_of_any_zone():
-    zones = [
-        zone_row("default", None, "range_min_bytes = 134217728", "range_max_bytes = 536870912"),
-        zone_row("bank.big", None, "range_max_bytes = 1073741824"),
-        zone_row("bank.small", None, "range_max_bytes = 1048576"),
-        zone_row("bank.other", None, "gc.ttlseconds = 600"),
-    ]
-    assert health_from_tables(zones=zones).max_range_size == 1073741824
-
-
 def test_constraints_are_read_from_zones():
     zones = [
         zone_row("default", 3, "constraints = '[]'"),

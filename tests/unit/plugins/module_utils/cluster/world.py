@@ -36,6 +36,7 @@ from .fakes import Clock, apply_patch, copied, finished_status, merge, use_clock
 
 Object = dict[str, Any]
 STORE_DEAD = "server.time_until_store_dead"
+SERIES_DEFAULTS = {"ts.force_sync_file.enabled": "false", "ts.wal.wal_level": "2"}
 DELETED_AT = "2026-11-23T10:00:00Z"
 UNSCHEDULABLE = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}
 ALL_MOVED = "\nNo more data reported on target nodes. Please verify cluster health before removing the nodes.\n"
@@ -649,7 +650,10 @@ class World:
         setting = re.match(r"(SET|SHOW|RESET) CLUSTER SETTING (\S+)(?: = '(.*)')?$", statement)
         if setting and setting[1] == "SHOW":
             return csv_of(setting[2], [(self.settings.get(setting[2], ""),)])
-        if numeric := re.match(r"SET CLUSTER SETTING (\S+) = (\d+)$", statement):
+        if setting and setting[1] == "RESET" and setting[2] in SERIES_DEFAULTS:
+            self.settings[setting[2]] = SERIES_DEFAULTS[setting[2]]
+            return "SET CLUSTER SETTING\n"
+        if numeric := re.match(r"SET CLUSTER SETTING (\S+) = (\d+|true)$", statement):
             self.settings[numeric[1]] = numeric[2]
             return "SET CLUSTER SETTING\n"
         if setting and ":" in (setting[3] or ""):

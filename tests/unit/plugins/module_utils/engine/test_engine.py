@@ -248,7 +248,7 @@ def test_engine_calls_no_command_line_in_a_pod_if_it_has_an_sql_session():
     run = build_engine(FakePods(), query_session=lambda query: next(tables[name] for name in tables if name in query))
     (node,) = run.read_node_status()
     assert (node.id, node.is_available, node.gossiped_replicas, node.is_decommissioning) == (4, True, 7, True)
-    assert run.read_decommission_state(4) == (True, 2)
+    assert run.read_decommission_state(4) == (True, [1, 2])
     assert run.run_query("SELECT range_id FROM ranges_no_leases") == tables["ranges_no_leases"]
 
 
@@ -265,10 +265,10 @@ def test_engine_reads_the_node_id_of_a_pod_by_its_command_line_and_not_over_the_
 @pytest.mark.parametrize(
     ("stdout", "state"),
     [
-        ("decommissioning\ntrue\nkaiwudb_kubernetes_next\n1\nrange_id\n7\n8\n", (True, 2)),
-        ("decommissioning\nfalse\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, 0)),
-        ("decommissioning\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, 0)),
+        ("decommissioning\ntrue\nkaiwudb_kubernetes_next\n1\nrange_id\n7\n8\n", (True, [7, 8])),
+        ("decommissioning\nfalse\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, [])),
+        ("decommissioning\nkaiwudb_kubernetes_next\n1\nrange_id\n", (False, [])),
     ],
 )
-def test_engine_call_for_the_decommission_state_counts_the_replicas_of_the_node(stdout, state):
+def test_engine_call_for_the_decommission_state_lists_the_ranges_of_the_node(stdout, state):
     assert build_engine(FakePods(stdout)).read_decommission_state(4) == state

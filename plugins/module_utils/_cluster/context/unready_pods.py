@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds database nodes that run without their data, at a time when no node answers SQL."""
+"""Asks running pods why they are not ready: they may have lost their data, or started with expired certificates."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from ..state.pods import is_pod_ready, may_database_be_running
 
 _REQUEST_TIMEOUT = 5.0  # seconds
 _NOT_INITIALIZED = b"waiting for cluster initialization"  # kwbase/pkg/server/server.go
+_EXPIRED = b"expired"  # in `tls: expired certificate`, and in `x509: certificate has expired`
 
 
 def list_pods_without_data(client: Client, spec: Spec, observed: Observed) -> frozenset[str]:
@@ -32,17 +33,22 @@ def list_pods_without_data(client: Client, spec: Spec, observed: Observed) -> fr
         and may_database_be_running(live_pod)
         and not is_pod_ready(live_pod)
         and not find_kube_node_and_problem(observed, pod)
-        and _is_waiting_for_init(client, spec, pod)
+        and _NOT_INITIALIZED in _ask_why_not_ready(client, spec, pod)
     )
 
 
-def _is_waiting_for_init(client: Client, spec: Spec, pod: str) -> bool:
-    """Return whether the pod's health endpoint says that it waits for `init`; False if it does not answer."""
+def keeps_expired_certificate(client: Client, spec: Spec, pod: str) -> bool:
+    """Return whether the node cannot connect to itself. That connection keeps the certificate from its start."""
+    return _EXPIRED in _ask_why_not_ready(client, spec, pod)
+
+
+def _ask_why_not_ready(client: Client, spec: Spec, pod: str) -> bytes:
+    """Return the answer of the pod's health endpoint; nothing if it does not answer."""
     try:
         with client.port_forward(spec.namespace, pod, spec.http_port, bind=("127.0.0.1", 0)) as address:
-            return _NOT_INITIALIZED in _read_health_endpoint(address, secure=spec.is_secure)
+            return _read_health_endpoint(address, secure=spec.is_secure)
     except (KubeError, OSError, http.client.HTTPException):
-        return False
+        return b""
 
 
 def _read_health_endpoint(address: tuple[str, int], *, secure: bool) -> bytes:
