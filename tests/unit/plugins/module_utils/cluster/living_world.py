@@ -100,7 +100,7 @@ class LivingWorld(World):
             self.blueprints["PersistentVolumeClaim"].setdefault(NAMES.claim_name(ordinal), claim(ordinal))  # type: ignore[attr-defined]
             if self.provisions:
                 requested = copied(live["spec"]["volumeClaimTemplates"][0]["spec"])
-                self.blueprints["PersistentVolumeClaim"][NAMES.claim_name(ordinal)]["spec"] = requested  # type: ignore[index]
+                self.blueprints["PersistentVolumeClaim"][NAMES.claim_name(ordinal)]["spec"].update(requested)  # type: ignore[index]
         super()._reconcile_statefulset()
         if self.provisions:
             self._provision_volumes(live["spec"]["replicas"])

@@ -233,7 +233,7 @@ CHANGES = {
     "cpu": ("2", with_container(resources={"limits": {"cpu": "2"}})),
     "memory": ("1Gi", with_container(resources={"requests": {"memory": "1Gi"}})),
     "resources": ({"limits": {"cpu": "1"}}, with_container(resources={"limits": {"cpu": "1"}})),
-    "durability": ("sync", ["kwdb_tse_info"]),
+    "durability": ("sync", ["/bin/sh"]),
     "cache": ("64MiB", ["--cache=64MiB"]),
     "max_sql_memory": ("65MiB", ["--max-sql-memory=65MiB"]),
     "extra_args": (["--a", "--b"], ["--a", "--b"]),

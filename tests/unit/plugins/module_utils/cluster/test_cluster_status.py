@@ -267,7 +267,8 @@ def test_status_text_of_a_stopped_cluster_says_since_when_and_omits_the_overdue_
 def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_started(changes, source):
     client, troubled = Client(Clock()), pod(0, **{"ready": False, **changes})
     client.log_text[True], client.event_list = "ERROR: log", [{"reason": "FailedMount", "message": "events"}]
-    problem = status._read_pod_start_problem(context(client), "kw-0", troubled)
+    ctx = context(client, live(pods=[troubled]))
+    problem = status._read_pod_start_problems(ctx, status._read_crash_logs(ctx))["kw-0"]
     assert problem.rpartition(" ")[2] == source
 
 
