@@ -4,6 +4,24 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    restore and rebuild - altered tables come back, also from existing backups - with a later primary key, a later column with a default, a foreign key
+    that is ``NOT VALID``, a newer interleave parent, or partitions and a hash-sharded index.
+  - >-
+    backup - it saves privileges on tables outside schema ``public``, empty schemas, the owners of sequences and the indexes of materialized views.
+    **Earlier backups lack these, so make a new one.** It warns of materialized views, broken views and unknown kinds of routines.
+  - >-
+    backup - a time series that is dropped or altered meanwhile no longer stops later backups. A backup that waits for a transaction names it, and so
+    does ``status``.
+  - >-
+    backup and backups - archived files count as missing, and a backup that needs one is not listed as good. Listings that the store cuts are continued.
+    Buckets may forbid overwriting and deleting. Backup pods trust their image's authorities.
+  - >-
+    rebuild - a damaged table no longer keeps the cluster closed. The run loads everything else, and then fails with its name.
+  - >-
+    restore - without users and settings, it does not need the key with which the backup was made.
+  - >-
+    kaiwudb_stream - the database decides which options exist, so ``low_latency`` is accepted.
+  - >-
     size and status - they count expired rows, which stay on disk until their whole partition has expired. ``size`` proposes a ``partition_interval``.
     Its earlier disks were too small for retentions of a month or less: run it again.
   - >-

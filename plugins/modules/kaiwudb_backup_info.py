@@ -128,7 +128,7 @@ others:
   type: list
   elements: str
 unreadable:
-  description: Folders of backups whose manifest is damaged or comes from a newer release of this collection, each with what to do.
+  description: Folders of backups that have damaged, missing or archived files, or come from a newer release of this collection, each with what to do.
   returned: always
   type: dict
 newest:

@@ -280,6 +280,14 @@ time_series:
     silent:
       description: Whether the table has received nothing for too long. See O(max_silence).
       type: bool
+open_transactions:
+  description:
+    - The three oldest transactions that hold locks and are open for more than a minute. Backups wait for them. Read together with RV(time_series).
+    - Each has C(session), which C(CANCEL SESSION) accepts, C(user), C(client) and C(seconds).
+  returned: success
+  type: list
+  elements: dict
+  version_added: 1.4.0
 power_failure:
   description: What a power failure of all machines would do to time series. Read together with RV(time_series); V(null) if it is not known.
   returned: success

@@ -32,7 +32,8 @@ options:
     type: str
   accept_differences:
     description:
-      - Whether to complete the rebuild although some rows could not be restored.
+      - Whether to complete the rebuild although some rows or tables could not be restored.
+      - Otherwise the cluster opens and gets everything else, and then the task fails with their names.
     type: bool
     default: false
 requirements:

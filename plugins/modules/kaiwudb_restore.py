@@ -192,7 +192,9 @@ took:
   type: str
   sample: 1 min 17 s
 identity:
-  description: Whether the backup has the cluster's identity and O(key) has V(opened) it, or it stayed V(closed) without a key, or there is V(none).
+  description:
+    - Whether the backup has the cluster's identity and O(key) has V(opened) it, or it stayed V(closed) without a key, or there is V(none).
+    - V(wrong_key) if O(key) does not open it. That is a failure only if O(include) has users or settings.
   returned: success
   type: str
   version_added: 1.3.0

@@ -285,8 +285,8 @@ def test_created_objects_equal_their_manifests(created, admin, api_namespace):
     assert created["in_progress"] and created["changed"] and not created.get("failed"), created
     assert created["at"] == "create/StatefulSet/kw" and [*created["steps"], created["at"]] == STEPS
     assert created["remaining"] == ["initialize"]
-    caches = {"cache": "auto", "max_sql_memory": "auto"}  # chosen for a new cluster
-    of = build_spec(api_namespace, ui="nodeport", cpu="0.5", memory="1024Mi", local_pv_prepare="none", **caches)
+    chosen = {"cache": "auto", "max_sql_memory": "auto", "durability": "sync"}  # for a new cluster
+    of = build_spec(api_namespace, ui="nodeport", cpu="0.5", memory="1024Mi", local_pv_prepare="none", **chosen)
     profile = PROFILES["kwdb"]
     # From 1.30 on, Kubernetes has a sleep action for preStop.
     sleeps = int(admin.server_version()["minor"].rstrip("+")) >= 30

@@ -47,6 +47,13 @@
     - name: Remove the test cluster
       ansible.builtin.import_tasks: remove.yml
 
+- name: Check that the key opens the identity
+  kaiwudb.kubernetes.kaiwudb_show:
+    failure: >-
+      kaiwudb_backup_key does not open the CA and the passwords of backup {{ __kaiwudb_proof.backup.name }}, so a rebuild would fail.
+      Give the key with which it was made, or make a new backup.
+  when: __kaiwudb_proof is defined and __kaiwudb_proof.identity == 'wrong_key'
+
 - name: Show the result
   kaiwudb.kubernetes.kaiwudb_show:
     lines: "{{ __kaiwudb_proof.status + [__kaiwudb_identity[__kaiwudb_proof.identity], __kaiwudb_forecast] }}"

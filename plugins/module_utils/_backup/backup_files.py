@@ -11,6 +11,9 @@ Every backup has a folder `CLUSTER/BACKUP` with these files:
   the files in folders of older backups that this backup reuses, because their rows have not changed.
 - `summary.json` has what lists of backups show.
 - `identity.vault` has the CA and the passwords, if the user has given a key.
+- `verified-TIME.json` has the result of a complete restore. Earlier releases wrote it into the manifest.
+
+No file has to be replaced, so a bucket may forbid that.
 """
 
 from __future__ import annotations
@@ -23,15 +26,18 @@ import json
 import time
 import typing as t
 import zlib
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 
 from .._common.errors import Reason, TaskError
 from .._common.parallel import run_parallel
 from .._common.times import format_utc
 from . import catalogue, changed_rows, older_formats
+from .bucket import ARCHIVED
 from .catalogue import Catalogue
-from .destination import Destination
+from .destination import Destination, write_file_once
 from .parts import ChangedRows, Part
+from .refusals import ignore_failures
 from .slices import Slice
 from .summary import AnyBackup, Summary
 
@@ -39,6 +45,7 @@ SomeBackup = t.TypeVar("SomeBackup", bound=AnyBackup)
 
 _BYTES_PER_READ = 1 << 20
 _TIME_FORMAT = "%Y%m%dT%H%M%SZ"
+_VERIFICATION_PREFIX = "verified-"
 REMOVAL_MARKER = "removed.json"  # marks a removed backup, some of whose files other backups still need
 
 
@@ -57,7 +64,7 @@ class Backup(AnyBackup):
     parts: dict[int, tuple[Part, ...]] = field(default_factory=dict)  # by table id, in key order
     follows: str = ""  # name of the older backup whose parts it may reuse
     before: dict[int, tuple[Part, ...]] = field(default_factory=dict)  # its parts; empty when this backup is finished
-    verified: dict[str, t.Any] | None = None  # time and result of the last complete restore
+    verified: dict[str, t.Any] | None = None  # only of earlier releases, see `Summary.verified`
 
     @property
     def row_count(self) -> int:
@@ -165,33 +172,23 @@ def mark_as_begun(destination: Destination, backup: Backup) -> None:
 
 
 def finish_backup(destination: Destination, backup: Backup, parts: dict[int, tuple[Part, ...]]) -> Backup:
-    """Write the summary and the manifest of a backup whose parts are complete, and return the finished backup."""
+    """Write the summary, then the manifest of a backup whose parts are complete. Return the finished backup.
+
+    The summary contains the length of the manifest, and is ignored if it belongs to another attempt's manifest.
+    """
     finished_backup = replace(backup, parts=parts, before={}, finished=format_utc())
-    _write_summary_and_manifest(destination, finished_backup, finished_backup.as_dict())
+    manifest = _encode_json(finished_backup.as_dict())
+    summary = _convert_to_json_dict(finished_backup.summary, manifest=len(manifest))
+    _write_json(destination, f"{backup.folder}/summary.json", summary)
+    write_file_once(destination, f"{backup.folder}/manifest.json", io.BytesIO(manifest))
     return finished_backup
 
 
 def save_verification_result(destination: Destination, backup: Backup, verification: dict[str, t.Any]) -> None:
-    """Save the result of a complete restore in the backup's manifest and summary.
-
-    If the backup was removed meanwhile, write nothing. All other fields stay as they were written, so that the release
-    which made the backup can still read it.
-    """
-    verified_backup = replace(backup, verified=verification)
-    if manifest := _read_json(destination, f"{backup.folder}/manifest.json"):
-        _write_summary_and_manifest(destination, verified_backup, manifest | {"verified": verification})
-
-
-def _write_summary_and_manifest(destination: Destination, backup: Backup, data: dict[str, t.Any]) -> None:
-    """Write the summary, then the manifest.
-
-    The summary contains the length of the manifest. If the run ends between the two, that length is wrong, and the
-    summary is ignored.
-    """
-    manifest = _encode_json(data)
-    summary = _convert_to_json_dict(backup.summary, manifest=len(manifest))
-    _write_json(destination, f"{backup.folder}/summary.json", summary)
-    destination.write_file(f"{backup.folder}/manifest.json", io.BytesIO(manifest))
+    """Save the result of a complete restore in the backup's folder, unless the backup was removed meanwhile."""
+    if destination.list_files(f"{backup.folder}/manifest.json"):
+        name = f"{_VERIFICATION_PREFIX}{format_backup_time(time.time())}.json"
+        _write_json(destination, f"{backup.folder}/{name}", verification)
 
 
 def mark_as_abandoned(destination: Destination, backup: Backup, explanation: str) -> None:
@@ -271,10 +268,7 @@ def list_backups(destination: Destination, cluster: str = "") -> BackupList:
     def read_summary_or_error(folder: str) -> Summary | str | None:
         """Return the summary of a backup, a message if it cannot be read, or None if the folder has no backup."""
         try:
-            summary = _read_valid_summary(destination, folder, sizes_by_folder[folder])
-            if summary is None and (backup := read_backup(destination, folder)):
-                summary = backup.summary
-            return replace(summary, window=0) if summary and "dead.json" in sizes_by_folder[folder] else summary
+            return _read_summary(destination, folder, sizes_by_folder[folder])
         except TaskError as error:
             if error.reason not in (Reason.DAMAGED, Reason.FORMAT):
                 raise
@@ -291,12 +285,25 @@ def list_backups(destination: Destination, cluster: str = "") -> BackupList:
     return BackupList(sorted(summaries, key=lambda summary: summary.seconds, reverse=True), unreadable)
 
 
+def _read_summary(destination: Destination, folder: str, file_sizes: t.Mapping[str, int]) -> Summary | None:
+    """Return the summary of a backup with what has happened to it since; None if the folder has no backup."""
+    summary = _read_valid_summary(destination, folder, file_sizes)
+    if summary is None and (backup := read_backup(destination, folder)):
+        summary = backup.summary
+    if summary is None:
+        return None
+    if verifications := [name for name in file_sizes if name.startswith(_VERIFICATION_PREFIX)]:
+        with suppress(ValueError):
+            summary = replace(summary, verified=_read_json(destination, f"{folder}/{max(verifications)}"))
+    return replace(summary, window=0) if "dead.json" in file_sizes else summary
+
+
 def _read_valid_summary(destination: Destination, folder: str, file_sizes: t.Mapping[str, int]) -> Summary | None:
     """Read `summary.json` of a backup. Return None if it is missing, damaged or does not match the manifest.
 
     `file_sizes` has the sizes of the files in the folder, by name.
     """
-    if "summary.json" not in file_sizes:
+    if file_sizes.get("summary.json", ARCHIVED) == ARCHIVED:
         return None
     try:
         data = _read_json(destination, f"{folder}/summary.json") or {}
@@ -330,6 +337,10 @@ def read_part_of_interrupted_run(destination: Destination, backup: Backup, slice
         return part if tuple(after or ()) == (slice.after or ()) and (slice.older or not needs_older) else None
     except (ValueError, KeyError, TypeError):
         return None  # an incomplete file: read the slice again
+    except TaskError as error:
+        if error.reason != Reason.DAMAGED:
+            raise
+        return None  # an archived one
 
 
 class SavedFile(t.NamedTuple):
@@ -349,7 +360,7 @@ def save_data_file(destination: Destination, backup: Backup, slice: Slice, conte
     digest, size = _compute_sha256_and_size(content)
     content.seek(0)
     saved_file = SavedFile(f"{_path_prefix_of_slice(slice)}.{digest[:8]}.csv.gz", size, digest)
-    destination.write_file(f"{backup.folder}/{saved_file.file}", content)
+    write_file_once(destination, f"{backup.folder}/{saved_file.file}", content)
     return saved_file
 
 
@@ -365,7 +376,8 @@ def write_part_metadata(
     if part.bits is not None:
         replaced = part.replaced_groups if part.changes else group_checksums
         checksums = {number: checksum for number, checksum in group_checksums.items() if number in replaced}
-        destination.write_file(
+        write_file_once(
+            destination,
             f"{backup.folder}/{path_of_checksum_file(part.files[-1].file)}",
             io.BytesIO(changed_rows.encode_group_checksums(checksums)),
         )
@@ -389,14 +401,11 @@ def _read_checksum_file(
     destination: Destination, backup: Backup, data_file: Part | ChangedRows
 ) -> dict[int, int] | None:
     """Return the row group checksums that belong to a data file; None if their file is missing or damaged."""
-    content = destination.open_file(path_of_checksum_file(backup.path_of_data_file(data_file)))
-    if content is None:
-        return None
-    with content:
-        try:
-            return changed_rows.decode_group_checksums(content.read())
-        except ValueError:
-            return None
+    with ignore_failures(Reason.DAMAGED), suppress(ValueError):
+        if content := destination.open_file(path_of_checksum_file(backup.path_of_data_file(data_file))):
+            with content:
+                return changed_rows.decode_group_checksums(content.read())
+    return None
 
 
 def describe_damaged_files(destination: Destination, backup: Backup, part: Part) -> str:
@@ -407,7 +416,12 @@ def describe_damaged_files(destination: Destination, backup: Backup, part: Part)
 def _describe_file_damage(destination: Destination, backup: Backup, data_file: Part | ChangedRows) -> str:
     """Return what is wrong with a data file; an empty text if nothing is."""
     file_name = f"{data_file.file} of backup {data_file.backup}" if data_file.backup else data_file.file
-    content = destination.open_file(backup.path_of_data_file(data_file))
+    try:
+        content = destination.open_file(backup.path_of_data_file(data_file))
+    except TaskError as error:
+        if error.reason != Reason.DAMAGED:
+            raise
+        return f"{file_name} is archived, and must be thawed first"
     if content is None:
         return f"{file_name} is missing"
     with content:
@@ -438,7 +452,7 @@ def _build_part_from_json(data: t.Mapping[str, t.Any]) -> Part:
 
 
 def _write_json(destination: Destination, name: str, data: t.Mapping[str, t.Any]) -> None:
-    destination.write_file(name, io.BytesIO(_encode_json(data)))
+    write_file_once(destination, name, io.BytesIO(_encode_json(data)))
 
 
 def _encode_json(data: t.Mapping[str, t.Any]) -> bytes:

@@ -46,6 +46,9 @@ _VIRTUAL_STYLE_REQUIRED = (
     "VirtualHostDomainRequired",
     "InvalidPathAccess",
 )
+ARCHIVED = -2  # in a listing, instead of the size of a file that cannot be read until it is thawed
+ARCHIVE_REMEDY = "Exempt the backups from rules and storage classes that archive files."
+_ARCHIVE_CLASSES = ("GLACIER", "DEEP_ARCHIVE")  # whether other classes can be read depends on the store
 _ROLE_KEY_PREFIXES = ("ASIA", "STS.")  # prefixes of a role's temporary access keys, at AWS and at Aliyun
 _BYTES_PER_READ = 1 << 20
 _BYTES_PER_DOWNLOAD_READ = 1 << 16  # few, because an interrupted read is lost
@@ -95,6 +98,7 @@ class Bucket:
     def __init__(self, bucket: str, prefix: str, options: t.Mapping[str, t.Any]) -> None:
         self._bucket, self._prefix = bucket, f"{prefix.strip('/')}/" if prefix.strip("/") else ""
         self.url = f"s3://{bucket}/{self._prefix}".rstrip("/")
+        self._is_archive_class = {"STANDARD": False} | dict.fromkeys(_ARCHIVE_CLASSES, True)
         try:
             import boto3
             from boto3.exceptions import Boto3Error
@@ -158,8 +162,12 @@ class Bucket:
                 self._download_with_retries(name, file)
             except BaseException as error:
                 file.close()
-                if _parse_status_and_error_code(error)[0] == 404:
+                status, code = _parse_status_and_error_code(error)
+                if status == 404:
                     return None
+                if code == "InvalidObjectState":
+                    problem = f"{name} is archived, and cannot be read until it is thawed."
+                    raise TaskError(f"{problem} {ARCHIVE_REMEDY}", Reason.DAMAGED, resumable=False) from None
                 raise
             file.seek(0)
             return file
@@ -184,24 +192,54 @@ class Bucket:
                     raise
 
     def list_files(self, prefix: str = "") -> list[str]:
-        return sorted(self.list_file_sizes(prefix))
+        with self._raise_failures_as_task_error("read"):
+            return sorted(item["Key"][len(self._prefix) :] for item in self._list_objects(prefix))
 
     def list_file_sizes(self, prefix: str = "") -> dict[str, int]:
         with self._raise_failures_as_task_error("read"):
-            pages = self._client.get_paginator("list_objects_v2").paginate(
-                Bucket=self._bucket, Prefix=self._prefix + prefix
-            )
-            files = (item for page in pages for item in page.get("Contents", ()))
-            return {item["Key"][len(self._prefix) :]: item["Size"] for item in files}
+            return {
+                item["Key"][len(self._prefix) :]: ARCHIVED if self._is_archived(item) else item["Size"]
+                for item in self._list_objects(prefix)
+            }
+
+    def _list_objects(self, prefix: str) -> t.Iterator[dict[str, t.Any]]:
+        """Yield all objects that begin with the prefix.
+
+        Some stores cut a listing of version 2 without a token for the next page, and boto3 then stops silently. So list
+        the rest with version 1.
+        """
+        request, last_key = {"Bucket": self._bucket, "Prefix": self._prefix + prefix}, ""
+        for operation in ("list_objects_v2", "list_objects"):
+            position = {"Marker": last_key} if last_key else {}
+            for page in self._client.get_paginator(operation).paginate(**request, **position):
+                if objects := page.get("Contents"):
+                    yield from objects
+                    last_key = objects[-1]["Key"]
+            if not page.get("IsTruncated"):
+                return
+        raise TaskError(f"{self.url} cannot be read: the store cuts its list of files short.", Reason.DESTINATION)
+
+    def _is_archived(self, listed: t.Mapping[str, t.Any]) -> bool:
+        """Return whether an object is in an archive class. Try to read the first object of each unknown class."""
+        storage_class = str(listed.get("StorageClass") or "STANDARD").upper()
+        if storage_class not in self._is_archive_class:
+            try:
+                self._client.get_object(Bucket=self._bucket, Key=listed["Key"], Range="bytes=0-0")["Body"].close()
+                self._is_archive_class[storage_class] = False
+            except self._errors as error:
+                if _parse_status_and_error_code(error)[1] != "InvalidObjectState":
+                    return False  # for example, the object is empty or was just deleted
+                self._is_archive_class[storage_class] = True
+        return self._is_archive_class[storage_class]
 
     def delete_files(self, names: t.Sequence[str]) -> None:
-        with self._raise_failures_as_task_error("written"):
+        with self._raise_failures_as_task_error("pruned"):
             for name in names:
                 self._client.delete_object(Bucket=self._bucket, Key=self._prefix + name)
 
     @contextmanager
     def _raise_failures_as_task_error(self, operation: str) -> t.Iterator[None]:
-        """Convert errors of boto3 in the block into a TaskError. `operation` is reached, read or written."""
+        """Convert errors of boto3 in the block into a TaskError. `operation` is reached, read, written or pruned."""
         try:
             yield
         except self._errors as error:
@@ -251,6 +289,8 @@ def _suggest_remedy(error_code: str, operation: str, lacks_token: bool) -> str:
     """Return advice for an error code of the store; an empty text if there is none."""
     if error_code in _VIRTUAL_STYLE_REQUIRED:
         return f"Set {user_option_name('s3_addressing_style')} to virtual."
+    if error_code == "PublicEndpointForbidden":
+        return f"This account cannot use public endpoints. Set {user_option_name('s3_endpoint')} to the internal one."
     if error_code in ("ExpiredToken", "TokenRefreshRequired"):
         return "Get new keys with a new session token."
     if error_code in ("InvalidToken", "InvalidAccessKeyId") and lacks_token:

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
@@ -13,9 +12,10 @@ from typing import Any, TypeVar
 from .._common.errors import InputError, Reason, TaskError
 from .._sql.objects import settings
 from .._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
-from . import functions_and_triggers
+from .._sql.table_names import list_table_names
+from . import descriptors, functions_and_triggers
 from .functions_and_triggers import StoredProgram
-from .items import Column, Item, Rows, RunQuery, group_rows_by_columns, join_first_few
+from .items import Column, Item, Rows, RunQuery, format_object_name, group_rows_by_columns, join_first_few
 from .table_statements import add_missing_quotes, complete_series_create_statement, has_all_series_clauses
 
 T = TypeVar("T")
@@ -28,7 +28,7 @@ _DEFAULT = re.compile(
 )
 _MATERIALIZED = re.compile(rf"^(CREATE MATERIALIZED VIEW {_NAME} )\({_NAME}(?:, {_NAME})*\) AS ")
 # Increase this when the result of `_read_tables_views_and_sequences` changes, so that no backup reuses older results.
-_DEFINITIONS_FORMAT = "1"
+_DEFINITIONS_FORMAT = "2"
 # Settings that belong to a single cluster or release, and are not saved.
 _SETTINGS_OF_ONE_CLUSTER = (
     "version",
@@ -45,6 +45,7 @@ class SavedDatabase:
     name: str
     comment: str = ""
     series: str = ""  # options of a time series database, such as `retentions 0s partition interval 10d`
+    schemas: tuple[str, ...] = ()  # except public; earlier releases did not save them
 
 
 @dataclass(frozen=True)
@@ -92,7 +93,10 @@ def parse_catalogue(data: dict[str, Any]) -> Catalogue:
         unsaved.append("tag indexes, hash points and partitions of time series")
     explanation = "an earlier release made this backup, and did not save them"
     fields_read = {
-        "databases": tuple(_build_dataclass_from_dict(SavedDatabase, database) for database in data["databases"]),
+        "databases": tuple(
+            _build_dataclass_from_dict(SavedDatabase, database | {"schemas": tuple(database.get("schemas", ()))})
+            for database in data["databases"]
+        ),
         "items": tuple(items),
         "left_out": data["left_out"] | dict.fromkeys(unsaved, explanation),
         "programs": functions_and_triggers.parse_stored_programs(data.get("programs", ())),
@@ -160,10 +164,15 @@ def read_catalogue(
             database_items = _select_tables_or_raise(
                 database_items, [table for table in tables if table.partition(".")[0] == name]
             )
-        databases.append(
-            SavedDatabase(name, row["comment"] or "", _read_time_series_options(run_query, name) if is_series else "")
-        )
+        if is_series:
+            databases.append(SavedDatabase(name, row["comment"] or "", _read_time_series_options(run_query, name)))
+        else:
+            databases.append(SavedDatabase(name, row["comment"] or "", schemas=_read_schemas(run_query, name)))
         items += database_items
+    for view in (item for item in items if item.is_materialized_view):
+        left_out[f"rows of materialized view {view.display_name}"] = "a restore computes them anew"
+    if selected_names is None and not is_past_moment:
+        left_out |= _find_broken_views(items)
     saved_names = sorted(database.name for database in databases)
     programs = () if tables else functions_and_triggers.read_stored_programs(run_query, saved_names, items, left_out)
     return Catalogue(
@@ -171,12 +180,24 @@ def read_catalogue(
         tuple(items),
         left_out,
         _read_users(run_query, include_passwords),
-        _read_grants(run_query, saved_names),
+        _read_grants(run_query, databases),
         _read_zone_configurations(run_query),
         read_cluster_settings(run_query),
         programs,
         checksum,
     )
+
+
+def _find_broken_views(items: Sequence[Item]) -> dict[str, str]:
+    """Return the views that name a table which no longer exists under that name, with an explanation."""
+    names = {(item.database, item.schema, item.name) for item in items}
+    return {
+        f"view {view.display_name}": f"it uses {format_object_name(*name)}, which does not exist"
+        for view in items
+        if view.kind == "view"
+        for name in list_table_names(view.create)
+        if len(name) == 3 and name not in names and not set(name[:2]) & set(SYSTEM_NAMES)
+    }
 
 
 def _build_not_found_error(object_kind: str, name: str, existing: Iterable[str]) -> TaskError:
@@ -206,6 +227,12 @@ def _read_time_series_options(run_query: RunQuery, database: str) -> str:
     return " ".join(re.findall(r"(?:retentions|partition interval) \w+", text, re.IGNORECASE))
 
 
+def _read_schemas(run_query: RunQuery, database: str) -> tuple[str, ...]:
+    rows = run_query(f"SELECT schema_name FROM {quote_identifier(database)}.information_schema.schemata")
+    names = {row["schema_name"] for row in rows} - {"public", *SYSTEM_NAMES}
+    return tuple(sorted(name for name in names if not name.startswith("pg_temp")))
+
+
 def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_series: bool) -> list[Item]:
     """Read the definitions of all tables, views and sequences in a database.
 
@@ -226,7 +253,7 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
         f"FROM {quoted_database}.kwdb_internal.create_statements "
         f"WHERE database_name = {quote_literal(database)} AND schema_name NOT LIKE 'pg_temp%' ORDER BY descriptor_id"
     )
-    descriptors = _read_table_descriptors(run_query, [row["descriptor_id"] for row in rows if is_series])
+    series = descriptors.read_descriptors(run_query, [row["descriptor_id"] for row in rows if is_series])
     for row in rows:
         item_columns = column_rows.get((row["schema_name"], row["descriptor_name"]), [])
         columns = tuple(map(_build_column, item_columns))
@@ -234,7 +261,7 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
         text_defaults = {name: default for name, default in defaults.items() if default.startswith("e'")}
         create = correct_create_statement(row, columns, text_defaults)
         if is_series and row["descriptor_type"] == "table":
-            create = complete_series_create_statement(create, descriptors[row["descriptor_id"]])
+            create = complete_series_create_statement(create, series[row["descriptor_id"]])
         item = Item(
             database,
             row["schema_name"],
@@ -255,6 +282,7 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
                 Reason.SCHEMA_CHANGE,
             )
         items.append(_add_current_value_if_sequence(run_query, item))
+    items = descriptors.complete_statements(run_query, items)
     has_other_schemas = any(item.schema != "public" for item in items)
     return _add_schemas_to_foreign_keys(run_query, database, items) if has_other_schemas else items
 
@@ -269,16 +297,6 @@ def _add_current_value_if_sequence(run_query: RunQuery, item: Item) -> Item:
         return item
     state = run_query(f"SELECT last_value, is_called FROM {item.sql_name}")[0]
     return replace(item, value=state["last_value"], called=state["is_called"])
-
-
-def _read_table_descriptors(run_query: RunQuery, table_ids: Sequence[int]) -> dict[int, dict[str, Any]]:
-    if not table_ids:
-        return {}
-    description = "kwdbdb_internal.pb_to_json('kwbase.sql.sqlbase.Descriptor', descriptor)::STRING"
-    rows = run_query(
-        f"SELECT id, {description} AS description FROM system.descriptor WHERE id IN ({', '.join(map(str, table_ids))})"
-    )
-    return {row["id"]: json.loads(row["description"])["table"] for row in rows}
 
 
 def _add_schemas_to_foreign_keys(run_query: RunQuery, database: str, items: list[Item]) -> list[Item]:
@@ -392,12 +410,13 @@ def _read_users(run_query: RunQuery, include_passwords: bool) -> Rows:
     ]
 
 
-def _read_grants(run_query: RunQuery, databases: Sequence[str]) -> Rows:
+def _read_grants(run_query: RunQuery, databases: Sequence[SavedDatabase]) -> Rows:
     """Read all privileges on these databases, their schemas and tables, except those of root and admin."""
     grants: dict[tuple[str, str, str, str], list[str]] = {}
-    for database in databases:
-        for kind, target in (("DATABASE", quote_identifier(database)), ("TABLE", f"{quote_identifier(database)}.*")):
-            for row in run_query(f"SHOW GRANTS ON {kind} {target}"):
+    for database, schemas in sorted((saved.name, saved.schemas) for saved in databases):
+        prefixes = [quote_identifier(database), *(quote_identifier(database, schema) for schema in schemas)]
+        for target in (f"DATABASE {prefixes[0]}", *(f"TABLE {prefix}.*" for prefix in prefixes)):
+            for row in run_query(f"SHOW GRANTS ON {target}"):
                 table = row.get("table_name") or ""
                 if row["grantee"] not in ("root", "admin") and row["schema_name"] not in SYSTEM_NAMES:
                     is_on_database = not table and row["schema_name"] == "public"  # it is listed for each schema

@@ -3,7 +3,8 @@
 """Finds differences between a table and its backup. Pure.
 
 Rows are compared by their values, not by their texts: release 3.1 writes a FLOAT4 as `1.1`, and release 3.2 writes the
-same value as `1.100000023841858`.
+same value as `1.100000023841858`. They are also rounded as INSERT does it: a column that was added with a default may
+have more digits than its type allows.
 """
 
 from __future__ import annotations
@@ -13,6 +14,9 @@ import re
 import typing as t
 from collections import Counter
 from dataclasses import dataclass
+from datetime import datetime, timedelta
+from decimal import MAX_PREC, ROUND_HALF_UP, Context, Decimal, localcontext
+from functools import partial
 
 from .._common.wording import pluralize
 from .items import Item
@@ -21,6 +25,9 @@ Row = t.Sequence["str | None"]
 
 _MAX_EXAMPLE_KEYS = 3
 _FLOAT4_TYPE = re.compile(r"(FLOAT4|REAL)(\[\])?", re.IGNORECASE)
+_TIME_TYPE = re.compile(r"TIME(?:STAMP)?(?:TZ)?(?:\((\d)\))?", re.IGNORECASE)
+_TIME = re.compile(r"(?:(\d{4}-\d\d-\d\d) )?(\d\d):(\d\d):(\d\d(?:\.\d+)?)(.*)")
+_DECIMAL_TYPE = re.compile(r"(?:DECIMAL|NUMERIC)\(\d+(?:, ?(\d+))?\)", re.IGNORECASE)
 _NUMBER = re.compile(r"[-+]?\d+(\.\d+)?(e[-+]?\d+)?", re.IGNORECASE)
 
 
@@ -69,16 +76,18 @@ def compare_rows(table: Item, saved_rows: t.Iterable[Row], table_rows: t.Iterabl
     """
     names = [column.name for column in table.columns]
     key_positions = [] if table.series and table.kind == "table" else [names.index(name) for name in table.key]
-    float4_positions = [
-        position for position, column in enumerate(table.columns) if _FLOAT4_TYPE.fullmatch(column.type)
-    ]
+    normalizers = {
+        position: normalize
+        for position, column in enumerate(table.columns)
+        if (normalize := _choose_normalizer(column.type, table.series))
+    }
     # By key and hash of a row: how often the backup has it, less how often the table has it.
     balance: Counter[tuple[Row, int]] = Counter()
 
     def compute_key_and_hash(row: Row) -> tuple[Row, int]:
         values = list(row)
-        for position in float4_positions:
-            values[position] = _normalize_floats(values[position])
+        for position, normalize in normalizers.items():
+            values[position] = (text := values[position]) and normalize(text)
         row_hash = hash(tuple(values))
         return (tuple(values[position] for position in key_positions) or (str(row_hash),), row_hash)
 
@@ -95,6 +104,37 @@ def compare_rows(table: Item, saved_rows: t.Iterable[Row], table_rows: t.Iterabl
     )
 
 
-def _normalize_floats(text: str | None) -> str | None:
+def _choose_normalizer(column_type: str, is_series: bool) -> t.Callable[[str], str] | None:
+    """Return the function that gives equal values of a type equal texts; None if they have them already."""
+    if _FLOAT4_TYPE.fullmatch(column_type):
+        return _normalize_floats
+    if not is_series and (match := _TIME_TYPE.fullmatch(column_type)):
+        return partial(_round_time, int(match[1] or 6))
+    if match := _DECIMAL_TYPE.fullmatch(column_type):
+        return partial(_round_decimal, int(match[1] or 0))
+    return None
+
+
+def _round_time(digits: int, text: str) -> str:
+    """Round a time or a timestamp to so many digits of a second."""
+    match = _TIME.fullmatch(text)
+    if match is None:
+        return text
+    day, hours, minutes, seconds, zone = match.groups()
+    whole, _dot, fraction = _round_decimal(digits, seconds).partition(".")
+    try:
+        midnight = datetime.fromisoformat(day or "2000-01-01")
+        moment = midnight + timedelta(hours=int(hours), minutes=int(minutes), seconds=int(whole))
+    except (ValueError, OverflowError):
+        return text
+    return f"{moment if day else moment.time()}.{fraction}".rstrip("0").rstrip(".") + zone
+
+
+def _round_decimal(digits: int, text: str) -> str:
+    with localcontext(Context(prec=MAX_PREC, rounding=ROUND_HALF_UP)):
+        return f"{Decimal(text):.{digits}f}"
+
+
+def _normalize_floats(text: str) -> str:
     """Convert all 32-bit floating-point numbers in a text to one format, so that equal values have equal texts."""
-    return text and _NUMBER.sub(lambda match: repr(ctypes.c_float(float(match[0])).value), text)
+    return _NUMBER.sub(lambda match: repr(ctypes.c_float(float(match[0])).value), text)

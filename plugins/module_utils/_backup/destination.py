@@ -32,10 +32,19 @@ class Destination(t.Protocol):
         """Return the names of all files that begin with the prefix, sorted."""
 
     def list_file_sizes(self, prefix: str = "") -> dict[str, int]:
-        """Return the sizes in bytes of all files that begin with the prefix, by name."""
+        """Return the sizes in bytes of all files that begin with the prefix, by name; `ARCHIVED` for archived ones."""
 
     def delete_files(self, names: t.Sequence[str]) -> None:
         """Delete files. Ignore those that do not exist."""
+
+
+def write_file_once(destination: Destination, name: str, content: t.BinaryIO) -> None:
+    """Write a file. Keep that of an earlier attempt if the destination refuses to replace it, as locked buckets do."""
+    try:
+        destination.write_file(name, content)
+    except TaskError:
+        if name not in destination.list_files(name):
+            raise
 
 
 def open_destination(options: t.Mapping[str, t.Any], location_option: str = "location") -> Destination:

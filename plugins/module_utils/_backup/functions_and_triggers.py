@@ -25,6 +25,7 @@ PASSIVE_KINDS = ("procedure", "trigger", "audit")
 ACTIVE_KINDS = ("stream", "schedule")  # they read and write rows by themselves
 
 _ORDER = re.compile(r'( FOR EACH ROW )(?:FOLLOWS|PRECEDES) (?:"(?:[^"]|"")+"|\S+)')
+_QUOTED_NAME = re.compile(r'"(?:[^"]|"")+"')
 # Types of function arguments, by the engine's number. Text types also have a length.
 _TYPES = (
     "TIMESTAMP", "INT2", "INT4", "INT8", "FLOAT4", "FLOAT8", "BOOL", "CHAR", "BYTES", "NCHAR", "VARCHAR", "NVARCHAR",
@@ -79,6 +80,8 @@ def read_stored_programs(
     programs: list[StoredProgram] = []
     if "kwdb_procedures" in views:  # since release 3.0
         programs += _read_functions(run_query, left_out)
+        for row in run_query("SELECT name FROM system.user_defined_routine WHERE routine_type NOT IN (1, 2)"):
+            left_out[f"routine {row['name']}"] = "this release of the collection does not know its kind"
         comments = {
             row["object_id"]: row["comment"]
             for row in run_query('SELECT object_id, "comment" FROM system.comments WHERE type = 4')
@@ -213,7 +216,9 @@ def _read_audits(run_query: RunQuery, tables: t.Mapping[int, Item]) -> t.Iterato
                 user if user == "ALL" else quote_identifier(user) for user in row["operators"].split(", ")
             )
             then = (f"ALTER AUDIT {name} ENABLE",) if row["enable"] else ()
-            create = f"CREATE AUDIT {name} ON {audited_object} FOR {row['operations']} TO {users}"
+            # CREATE AUDIT stores a name with its quotes, but ALTER AUDIT takes it as it is stored.
+            written = row["audit_name"] if _QUOTED_NAME.fullmatch(row["audit_name"]) else name
+            create = f"CREATE AUDIT {written} ON {audited_object} FOR {row['operations']} TO {users}"
             yield StoredProgram("audit", row["audit_name"], (target.database,) if target else (), create, then=then)
 
 

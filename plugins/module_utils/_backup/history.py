@@ -15,7 +15,7 @@ import typing as t
 from dataclasses import replace
 from operator import itemgetter
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.parallel import TaskQueue
 from .._common.times import format_utc, parse_time
 from .._common.wording import pluralize
@@ -87,7 +87,7 @@ class History:
         try:
             problem = self._load_part(session, table_part)
         except TaskError as error:
-            if error.reason not in REFUSAL_REASONS:
+            if error.reason not in (*REFUSAL_REASONS, Reason.DAMAGED):
                 raise
             problem = error.msg  # for example, a user has dropped the table
         with self._lock:

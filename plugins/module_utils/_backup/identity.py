@@ -15,7 +15,7 @@ from .._common.wording import user_option_name
 from .._sql.objects.password_hashes import decode_password_hash
 from . import catalogue, vault
 from .backup_files import Backup
-from .destination import Destination
+from .destination import Destination, write_file_once
 from .items import Rows, RunQuery
 
 FILE = "identity.vault"
@@ -56,7 +56,7 @@ def query_identity(run_query: RunQuery, secrets: Secrets) -> Identity:
 
 def write_identity(destination: Destination, folder: str, identity: Identity, key: str) -> None:
     content = json.dumps({stored_format.FORMAT_KEY: _FORMAT, **asdict(identity)}, indent=1)
-    destination.write_file(f"{folder}/{FILE}", io.BytesIO(vault.encrypt(content.encode(), key)))
+    write_file_once(destination, f"{folder}/{FILE}", io.BytesIO(vault.encrypt(content.encode(), key)))
 
 
 def has_identity(destination: Destination, folder: str) -> bool:

@@ -53,7 +53,7 @@ class Item:
     kind: str
     id: int  # assigned by the engine in ascending order
     create: str  # CREATE statement without foreign keys, which `alter` adds and `validate` checks
-    alter: tuple[str, ...] = ()
+    alter: tuple[str, ...] = ()  # of a sequence: its owner; of a materialized view: its indexes
     validate: tuple[str, ...] = ()
     columns: tuple[Column, ...] = ()
     key: tuple[str, ...] = ()  # columns of the primary key; empty if the rows cannot be read in slices
@@ -68,6 +68,10 @@ class Item:
     @property
     def sql_name(self) -> str:
         return quote_identifier(self.database, self.schema, self.name)
+
+    @property
+    def is_materialized_view(self) -> bool:
+        return self.create.startswith("CREATE MATERIALIZED VIEW ")
 
 
 def normalize_table_name(typed_name: str) -> str:

@@ -11,6 +11,7 @@ from functools import partial
 
 from .._common.errors import Reason, TaskError
 from .._common.parallel import TaskQueue
+from .._common.wording import pluralize
 from . import changed_rows, check_constraints, comparison, saved_rows, series, table_csv, tags
 from .backup_files import Backup
 from .comparison import Differences, Row
@@ -19,6 +20,7 @@ from .items import Item
 from .pace import Progress
 from .parts import Part
 from .reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
+from .refusals import catch_and_record_refusal, ignore_failures
 from .restore_plan import RestoredItem
 
 T = t.TypeVar("T")
@@ -53,13 +55,14 @@ class TablePart(t.NamedTuple):
 
 
 def list_table_parts(backup: Backup, tables: t.Iterable[RestoredItem]) -> list[TablePart]:
-    """Return the parts of the backup that contain the rows of these tables. Parts with device tags are omitted."""
+    """Return the parts of the backup with the rows of these tables, but none with device tags or without files."""
     parts = []
     for table in tables:
         after = None
         for part in backup.parts[table.item.id]:
             if part.devices is None:
-                parts.append(TablePart(table, part, after))
+                if part.has_files:
+                    parts.append(TablePart(table, part, after))
                 after = part.last
     return parts
 
@@ -117,9 +120,10 @@ class TableLoader:
         progress = Progress(self.say, sum(part.rows for _table, part, _after in parts), "row", "loaded")
 
         def insert_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
-            if table_part.table.item.id in partly_loaded_tables and has_same_rows_as_backup(session, table_part):
-                progress.add_to_done_count(table_part.part.rows)
-                return
+            with ignore_failures(*REFUSAL_REASONS):  # the comparison reports it
+                if table_part.table.item.id in partly_loaded_tables and has_same_rows_as_backup(session, table_part):
+                    progress.add_to_done_count(table_part.part.rows)
+                    return
             item, saved = self.read_rows_to_insert(table_part)
             self.insert_rows(session, replace(table_part.table, item=item), saved, progress.add_to_done_count)
 
@@ -182,12 +186,15 @@ class TableLoader:
 
         def compare_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
             table, part, after = table_part
-            part_differences = Differences()
-            # Equal rows may have different checksums, because these depend on the text format of values, which differs
-            # between releases. So compare the rows before reporting a difference.
-            if not has_same_rows_as_backup(session, table_part):
-                item, read_rows = table_part.without_secondary_tags, partial(self._read_saved_rows, table_part)
-                part_differences = self._compare_rows_in_key_range(session, table, item, after, part.last, read_rows)
+            part_differences = Differences(missing=part.rows)
+            with catch_and_record_refusal(self.refused, table.item.id):
+                # Equal rows may have different checksums, because these depend on the text format of values, which
+                # differs between releases. So compare the rows before reporting a difference.
+                if has_same_rows_as_backup(session, table_part):
+                    part_differences = Differences()
+                else:
+                    item, saved = table_part.without_secondary_tags, partial(self._read_saved_rows, table_part)
+                    part_differences = self._compare_rows_in_key_range(session, table, item, after, part.last, saved)
             differences.setdefault(table.item.id, []).append(part_differences)
             progress.add_to_done_count()
 
@@ -201,7 +208,7 @@ class TableLoader:
         self._process_in_parallel(parts, compare_rows_of_part, progress)
         self._process_in_parallel([table for table in tables if table.item.series], compare_device_tags, progress)
         return {
-            table.item.id: self._build_table_comparison(table, sum(differences[table.item.id], Differences()))
+            table.item.id: self._build_table_comparison(table, sum(differences.get(table.item.id, ()), Differences()))
             for table in tables
         }
 
@@ -255,6 +262,14 @@ def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, expla
     return TableComparison(
         table.display_name, rows, 0, False, False, f"{table.display_name} cannot be created ({explanation})"
     )
+
+
+def build_comparison_of_damaged_table(backup: Backup, table: RestoredItem, damage: str) -> TableComparison:
+    parts = backup.parts[table.item.id]
+    rows, lost = sum(part.rows for part in parts), sum(part.rows for part in parts if not part.has_files)
+    lack = f"{lost:,} of {pluralize(rows, 'row')}" if lost else "the tags of its devices"
+    sentence = f"{table.display_name} lacks {lack} ({damage})"
+    return TableComparison(table.display_name, rows, rows - lost, False, False, sentence)
 
 
 def _insert_or_return_error(session: RetryingSession, table: RestoredItem, statement: str) -> str:

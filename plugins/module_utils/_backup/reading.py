@@ -17,6 +17,7 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from tempfile import SpooledTemporaryFile
 
+from .._common.errors import TaskError
 from .._common.parallel import TaskQueue
 from . import backup_files, changed_rows, series, table_csv
 from .backup_files import Backup
@@ -25,7 +26,7 @@ from .destination import Destination
 from .items import Item
 from .nearest_node import find_node_storing_rows
 from .parts import UNKNOWN, ChangedRows, Part
-from .reconnecting_session import RetryingSession, TextRows
+from .reconnecting_session import REFUSAL_REASONS, RetryingSession, TextRows
 from .slices import Slice
 
 Key = tuple[str, ...]
@@ -70,6 +71,14 @@ class SliceReader:
 
         If it is too long, add the rest of it to the queue as another slice.
         """
+        try:
+            self._save_slice(session, slice)
+        except TaskError as error:
+            if error.reason in REFUSAL_REASONS:
+                error.why = f"{slice.table.display_name}: {error.why}"
+            raise
+
+    def _save_slice(self, session: RetryingSession, slice: Slice) -> None:
         session.switch_to_node(slice.near)
         part = backup_files.read_part_of_interrupted_run(self.destination, self.backup, slice)
         if part and part.last != slice.until:

@@ -90,7 +90,8 @@ class RetryingSession:
 
     def run_in_database(self, database: str, schemas: t.Sequence[str], *statements: str) -> None:
         """Set the session's default database and search path, and run the statements."""
-        settings = (f"SET database = {quote_literal(database)}", f"SET search_path = {quote_identifiers(schemas)}")
+        path = quote_identifiers(dict.fromkeys(schemas))
+        settings = (f"SET database = {quote_literal(database)}", f"SET search_path = {path}")
         self.run_with_retries(lambda session: [execute_sql(session, text) for text in (*settings, *statements)])
 
     def apply_change(self, change: Change) -> None:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Restores a backup: checks all its files, loads them into new tables, and compares the rows.
+"""Restores a backup: loads its files into new tables, and compares the rows.
 
 After an interrupted run, the next one continues the restore. A restore never drops an existing object and never
 replaces a row, see `restore_obstacles`.
@@ -8,38 +8,27 @@ replaces a row, see `restore_obstacles`.
 
 from __future__ import annotations
 
-import re
 import time
 import typing as t
-from contextlib import nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
-from .._common.errors import Reason, Refusal, TaskError
-from .._common.parallel import TaskQueue
+from .._common.errors import Reason, TaskError
 from .._common.times import format_utc, parse_duration
 from .._common.wording import pluralize, user_option_name
-from .._engine.profiles import parse_version
 from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.statements import split_statements
 from .._sql.table_names import TableName, list_table_names, rename_tables
-from . import backup_files, check_constraints, loading, restore_obstacles, users_and_settings
+from . import check_constraints, creation, loading, restore_obstacles, users_and_settings
 from .destination import Destination
 from .functions_and_triggers import ACTIVE_KINDS
 from .items import join_first_few
 from .loading import TableComparison, TableLoader
-from .pace import Progress
-from .parts import Part
 from .reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
 from .refusals import catch_and_record_refusal, ignore_failures
 from .restore_obstacles import Leftovers
 from .restore_plan import RestoredItem, RestorePlan, SavedName, replace_database_names
-from .table_statements import remove_unsupported_clauses
 
 Say = t.Callable[[str], None]
-# The retention time of a time series. It is set last, or the database would delete old rows before they are compared.
-_RETENTIONS = re.compile(r"\bretentions (\d+[a-z]+)", re.IGNORECASE)
-_ENABLE_HASHED_INDEXES = "SET experimental_enable_hash_sharded_indexes = on"  # required for indexes with USING HASH
-_SEQUENCE = re.compile(r" INCREMENT (-?\d+) START (-?\d+)")
 
 
 @dataclass(frozen=True)
@@ -49,30 +38,7 @@ class RestoreResult:
     tables: tuple[TableComparison, ...]
     left_out: dict[str, str]  # what could not be restored, and why
     history_seconds: float = 0  # the time for the rows of time series
-
-
-def refuse_damaged_files(destination: Destination, plan: RestorePlan, thread_count: int, say: Say) -> None:
-    """Read all files that the restore needs, and raise Refusal (damaged) if one is missing or has changed."""
-    parts = [
-        part
-        for table in plan.tables
-        for part in plan.backup.parts[table.item.id]
-        if not (plan.history_later and table.item.series and part.devices is None)  # checked when it is loaded
-    ]
-    damaged: list[str] = []
-    progress = Progress(say, len(parts), "part", "checked")
-
-    def record_damage_of_part(part: Part) -> None:
-        if damage := backup_files.describe_damaged_files(destination, plan.backup, part):
-            damaged.append(damage)
-        progress.add_to_done_count()
-
-    TaskQueue(parts).run(thread_count, lambda _number: nullcontext(record_damage_of_part), progress.report_progress)
-    if damaged:
-        damaged.sort()
-        damaged_files = join_first_few(damaged, 3, "; ")
-        explanation = f"backup {plan.backup.folder} is damaged: {damaged_files}"
-        raise Refusal(explanation, Reason.DAMAGED, "Restore another backup.", damaged=damaged, resumable=False)
+    unfinished: dict[int, str] = field(default_factory=dict)  # of a rebuild, by id: how tables differ
 
 
 def restore_backup(
@@ -86,7 +52,7 @@ def restore_backup(
     """Restore the tables of a plan, and everything else that it includes.
 
     Raise TaskError (differs) if some tables lack rows of the backup or have other values. This happens after everything
-    else is restored, and these tables keep their temporary names.
+    else is restored, and these tables keep their temporary names. A rebuild gets them in the result instead.
 
     Args:
         accept_differences: Give tables that differ their final names, too, instead of raising TaskError.
@@ -97,7 +63,7 @@ def restore_backup(
             say("continuing an interrupted restore")
         users_and_settings.restore_setting_needed_before_tables(session, plan)
         left_out = users_and_settings.create_stored_programs(session, plan, ["function"])  # tables may need them
-        refused = _create_databases_and_tables(session, plan, leftovers)
+        refused = creation.create_databases_and_tables(session, plan, leftovers)
         created = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
         unfinished_tables = [table for table in created.tables if table.item.id not in leftovers.completed]
         loader = TableLoader(open_session, destination, plan.backup, session_count, say)
@@ -109,9 +75,13 @@ def restore_backup(
         if not plan.history_later:
             compared |= loader.load_and_compare(series, leftovers.partly_loaded)
         history_seconds = time.monotonic() - history_began
-        for table in plan.tables:
-            if error_message := refused.get(table.item.id):
-                compared[table.item.id] = loading.build_comparison_of_refused_table(plan.backup, table, error_message)
+        for target in plan.targets:
+            if (error_message := refused.get(target.item.id)) and target.item.kind == "sequence":
+                left_out[f"sequence {target.display_name}"] = error_message
+            elif error_message:
+                compared[target.item.id] = loading.build_comparison_of_refused_table(plan.backup, target, error_message)
+            elif (damage := plan.damaged.get(target.item.id)) and target.item.id not in leftovers.completed:
+                compared[target.item.id] = loading.build_comparison_of_damaged_table(plan.backup, target, damage)
         # The user must decide what to do with these.
         differing_tables = [
             table
@@ -119,14 +89,15 @@ def restore_backup(
             if not accept_differences and table.item.id in compared and not compared[table.item.id].whole
         ]
         missing = {
-            table.name_in_backup for table in plan.tables if table in differing_tables or table.item.id in refused
+            target.name_in_backup for target in plan.targets if target in differing_tables or target.item.id in refused
         }
         left_out |= _open_for_clients(session, created, leftovers, differing_tables, missing, say)
         if not plan.history_later:
             left_out |= finish_after_last_row(session, created, differing_tables)
-    if differing_tables:
+    if differing_tables and not plan.history_later:
         raise _build_tables_differ_error(differing_tables, compared, refused, left_out)
-    return RestoreResult(tuple(compared.values()), left_out, history_seconds)
+    unfinished = {table.item.id: compared[table.item.id].differences for table in differing_tables}
+    return RestoreResult(tuple(compared.values()), left_out, history_seconds, unfinished)
 
 
 def _build_tables_differ_error(
@@ -148,75 +119,6 @@ def _build_tables_differ_error(
         tables=[vars(table) for table in comparisons.values()],
         left_out=left_out,
     )
-
-
-def _create_databases_and_tables(session: RetryingSession, plan: RestorePlan, leftovers: Leftovers) -> dict[int, str]:
-    """Create databases, sequences, and tables under temporary names. Foreign keys and views come later.
-
-    Return why the database refused a table, by table id.
-    """
-    refused: dict[int, str] = {}
-    [engine] = session.run_sql("SELECT version() AS version")
-    release = parse_version(engine["version"].partition(" ")[2])
-    series_options = {database.name: database.series for database in plan.backup.catalogue.databases}
-    comments = {row["database_name"]: row["comment"] for row in session.run_sql("SHOW DATABASES WITH COMMENT")}
-    for saved_name, name in plan.databases.items():
-        if comments.get(name) != plan.comment_while_renaming:
-            kind = "TS DATABASE" if series_options[saved_name] else "DATABASE"
-            options = _RETENTIONS.sub("retentions 0s", series_options[saved_name])
-            with ignore_failures(Reason.EXISTS):
-                session.run_sql(f"CREATE {kind} {quote_identifier(name)} {options}".rstrip())
-            session.run_sql(
-                f"COMMENT ON DATABASE {quote_identifier(name)} IS {quote_literal(plan.comment_while_loading)}"
-            )
-    for database, schema in sorted({(target.database, target.item.schema) for target in plan.targets}):
-        if schema != "public":
-            session.run_in_database(database, ("public",), f"CREATE SCHEMA IF NOT EXISTS {quote_identifier(schema)}")
-    for target in plan.targets:
-        if target.item.kind == "sequence":
-            _create_object_if_absent(session, target, replace_database_names(target.item.create, plan.databases))
-            _restore_sequence_value(session, target)
-        elif target.item.kind == "table" and target.item.id not in leftovers.completed | leftovers.partly_loaded:
-            create = plan.replace_database_and_table_names(
-                split_statements(target.item.create)[0].text, target, leftovers.completed
-            )
-            if target.item.series:
-                create = remove_unsupported_clauses(_RETENTIONS.sub("retentions 0s", create), release)
-            with catch_and_record_refusal(refused, target.item.id):
-                _create_object_if_absent(session, target, create)
-    return refused
-
-
-def _create_object_if_absent(session: RetryingSession, target: RestoredItem, create_statement: str) -> None:
-    """Create a table, view or sequence, and ignore the error that it exists already.
-
-    Then the response to an earlier attempt was lost: `restore_obstacles` has checked before that it did not exist.
-    """
-    hashed = (_ENABLE_HASHED_INDEXES,) if "USING HASH" in create_statement else ()
-    with ignore_failures(Reason.EXISTS):
-        session.run_in_database(target.database, (target.item.schema,), *hashed, create_statement)
-
-
-def _restore_sequence_value(session: RetryingSession, target: RestoredItem) -> None:
-    """Set a sequence to its saved value.
-
-    Never set back a sequence that was used after an interrupted restore, because it would return the same numbers
-    twice.
-    """
-    numbers = _SEQUENCE.search(target.item.create)
-    if target.item.value is None or numbers is None:
-        return
-    step, start = map(int, numbers.groups())
-    [row] = session.run_sql(f"SELECT last_value, is_called FROM {target.temporary_sql_name}")
-    value = row["last_value"]
-    is_called = row["is_called"]
-    if (value, is_called) == (target.item.value, target.item.called):
-        return  # also if it was never used: no statement can set a sequence to that state
-    next_saved_value = target.item.value + step * target.item.called
-    is_ahead = (value + step * is_called - next_saved_value) * step > 0
-    if not is_ahead or (value, is_called) == (start, False):
-        called = "true" if target.item.called else "false"
-        session.run_sql(f"SELECT setval({quote_literal(target.temporary_sql_name)}, {target.item.value}, {called})")
 
 
 def _open_for_clients(
@@ -249,9 +151,14 @@ def _open_for_clients(
     for view in plan.targets:
         if view.item.kind == "view" and view.item.id not in leftovers.completed:
             left_out |= _create_view(session, plan, view, missing)
+    for target in plan.targets:
+        if target.item.kind != "table" and target.name_in_backup not in missing:
+            for statement in target.item.alter:
+                with catch_and_record_refusal(left_out, statement), ignore_failures(Reason.EXISTS):
+                    session.run_sql(replace_database_names(statement, plan.databases))
     databases = [database for database in plan.backup.catalogue.databases if database.name in plan.databases]
     for database in databases:
-        if retention := _RETENTIONS.search(database.series):
+        if retention := creation.RETENTIONS.search(database.series):
             session.run_sql(
                 f"ALTER TS DATABASE {quote_identifier(plan.databases[database.name])} SET RETENTIONS = {retention[1]}"
             )
@@ -270,7 +177,7 @@ def finish_after_last_row(
     """
     left_out: dict[str, str] = {}
     for table in plan.tables:
-        retention = _RETENTIONS.search(table.item.create)
+        retention = creation.RETENTIONS.search(table.item.create)
         if retention and table.item.series and table not in differing_tables:
             with catch_and_record_refusal(left_out, f"retentions of {table.display_name}", ("not_found",)):
                 left_out |= _restore_retention(session, table, retention[1])
@@ -309,7 +216,7 @@ def _create_view(
         left_out[title] = "it uses a table that differs from the backup or was not restored"
     else:
         with catch_and_record_refusal(left_out, title):
-            _create_object_if_absent(session, view, replace_database_names(view.item.create, plan.databases))
+            creation.create_object_if_absent(session, view, replace_database_names(view.item.create, plan.databases))
     if left_out:
         missing.add(view.name_in_backup)
     return left_out
@@ -321,6 +228,19 @@ def _omit_grants_and_zones_of_missing_tables(plan: RestorePlan, missing: t.Colle
     grants = [row for row in catalogue.grants if (row["database"], row["schema"], row["table"]) not in missing]
     zones = [row for row in catalogue.zones if not set(list_table_names(row["target"])) & set(missing)]
     return replace(plan, backup=replace(plan.backup, catalogue=replace(catalogue, grants=grants, zones=zones)))
+
+
+def plan_retry_of_tables(plan: RestorePlan, table_ids: t.Container[int]) -> RestorePlan:
+    """Return the plan for another try at some tables, in a cluster whose users and settings may have changed since."""
+    names = {
+        target.name_in_backup for target in plan.targets if target.item.id in table_ids or target.item.kind == "view"
+    }
+    catalogue = plan.backup.catalogue
+    grants = [row for row in catalogue.grants if (row["database"], row["schema"], row["table"]) in names]
+    zones = [row for row in catalogue.zones if names.intersection(list_table_names(row["target"]))]
+    programs = tuple(replace(program, grants=()) for program in catalogue.programs)
+    backup = replace(plan.backup, catalogue=replace(catalogue, grants=grants, zones=zones, programs=programs))
+    return replace(plan, backup=backup, include=("grants", "zones"))
 
 
 def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Leftovers, say: Say) -> dict[str, str]:
@@ -336,6 +256,8 @@ def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Le
                 say(f"checking the foreign keys of {table.display_name}")
             for statement in statements:
                 title = f"foreign key of {table.display_name}: {statement}"
+                # Without this clause, the engine refuses a key that was NOT VALID and that some rows violate.
+                clause = " NOT VALID" if phase == "alter" and statement.startswith("ALTER TABLE ") else ""
                 with (
                     catch_and_record_refusal(left_out, title, ("constraint", "not_found")),
                     ignore_failures(Reason.EXISTS),
@@ -345,7 +267,7 @@ def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Le
                     session.run_in_database(
                         table.database,
                         schemas,
-                        plan.replace_database_and_table_names(statement, table, leftovers.completed),
+                        plan.replace_database_and_table_names(statement, table, leftovers.completed) + clause,
                     )
     return left_out
 

@@ -6,14 +6,16 @@ from __future__ import annotations
 
 import re
 import typing as t
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from .._common.errors import Reason, Refusal, TaskError
 from .._sql.objects.change import quote_identifier
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from .backup_files import Backup
+from .hidden_columns import omit_unused_row_numbers
 from .items import Item, format_object_name, join_first_few, normalize_table_name
+from .table_statements import postpone_partitions
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s.(]+)'  # an SQL identifier
 _MAX_TEMPORARY_NAME_LENGTH = 100  # names of time series can have 128 characters
@@ -70,6 +72,7 @@ class RestorePlan:
     left_out: dict[str, str]  # what is not restored, and why
     include: tuple[str, ...] = ()
     history_later: bool = False  # whether time series get their rows only when the cluster is in use
+    damaged: dict[int, str] = field(default_factory=dict)  # by table id: files that are skipped, and why
 
     @property
     def tables(self) -> list[RestoredItem]:
@@ -140,7 +143,7 @@ def plan_restore(
                 left_out[f"triggers of {saved_name}"] = "a restore of single tables does not include triggers"
             *qualifiers, name = new_name.split(".", 1 if "." in item.name else 2)
             database, schema = (*qualifiers, *(item.database, item.schema)[len(qualifiers) :])
-            item = replace(item, schema=schema, alter=(), validate=())
+            item = replace(_make_creatable(item), schema=schema, alter=(), validate=())
             targets.append(RestoredItem(item, database, name, _choose_temporary_name(item, name, backup)))
         return RestorePlan(backup, {}, tuple(targets), left_out, ())
     all_databases = {database.name: database.name for database in backup.catalogue.databases}
@@ -151,7 +154,7 @@ def plan_restore(
     # Create sequences first, because a column's default may use a sequence that is newer than the table.
     kinds = ("sequence", "table", "view")
     ordered = sorted(
-        (item for item in backup.catalogue.items if item.database in chosen),
+        (_make_creatable(item) for item in backup.catalogue.items if item.database in chosen),
         key=lambda item: (kinds.index(item.kind), item.id),
     )
     restored = tuple(
@@ -159,6 +162,11 @@ def plan_restore(
         for item in ordered
     )
     return _remove_dangling_foreign_keys(RestorePlan(backup, chosen, restored, left_out, tuple(include)))
+
+
+def _make_creatable(item: Item) -> Item:
+    """Return an item in a form that CREATE accepts, which that of an altered table may not be."""
+    return replace(omit_unused_row_numbers(item), create=postpone_partitions(item.create, item.name))
 
 
 def _choose_temporary_name(item: Item, name: str, backup: Backup) -> str:
@@ -190,7 +198,8 @@ def _remove_dangling_foreign_keys(plan: RestorePlan) -> RestorePlan:
             if not referenced or restored.intersection(referenced[0]):
                 kept.append(statement)
             else:
-                title = f"foreign key of {target.display_name} to {format_object_name(*referenced[0][-1])}"
+                kind = "foreign key" if target.item.kind == "table" else "link"
+                title = f"{kind} of {target.display_name} to {format_object_name(*referenced[0][-1])}"
                 left_out[title] = "the referenced table is not restored"
         names = {name for statement in kept if (name := _find_constraint_name(statement))}
         validations = tuple(

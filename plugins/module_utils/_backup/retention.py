@@ -23,8 +23,10 @@ from .._common.errors import Reason, TaskError
 from . import backup_files
 from .backup_files import Backup
 from .destination import Destination
+from .items import join_first_few
 from .summary import AnyBackup, Summary
 
+_MOST_EXPLAINED_BACKUPS = 3
 _SECONDS_TO_CONTINUE = 7 * 86400  # for how long an interrupted backup or restore can be continued
 
 
@@ -38,21 +40,27 @@ def remove_old_backups(
     """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`, and return their names.
 
     Only backups of the same databases or tables as `new_backup` are counted and removed; unfinished ones after a week.
-    Always keep the newest backup, the newest verified one, and those that are being restored.
+    Always keep the newest backup, the newest verified one, and those that are being restored. A failure is only a
+    warning, because the new backup is complete.
     """
-    backups, unreadable = backup_files.list_backups(destination, new_backup.cluster_folder)
-    for explanation in unreadable.values():
-        warn(explanation)
-    backups = [backup for backup in backups if backup.cluster["id"] == new_backup.cluster["id"]]
     removed = []
-    for backup in _find_outdated_backups(backups, new_backup, keep_count, keep_seconds):
-        if _is_being_restored(destination, backup):
-            warn(f"backup {backup.name} stays until an unfinished restore of it has ended, or for a week.")
-        else:
-            backup_files.mark_as_removed(destination, backup)
-            removed.append(backup)
-    delete_unneeded_files(destination, new_backup.cluster_folder)
-    return [backup.name for backup in removed]
+    try:
+        backups, unreadable = backup_files.list_backups(destination, new_backup.cluster_folder)
+        if unreadable:
+            warn(join_first_few(list(unreadable.values()), _MOST_EXPLAINED_BACKUPS, " "))
+        backups = [backup for backup in backups if backup.cluster["id"] == new_backup.cluster["id"]]
+        for backup in _find_outdated_backups(backups, new_backup, keep_count, keep_seconds):
+            if _is_being_restored(destination, backup):
+                warn(f"backup {backup.name} stays until an unfinished restore of it has ended, or for a week.")
+            else:
+                backup_files.mark_as_removed(destination, backup)
+                removed.append(backup.name)
+        delete_unneeded_files(destination, new_backup.cluster_folder)
+    except TaskError as error:
+        if error.reason != Reason.DESTINATION:
+            raise
+        warn(f"the backup is complete, but files of old backups stay until a later run can delete them: {error.msg}")
+    return removed
 
 
 def _find_outdated_backups(

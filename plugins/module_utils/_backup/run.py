@@ -7,6 +7,7 @@ from __future__ import annotations
 import re
 import time
 import typing as t
+from functools import partial
 
 from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.identity_secrets import Secrets
@@ -19,6 +20,7 @@ from .items import normalize_table_name
 from .moving_ranges import wait_for_settled_ranges
 from .reconnecting_session import OpenSession, RetryingSession
 from .restore_plan import REBUILD_COMMENT
+from .waiting import report_blocking_transactions
 
 # Values of options that are not set.
 DEFAULTS: t.Mapping[str, t.Any] = {
@@ -84,8 +86,28 @@ def make_backup(
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
-    The cluster's secrets are saved only if the options have a key.
+    The cluster's secrets are saved only if the options have a key. If a table changes too much meanwhile, begin again
+    once.
     """
+    attempt = partial(_make_one_backup, destination, open_session, params, say, secrets or {}, check_mode)
+    with report_blocking_transactions(open_session, say):
+        try:
+            return attempt()
+        except TaskError as error:
+            if error.reason != Reason.SCHEMA_CHANGE:
+                raise
+            say(f"beginning again: {error.why}")
+            return attempt()
+
+
+def _make_one_backup(
+    destination: Destination,
+    open_session: OpenSession,
+    params: t.Mapping[str, t.Any],
+    say: t.Callable[[str], None],
+    secrets: Secrets,
+    check_mode: bool,
+) -> BackupResult:
     request, keep_seconds = parse_backup_request(params), parse_duration_option("keep_for", params["keep_for"])
     with RetryingSession(open_session) as session:
         try:
@@ -102,17 +124,15 @@ def make_backup(
         return BackupResult(backup, is_begun, [], [])
     if is_begun:
         say(f"continuing the interrupted backup of {backup.formatted_time}")
+    else:
+        mark_as_begun(destination, backup)
     if params["key"]:
-        if not is_begun:  # only then is the folder removed if this backup is never finished
-            mark_as_begun(destination, backup)
         with RetryingSession(open_session) as session:
-            own_identity = identity.query_identity(session.run_sql, secrets or {})
+            own_identity = identity.query_identity(session.run_sql, secrets)
         identity.write_identity(destination, backup.folder, own_identity, params["key"])
     warnings: list[str] = []
     with wait_for_settled_ranges(open_session, backup, say, warnings.append):
-        backup = take.save_planned_backup(
-            open_session, destination, backup, is_begun, params["parallel"], say, warnings.append
-        )
+        backup = take.save_planned_backup(open_session, destination, backup, params["parallel"], say, warnings.append)
     removed = retention.remove_old_backups(destination, backup, params["keep"], keep_seconds, warnings.append)
     return BackupResult(backup, is_begun, removed, warnings)
 

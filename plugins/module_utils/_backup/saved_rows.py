@@ -42,7 +42,8 @@ def read_device_tags(destination: Destination, backup: Backup, table: Item) -> t
     """Yield the tags of each device of a time series, in the columns of `tags.build_device_table`."""
     parts, device_table = backup.parts[table.id], tags.build_device_table(table)
     if tag_part := next((part for part in parts if part.devices is not None), None):
-        yield from _read_rows_of_file(destination, backup, device_table, tag_part)
+        if tag_part.has_files:
+            yield from _read_rows_of_file(destination, backup, device_table, tag_part)
         return
     # Earlier releases saved the tags with each row. The rows that were read last have the present tags.
     tags_by_device: dict[tuple[str | None, ...], list[str | None]] = {}
@@ -65,7 +66,7 @@ def _read_rows_of_file(
     with content, gzip.open(content) as packed, io.TextIOWrapper(packed, "utf-8", newline="\n") as lines:
         rows = table_csv.parse_csv_rows(lines)
         header, names = next(rows, []), [column.name for column in table.columns]
-        if header == names or not table.series:
+        if header == names or not set(names) <= set(header):
             yield from rows
             return
         positions = [header.index(name) for name in names]

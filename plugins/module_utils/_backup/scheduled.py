@@ -12,6 +12,7 @@ import json
 import os
 import signal
 import socket
+import ssl
 import sys
 import time
 import typing as t
@@ -114,6 +115,7 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
             )
     if CA_FILE.exists():
         params["s3_ca_cert"] = str(CA_FILE)
+    params["s3_endpoint"] = os.environ.get("AWS_ENDPOINT_URL_S3") or params.get("s3_endpoint")
     destination = open_destination(params)
     secrets = _read_mounted_secrets() if params["key"] else {}
     result = run.make_backup(destination, build_session_opener(settings), params, say, secrets=secrets)
@@ -167,6 +169,8 @@ def main() -> int:
         os.environ[OPTION_VARIABLES] = (Path(__file__).parents[1] / VARIABLES_FILE).read_text(encoding="utf-8")
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
     os.environ.update(settings["options"].pop("env", {}))
+    if trusted := ssl.get_default_verify_paths().cafile:  # boto3's own list lacks many authorities
+        os.environ.setdefault("AWS_CA_BUNDLE", trusted)
     # pylint: disable-next=ansible-bad-function
     signal.signal(signal.SIGTERM, lambda *_signal: sys.exit(143))  # the next pod continues this backup
     try:

@@ -18,17 +18,16 @@ from .._common.quantities import format_bytes
 from .._common.wording import pluralize, user_option_name
 from .._sql.objects.change import quote_literal
 from .._sql.psycopg_session import WireSession
-from . import backup_files, series, slices, tags, unchanged_slices
+from . import backup_files, changed_series, lost_files, series, slices, tags, unchanged_slices
 from .backup_files import Backup
 from .catalogue import Catalogue, read_catalogue
 from .destination import Destination
 from .functions_and_triggers import read_unsaved_pipes_and_publications
-from .items import join_first_few
 from .nearest_node import read_node_addresses
 from .pace import ProgressReporter
-from .parts import UNKNOWN, Part
+from .parts import UNKNOWN, ChangedRows, Part
 from .reading import SliceReader
-from .reconnecting_session import OpenSession, RetryingSession, execute_sql, run_in_parallel_sessions
+from .reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, execute_sql, run_in_parallel_sessions
 from .slices import Slice
 from .summary import AnyBackup
 
@@ -172,18 +171,67 @@ def save_planned_backup(
     open_session: OpenSession,
     destination: Destination,
     backup: Backup,
-    is_begun: bool,
     session_count: int,
     say: t.Callable[[str], None],
     warn: t.Callable[[str], None],
 ) -> Backup:
     """Save all rows that the older backup does not have, and return the finished backup.
 
-    `is_begun` says whether `begun.json` is written already. `warn` receives messages about damaged older backups.
+    Its `begun.json` must be written already. `warn` receives messages about damaged older backups.
+    A backup that can never be finished is abandoned, so that the next run begins a new one. Then raise TaskError, with
+    reason schema_change if a new one will probably succeed.
     """
-    if not is_begun:
-        backup_files.mark_as_begun(destination, backup)
     older = _find_intact_reusable_parts(destination, backup, warn)
+    while True:
+        try:
+            saved = _save_rows(open_session, destination, backup, older, session_count, say)
+        except TaskError as error:
+            if error.reason == Reason.TOO_OLD:
+                raise _abandon_too_old_backup(destination, backup, error) from error
+            if error.reason not in REFUSAL_REASONS:
+                raise
+            gone = changed_series.find_dropped_series(open_session, backup.catalogue)
+            if not gone:
+                raise _abandon_backup_of_changed_table(destination, backup, error.msg) from error
+        else:
+            gone = changed_series.find_replaced_series(open_session, backup.catalogue)
+            if not gone:
+                _raise_if_files_are_lost(destination, saved)
+                return backup_files.finish_backup(destination, saved, saved.parts)
+            if gone != changed_series.find_dropped_series(open_session, backup.catalogue):
+                problem = f"another table has taken the name {gone[0].display_name}"
+                raise _abandon_backup_of_changed_table(destination, backup, problem)
+        backup = replace(backup, catalogue=changed_series.leave_out(backup.catalogue, gone))
+
+
+def _abandon_too_old_backup(destination: Destination, backup: Backup, error: TaskError) -> TaskError:
+    backup_files.mark_as_abandoned(destination, backup, error.msg)
+    return TaskError(
+        f"the cluster no longer has the rows of {backup.formatted_time}, so this backup cannot be completed "
+        f"({error.msg}). Run again for a new backup. If this happens again, raise {user_option_name('parallel')}, "
+        "or keep old rows longer (gc_ttlseconds of the default zone).",
+        Reason.TOO_OLD,
+    )
+
+
+def _abandon_backup_of_changed_table(destination: Destination, backup: Backup, problem: str) -> TaskError:
+    backup_files.mark_as_abandoned(destination, backup, problem)
+    return TaskError(
+        f"the backup of {backup.formatted_time} was abandoned, because a table cannot be read as it was: {problem}",
+        Reason.SCHEMA_CHANGE,
+        f"Run again. If nobody has altered that table, back up the others with {user_option_name('databases')}.",
+    )
+
+
+def _save_rows(
+    open_session: OpenSession,
+    destination: Destination,
+    backup: Backup,
+    older: t.Mapping[int, tuple[Part, ...]],
+    session_count: int,
+    say: t.Callable[[str], None],
+) -> Backup:
+    """Return the backup with all its parts. Read the slices that neither `older` nor an earlier attempt has saved."""
     tables = [tags.remove_secondary_tags(item) for item in backup.catalogue.tables]
     written_ranges = unchanged_slices.query_written_key_ranges(
         open_session, session_count, backup, [item for item in tables if item.id in older and not item.series]
@@ -211,28 +259,15 @@ def save_planned_backup(
             f"{pluralize(reader.rows, 'row')}, {format_bytes(reader.size)}{of_total}", reader.size, total
         )
 
-    try:
-        groups = TaskQueue(series.group_adjacent_series_slices(changed, backup.seconds))
-        run_in_parallel_sessions(
-            open_session, groups, session_count, reader.reuse_unchanged_series_parts, report_progress
-        )
-        for slice in reversed(changed):
-            if slice.number not in parts[slice.table.id]:
-                queue.add_first(slice)
-        run_in_parallel_sessions(open_session, queue, session_count, reader.save_slice, report_progress)
-        time_series = [item for item in backup.catalogue.tables if item.series]
-        tag_slices = TaskQueue(slices.build_device_tags_slice(item, older.get(item.id, ())) for item in time_series)
-        run_in_parallel_sessions(open_session, tag_slices, session_count, reader.save_device_tags, report_progress)
-    except TaskError as error:
-        if error.reason != Reason.TOO_OLD:
-            raise
-        backup_files.mark_as_abandoned(destination, backup, error.msg)
-        raise TaskError(
-            f"the cluster no longer has the rows of {backup.formatted_time}, so this backup cannot be completed "
-            f"({error.msg}). Run again for a new backup. If this happens again, raise {user_option_name('parallel')}, "
-            "or keep old rows longer (gc_ttlseconds of the default zone).",
-            Reason.TOO_OLD,
-        ) from error
+    groups = TaskQueue(series.group_adjacent_series_slices(changed, backup.seconds))
+    run_in_parallel_sessions(open_session, groups, session_count, reader.reuse_unchanged_series_parts, report_progress)
+    for slice in reversed(changed):
+        if slice.number not in parts[slice.table.id]:
+            queue.add_first(slice)
+    run_in_parallel_sessions(open_session, queue, session_count, reader.save_slice, report_progress)
+    time_series = [item for item in backup.catalogue.tables if item.series]
+    tag_slices = TaskQueue(slices.build_device_tags_slice(item, older.get(item.id, ())) for item in time_series)
+    run_in_parallel_sessions(open_session, tag_slices, session_count, reader.save_device_tags, report_progress)
     backup = replace(
         backup,
         parts={table_id: tuple(by_slice[key] for key in sorted(by_slice)) for table_id, by_slice in parts.items()},
@@ -241,8 +276,7 @@ def save_planned_backup(
         rows = f"{pluralize(missing, 'row')} of {table_name}"
         backup.catalogue.left_out[rows] = "the database counts these rows, but a query does not return them"
     _abandon_backup_if_row_counts_differ(destination, backup, written_ranges.rows)
-    _raise_if_reused_files_are_missing(destination, backup)
-    return backup_files.finish_backup(destination, backup, backup.parts)
+    return backup
 
 
 def _abandon_backup_if_row_counts_differ(destination: Destination, backup: Backup, counts: t.Mapping[int, int]) -> None:
@@ -259,19 +293,18 @@ def _abandon_backup_if_row_counts_differ(destination: Destination, backup: Backu
             )
 
 
-def _raise_if_reused_files_are_missing(destination: Destination, backup: Backup) -> None:
-    """Raise TaskError (damaged) if a reused file of an older backup no longer exists.
+def _raise_if_files_are_lost(destination: Destination, backup: Backup) -> None:
+    """Raise TaskError (damaged) if a person, a rule of the bucket or release 1.0 has taken a data file meanwhile.
 
-    A person, a rule of the bucket or release 1.0 may have deleted it meanwhile.
+    The next run reads the rows of an older backup's file again. If it is one of this backup, that run begins anew.
     """
-    needed = {backup.path_of_data_file(file) for file in backup.data_files if file.backup}
-    missing = sorted(needed.difference(destination.list_files(f"{backup.cluster_folder}/"))) if needed else []
-    if missing:
-        missing_files = join_first_few(missing, 1)
+    sizes = destination.list_file_sizes(f"{backup.cluster_folder}/")
+    if lost := lost_files.list_lost_files(backup, backup.data_files, sizes):
+        explanation = lost_files.explain_lost_files(backup, lost, sizes)
+        if not all(file.backup for file in lost):
+            backup_files.mark_as_abandoned(destination, backup, explanation)
         raise TaskError(
-            f"{missing_files} of an older backup disappeared during this backup. Find out what deletes files in "
-            f"{destination.url}. Then run again: the backup continues and reads these rows from the database.",
-            Reason.DAMAGED,
+            f"files in {destination.url} were lost during this backup. {explanation} Then run again.", Reason.DAMAGED
         )
 
 
@@ -280,7 +313,7 @@ def _find_intact_reusable_parts(
 ) -> dict[int, tuple[Part, ...]]:
     """Return the parts of the older backup that this one can reuse.
 
-    If a file is missing or has the wrong size, keep only the bounds of its slice, and its rows are read again.
+    If a file is missing, archived or has the wrong size, keep only the bounds of its slice, and its rows are read again.
 
     `begun.json` already names these parts, so no other run deletes them any more. If one did so just before,
     `removed.json` exists.
@@ -289,25 +322,19 @@ def _find_intact_reusable_parts(
         return {}
     sizes = destination.list_file_sizes(f"{backup.cluster_folder}/")
     is_removed = f"{backup.folder_of_other_backup(backup.follows)}/{backup_files.REMOVAL_MARKER}" in sizes
-    damaged_by_backup: dict[str, list[str]] = {}
+    lost: list[Part | ChangedRows] = []
 
     def invalidate_part_if_damaged(part: Part) -> Part:
-        """Return the part, marked as having no files if one of them is missing or has the wrong size."""
-        damaged = [
-            file for file in part.files if not is_removed and sizes.get(backup.path_of_data_file(file)) != file.size
-        ]
-        for file in damaged:
-            damaged_by_backup.setdefault(file.backup, []).append(file.file)
+        damaged = lost_files.list_lost_files(backup, part.files, sizes)
+        lost.extend(damaged)
         return replace(part, size=UNKNOWN) if damaged or is_removed else part
 
     checked_parts = {
         table_id: tuple(map(invalidate_part_if_damaged, parts)) for table_id, parts in backup.before.items()
     }
-    for backup_name, files in sorted(damaged_by_backup.items()):
-        warn(
-            f"backup {backup_name} has missing or incomplete files: {join_first_few(files, 1)}. This run reads their "
-            "rows again. That backup, and others that need these files, can no longer be restored completely."
-        )
+    if lost and not is_removed:
+        problem = "older backups can no longer be restored completely, so this run reads some rows again."
+        warn(f"{problem} {lost_files.explain_lost_files(backup, lost, sizes)}")
     return checked_parts
 
 

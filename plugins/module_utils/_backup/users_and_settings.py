@@ -99,7 +99,7 @@ def _build_zone_statement(zone: t.Mapping[str, str], databases: t.Mapping[str, s
     """Return the SQL that restores a zone configuration; an empty text if its database is not restored."""
     kind, _space, name = zone["target"].partition(" ")
     sql = correct_zone_statement(zone["sql"])
-    if zone["target"] == "RANGE default":
+    if zone["target"] == "RANGE default" or not sql:
         return sql
     if kind == "DATABASE":
         renamed = databases.get(parse_first_identifier(name))
@@ -148,11 +148,11 @@ def format_password_update(user: str, saved_hash: str) -> str:
 def correct_zone_statement(statement: str) -> str:
     """Correct the engine's statement for a zone configuration, so that the engine accepts it.
 
-    The engine writes times without quotes, and empty lists, but refuses both.
+    The engine writes times without quotes, and empty lists, but refuses both. Return "" if the zone sets nothing.
     """
     head, using, rest = statement.partition(" USING\n\t")
     values = [_UNQUOTED_TIME.sub(r"'\1'", value) for value in rest.split(",\n\t") if not value.endswith(" = '[]'")]
-    return head + using + ",\n\t".join(values)
+    return head + using + ",\n\t".join(values) if any(values) or not using else ""
 
 
 def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_users: t.Collection[str]) -> dict[str, str]:
@@ -160,8 +160,8 @@ def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_user
     left_out: dict[str, str] = {}
     catalogue = plan.backup.catalogue
     rows = [row for row in catalogue.grants if row["database"] in plan.databases and row["grantee"] in existing_users]
-    schema_grants = [row for row in rows if row["schema"] and not row["table"]]
-    wanted = [_convert_saved_grant(row, plan.databases[row["database"]]) for row in rows if row not in schema_grants]
+    in_schemas = [row for row in rows if row["schema"] not in ("", "public")]  # the planner knows only public
+    wanted = [_convert_saved_grant(row, plan.databases[row["database"]]) for row in rows if row not in in_schemas]
     for change in grants.plan_grant_changes(wanted, session.query_as_text):
         with catch_and_record_refusal(left_out, change.title):
             session.apply_change(change)
@@ -170,9 +170,10 @@ def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_user
         with catch_and_record_refusal(left_out, statement):
             session.run_in_database(plan.databases[database], (schema,), statement)
 
-    for row in schema_grants:
+    for row in in_schemas:
         schema, user = quote_identifier(row["schema"]), quote_identifier(row["grantee"])
-        run_grant(row["database"], "public", f"GRANT {', '.join(row['privileges'])} ON SCHEMA {schema} TO {user}")
+        target = f"TABLE {schema}.{quote_identifier(row['table'])}" if row["table"] else f"SCHEMA {schema}"
+        run_grant(row["database"], "public", f"GRANT {', '.join(row['privileges'])} ON {target} TO {user}")
     for program in catalogue.programs:
         for user, privilege in program.grants:
             if program.databases[0] in plan.databases and user in existing_users:

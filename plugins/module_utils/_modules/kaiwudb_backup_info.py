@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup import backup_files
+from .._backup import backup_files, lost_files
 from .._backup.destination import open_destination
 from .._backup.run import parse_duration_option
 from .._backup.summary import Summary
@@ -40,6 +40,8 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     limits = [parse_duration_option(option, params[option]) for option in ("max_age", "max_verified_age")]
     location = open_destination(params)
     all_backups, unreadable = backup_files.list_backups(location, params["cluster"] or "")
+    unreadable |= lost_files.find_backups_with_lost_files(location, all_backups)
+    all_backups = [backup for backup in all_backups if backup.folder not in unreadable]
     client = _create_optional_kube_client(module)
     namesakes = _list_other_clusters_with_same_name(all_backups, params, client)
     finished = [backup for backup in all_backups if backup.finished and backup.cluster_folder not in namesakes]

@@ -85,7 +85,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     diff = _check_before_first_change(run, observed, requested if state else _adapt_to_empty_cluster(requested, backup))
     if call.check:
         result = _describe(run, "would continue the rebuild" if state else "would rebuild")
-        warnings = restore.format_not_restored_warnings(run.left_out)
+        warnings = [*restore.format_not_restored_warnings(run.left_out), *run.damage_warnings]
         return result | {
             "did": f"would: {result['did']}",
             "diff": diff,
@@ -100,13 +100,12 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
 
 
 def _check_before_first_change(run: RebuildRun, observed: Observed, options: Options) -> t.Any:
-    """Raise TaskError if the options, the Secrets or the backup's files would fail. Return the deployment's diff."""
+    """Raise TaskError if the options or the Secrets would fail. Return the deployment's diff."""
     checked = _deploy(run.client, options, replace(run.call, check=True))
     if observed.namespace is not None:
         for secret in run.logins.secrets:
             refuse_foreign_object(run.client, run.names, secret)
-    if run.state.phase is Phase.SCHEMA:
-        restore.refuse_damaged_files(run.location, run.plan, run.session_count, run.call.show)
+    run.check_files()
     for change in run.logins.changes:
         run.call.show(change)
     return checked["diff"]

@@ -7,10 +7,20 @@ from __future__ import annotations
 import time
 import typing as t
 from contextlib import nullcontext, suppress
+from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup import backup_files, identity, restore, restore_obstacles, restore_plan, retention, users_and_settings
+from .._backup import (
+    backup_files,
+    damaged_files,
+    identity,
+    restore,
+    restore_obstacles,
+    restore_plan,
+    retention,
+    users_and_settings,
+)
 from .._backup.backup_files import Backup
 from .._backup.destination import Destination, open_destination, split_off_backup_folder
 from .._backup.reconnecting_session import OpenSession, RetryingSession
@@ -124,7 +134,7 @@ def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Sho
     else:
         candidate = find_backup_by_name_prefix(backups, name)
     if candidate and candidate.finished and (backup := backup_files.read_backup(location, candidate.folder)):
-        return backup
+        return replace(backup, verified=candidate.verified)
     for folder, explanation in unreadable.items():
         if name != LATEST and name in folder:
             raise Refusal(explanation, Reason.DAMAGED, resumable=False)
@@ -188,7 +198,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     client = Client(read_connection_options(module))
     own_id = read_cluster_id(client, Names(params["name"], params["namespace"]))
     backup = read_chosen_backup(location, *choose_cluster_and_backup(params), module.warn, own_id)
-    saved_identity = identity.read_identity(location, backup.folder, params["key"]) if params["key"] else None
+    saved_identity = _open_identity(module, location, backup)
     if saved_identity:
         backup = saved_identity.add_to(backup)
     plan = plan_restore(location, backup, databases, tables, params["include"])
@@ -200,7 +210,21 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         result = _check_files_and_restore(module, call, client, open_session, location, plan, leftovers.of_others)
     if saved_identity:
         return result | {"identity": "opened"}
-    return result | {"identity": "closed" if identity.has_identity(location, backup.folder) else "none"}
+    if not identity.has_identity(location, backup.folder):
+        return result | {"identity": "none"}
+    return result | {"identity": "wrong_key" if params["key"] else "closed"}
+
+
+def _open_identity(module: AnsibleModule, location: Destination, backup: Backup) -> identity.Identity | None:
+    """Return the backup's identity if the key opens it. Rows are not encrypted, so they do not need the right key."""
+    params = module.params
+    try:
+        return identity.read_identity(location, backup.folder, params["key"]) if params["key"] else None
+    except Refusal as error:
+        if error.reason != Reason.WRONG_KEY or {"users", "settings"} & set(params["include"]):
+            raise
+        module.warn(f"{error.why}. This restore does not need it, but a rebuild from this backup would.")
+        return None
 
 
 def _check_files_and_restore(
@@ -217,7 +241,7 @@ def _check_files_and_restore(
     `leftover_tables` are those that interrupted restores of other backups have left.
     """
     params, backup, began = module.params, plan.backup, time.monotonic()
-    restore.refuse_damaged_files(location, plan, params["parallel"], call.show)
+    damaged_files.refuse_damaged_files(location, plan, params["parallel"], call.show)
     check_seconds = time.monotonic() - began
     result: Result = {
         "changed": True,

@@ -4,6 +4,7 @@
 
 1. Schema: create the saved Secrets and the cluster. Restore everything but the rows of time series. Clients can write.
 2. History: apply the inventory's users and other SQL objects. Load the rows of time series, the newest first.
+   A table or a part that is not whole stops nothing else. The run fails after this phase, and the next one tries again.
 3. Deploy: apply the whole inventory, with streams and the backup schedule.
 """
 
@@ -14,7 +15,7 @@ import typing as t
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 
-from .._backup import restore
+from .._backup import damaged_files, restore
 from .._backup.destination import Destination
 from .._backup.history import History
 from .._backup.items import join_first_few
@@ -36,6 +37,7 @@ from .._kube.errors import KubeError
 from .logins import Logins
 
 Say = t.Callable[[str], None]
+_MOST_RECORDED_CHARACTERS = 200  # for each table, because the record has to fit into a ConfigMap
 
 
 def read_rebuild(client: Client, names: Names) -> Rebuild | None:
@@ -62,6 +64,24 @@ class RebuildRun:
     def __post_init__(self) -> None:
         self.left_out = dict(self.plan.left_out)  # what could not be restored, and why
 
+    def check_files(self) -> None:
+        """Read the files that are needed before the history, and skip the damaged ones from now on."""
+        is_first_try = self.state.phase is Phase.SCHEMA
+        tables = [table for table in self.plan.tables if is_first_try or str(table.item.id) in self.state.tables]
+        self.plan = damaged_files.skip_damaged_files(
+            self.location, self.plan, tables, self.session_count, self.call.show
+        )
+        for warning in self.damage_warnings:
+            self.call.show(warning)
+
+    @property
+    def damage_warnings(self) -> list[str]:
+        return [
+            f"table {table.display_name} cannot come back whole: {self.plan.damaged[table.item.id]}"
+            for table in self.plan.tables
+            if table.item.id in self.plan.damaged
+        ]
+
     def run(self) -> dict[str, t.Any]:
         """Do the remaining phases, and return the result of the last deployment."""
         if self.state.phase is Phase.SCHEMA:
@@ -70,6 +90,11 @@ class RebuildRun:
             self.deploy()
             with self._hold_lock() as say:
                 self._restore_schema(say)
+        elif self.state.tables:
+            with self._hold_lock() as say:
+                say(f"trying again to restore {pluralize(len(self.state.tables), 'table')}")
+                plan = restore.plan_retry_of_tables(self.plan, set(map(int, self.state.tables)))
+                self._record(tables=self._restore_tables(self.connect(), plan, say))
         if self.state.phase is Phase.HISTORY:
             self.deploy()
             self.call.show(f"open for clients after {format_duration(time.time() - self.call.handover.began)}")
@@ -105,18 +130,23 @@ class RebuildRun:
     def _restore_schema(self, say: Say) -> None:
         say(f"restoring users, schema and relational tables of backup {self.plan.backup.folder}")
         open_session = self.connect()
-        restored = restore.restore_backup(
-            open_session, self.location, self.plan, self.session_count, say, self.accept_differences
-        )
-        self.left_out |= restored.left_out
-        self.left_out |= {f"rows of {table.table}": table.differences for table in restored.tables if not table.whole}
-        for line in restore.format_not_restored_warnings(self.left_out):
-            say(line)  # at once, because the end of the run may be days away
+        unfinished = self._restore_tables(open_session, self.plan, say)
         if self.root_hash:
             with RetryingSession(open_session) as session:
                 session.run_sql(format_password_update("root", self.root_hash))
         journal = Journal.from_configmap(self.client.get("ConfigMap", self.names.journal, self.names.namespace))
-        self._record(phase=Phase.HISTORY, cluster_id=journal.cluster_id)
+        self._record(phase=Phase.HISTORY, cluster_id=journal.cluster_id, tables=unfinished)
+
+    def _restore_tables(self, open_session: OpenSession, plan: RestorePlan, say: Say) -> dict[str, str]:
+        """Restore all but the history. Return what the record keeps of the tables that are not whole."""
+        restored = restore.restore_backup(
+            open_session, self.location, plan, self.session_count, say, self.accept_differences
+        )
+        self.left_out |= restored.left_out
+        self.left_out |= {f"a part of {table.table}": table.differences for table in restored.tables if not table.whole}
+        for line in restore.format_not_restored_warnings(self.left_out):
+            say(line)  # at once, because the end of the run may be days away
+        return {str(table_id): why[:_MOST_RECORDED_CHARACTERS] for table_id, why in restored.unfinished.items()}
 
     def _load_history(self, say: Say) -> None:
         loader = TableLoader(self.connect(), self.location, self.plan.backup, self.session_count, say)
@@ -144,11 +174,28 @@ class RebuildRun:
         say(f"loading {pluralize(history.rows - rows_at_start, 'row')} of time series, the newest first")
         history.load(report_progress)
         record_position()
+        if self.state.tables:
+            self._record(recorded=0)
+            raise self._build_unfinished_tables_error()
         if self.state.failed:
             self._raise_or_accept_gaps()
         with RetryingSession(loader.open_session) as session:
             self.left_out |= restore.finish_after_last_row(session, self.plan)
         self._record(phase=Phase.DEPLOY)
+
+    def _build_unfinished_tables_error(self) -> TaskError:
+        tables = self.state.tables
+        problem = (
+            f"{pluralize(len(tables), 'table')} did not come back whole: {join_first_few([*tables.values()], 3, '; ')}"
+        )
+        table = next(table for table in self.plan.tables if str(table.item.id) in tables)
+        remedy = (
+            "The cluster is open, and streams and backups wait. What could be loaded of such a table has a temporary "
+            f"name, such as {table.temporary_sql_name}. Mend the cause, or drop that table and restore "
+            f"{table.display_name} from an older backup; then run again. Or take the tables as they are with "
+            f"{user_option_name('accept_differences')}=true."
+        )
+        return TaskError(problem, Reason.DIFFERS, remedy)
 
     def _raise_or_accept_gaps(self) -> None:
         gaps = f"{pluralize(len(self.state.failed), 'part')} of the history"

@@ -154,7 +154,10 @@ class _TableRenamer:
         return text[1:-1].replace('""', '"') if word.kind == "name" else text.lower()
 
     def _replace_sequence_name_in_string(self, word: _Word) -> None:
-        old = self.text[word.start + 1 : word.end - 1].replace("''", "'")
+        prefix, _quote, old = self.text[word.start : word.end - 1].partition("'")
+        old = old.replace("''", "'")
+        if prefix:  # the engine writes e'…' for a name with an apostrophe, a backslash or other than ASCII
+            old = old.encode("latin-1", "backslashreplace").decode("unicode_escape")
         new = rename_tables(f"TABLE {old}", self.rename)[6:]
         if new != old:
             self._replace_word(word, quote_literal(new))

@@ -19,6 +19,7 @@ from typing import Any
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
     changed_rows,
+    damaged_files,
     history,
     loading,
     restore,
@@ -27,7 +28,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
     take,
     unchanged_slices,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup, mark_as_begun
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Destination, Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
@@ -132,19 +133,21 @@ class ClusterUnderTest:
         asked = take.BackupRequest({"name": "orders", "namespace": "shop"}, **wanted)
         with self.open_retrying_session() as retrying_session:
             backup, begun = take.plan_backup(retrying_session, asked, place)
-        return take.save_planned_backup(self.session, place, backup, begun, 2, say, say)
+        if not begun:
+            mark_as_begun(place, backup)
+        return take.save_planned_backup(self.session, place, backup, 2, say, say)
 
     def restore(self, place: Destination, backup: Backup, **wanted: Any) -> list[loading.TableComparison]:
         plan = restore_plan.plan_restore(
             backup, wanted.get("databases"), wanted.get("tables"), wanted.get("include", ())
         )
-        restore.refuse_damaged_files(place, plan, 2, print)
+        damaged_files.refuse_damaged_files(place, plan, 2, print)
         return list(restore.restore_backup(self.session, place, plan, 2, print, wanted.get("accept", False)).tables)
 
     def open_without_history(self, place: Destination, backup: Backup, **names: str) -> restore_plan.RestorePlan:
         """Do the first half of a rebuild, with new names for the databases."""
         plan = replace(restore_plan.plan_restore(backup, names, None, ()), history_later=True)
-        restore.refuse_damaged_files(place, plan, 2, print)
+        damaged_files.refuse_damaged_files(place, plan, 2, print)
         restore.restore_backup(self.session, place, plan, 2, print)
         return plan
 

@@ -8,6 +8,7 @@ The folder `released` has these archives:
 - 911faa0.zip has two backups with a time series. Between them a device was moved, so its rows have two places.
 - 9149474.zip has two backups in format 3 from KWDB 3.2.1. The second has a changed row and a further hour of values.
 - 3316a73.zip has two such backups from the stand-in, each with an encrypted identity.
+- 3316a73-altered.zip is from KWDB 3.2.2. One table got its primary key later, and one a column with DEFAULT now().
 - kwdb-3.1.0.zip has two backups of time series from KWDB 3.1.0, whose tables have names that 3.2 refuses without
   quotes. Its expected.json has the rows that the database returned for the newest one.
 """
@@ -71,6 +72,14 @@ def test_both_backups_in_format_3_are_restored(other, tmp_path, release):
         assert other.value(f"SELECT text FROM store_{release}_{hours}h.items WHERE id = 7") == text
         watts = sorted(row["watt"] for row in other.run(f"SELECT watt FROM plant_{release}_{hours}h.meters"))
         assert watts == [minute + 0.5 for minute in range(60) for _device in range(4 * hours)]
+
+
+def test_altered_tables_of_an_earlier_release_are_restored(other, tmp_path):
+    place = unpack_backups("3316a73-altered", tmp_path)
+    [backup] = read_all_backups(place, "orders")
+    assert [item.same for item in other.restore(place, backup)] == [True, True]
+    assert other.run("SELECT a FROM altered.keyed ORDER BY a") == [{"a": 1}, {"a": 2}]
+    assert other.value("SELECT count(created) FROM altered.dated") == 2
 
 
 def test_time_series_of_kwdb_3_1_are_restored(other, tmp_path):

@@ -21,6 +21,7 @@ HOURLY, RESTORES = (
     "test_restore.py or test_released.py or test_series",
 )  # in tests/lab/backup
 REBUILDS = "test_history.py or test_random_series.py"
+LIVES = "test_lives.py"
 # Files of tests/integration/kind. The part `connections` runs all that no other part names, so a new one is not missed.
 FILES = {
     "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
@@ -28,7 +29,7 @@ FILES = {
     "manual": ("docs",),
     "fleets": ("awx", "rollout", "adopt", "update"),
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
-    "rebuild-logins": ("rebuild", "rebuild_released"),
+    "rebuild-logins": ("rebuild", "rebuild_released", "rebuild_damaged"),
 }
 ELSEWHERE = (
     *stages.ALONE,
@@ -117,7 +118,8 @@ PARTS = (
             ("hourly", HOURLY),
             ("restores", RESTORES),
             ("rebuilds", REBUILDS),
-            ("others", f"not ({HOURLY} or {RESTORES} or {REBUILDS})"),
+            ("lives", LIVES),
+            ("others", f"not ({HOURLY} or {RESTORES} or {REBUILDS} or {LIVES})"),
         )
     ),
     *(

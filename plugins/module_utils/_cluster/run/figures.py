@@ -15,6 +15,7 @@ from ..._common.times import format_exact_duration, format_rounded_duration, for
 from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.errors import EngineError
+from ..._sql import open_transactions
 from ..context.context import Context
 from ..state import failed_statements, growth, power_failure, series
 from ..state.each_node import NodeSessions
@@ -29,6 +30,7 @@ from ..state.streams import StreamState, read_streams_if_possible
 _MAX_READ_SECONDS = 10.0
 _MAX_TABLES = 10  # tables in the text; the result has all of them
 _MAX_CAUSES = 3
+_LONG_TRANSACTION = 60  # seconds
 
 
 @dataclass(frozen=True)
@@ -41,6 +43,7 @@ class Figures:
     silence_limits: SilenceLimits = field(default_factory=dict)
     streams: t.Sequence[StreamState] = ()
     power_risk: power_failure.PowerFailureRisk | None = None
+    transactions: t.Sequence[open_transactions.OpenTransaction] = ()
 
     @property
     def tables_without_new_rows(self) -> list[series.SeriesTable]:
@@ -74,7 +77,16 @@ def read_series_and_error_statistics(
     total = failed_statements.sum_error_counts({**before, **after})
     rate = failed_statements.compute_failures_per_second(before, after, seconds)
     streams = read_streams_if_possible(ctx.engine, ctx.observed) or ()
-    return Figures(report, total, rate, silence_limits, streams, power_risk)
+    return Figures(report, total, rate, silence_limits, streams, power_risk, _read_open_transactions(ctx))
+
+
+def _read_open_transactions(ctx: Context) -> list[open_transactions.OpenTransaction]:
+    if not ctx.profile.has_time_series:  # older releases do not list transactions
+        return []
+    try:
+        return open_transactions.read_open_transactions(ctx.engine.run_query, _LONG_TRANSACTION)
+    except EngineError:
+        return []
 
 
 def _read_power_failure_risk(
@@ -97,12 +109,13 @@ def forecast_disks_of_live_nodes(
 
 
 def build_statistics_result(figures: Figures, disks: growth.DiskForecast | None, now: float) -> dict[str, t.Any]:
-    """Return the keys `disks`, `time_series`, `power_failure` and `errors` of the result of `kaiwudb_cluster_info`."""
+    """Return those keys of the result of `kaiwudb_cluster_info` that have these figures."""
     silent = {item.name for item in figures.tables_without_new_rows}
     return {
         "disks": None if disks is None else disks.to_dict(now),
         "time_series": [{**item.to_dict(), "silent": item.name in silent} for item in figures.series_report.series],
         "power_failure": figures.power_risk._asdict() if figures.power_risk else None,
+        "open_transactions": [transaction._asdict() for transaction in figures.transactions],
         "errors": {"by_sqlstate": dict(figures.error_counts), "a_second": figures.failures_per_second},
     }
 
@@ -126,12 +139,13 @@ def format_stream_lines(entries: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]
 
 
 def format_statistics_lines(figures: Figures, disks: growth.DiskForecast | None, now: float) -> list[str]:
-    """Return the status lines about power failures, disks, time series and failed statements."""
+    """Return the status lines about power failures, disks, time series, failed statements and locks."""
     return [
         *([f"  power    {figures.power_risk.why}"] if figures.power_risk and figures.series_report.series else []),
         *_format_disk_forecast(disks, now),
         *_format_time_series(figures),
         *_format_failed_statements(figures),
+        *(f"  locks    {transaction.describe()}" for transaction in figures.transactions),
     ]
 
 

@@ -43,6 +43,7 @@ class Rebuild:
     reaches: str = ""  # the time from which all values are back
     seconds_left: float | None = None
     recorded: float = 0  # Unix time
+    tables: t.Mapping[str, str] = field(default_factory=dict)  # by id: why a table keeps its temporary name
 
     @classmethod
     def from_configmap(cls, configmap: Object | None) -> Rebuild | None:
@@ -77,6 +78,8 @@ class Rebuild:
         text = f"{self.percent} % of the history is loaded"
         if self.reaches:
             text += f", all values back to {self.reaches}"
+        if self.tables:
+            text += f"; NOT RESTORED: {next(iter(self.tables.values()))}"
         if not self.is_loading(now):
             return f"{text}; NO RUN LOADS THE REST. Run playbook rebuild again"
         if self.seconds_left:

@@ -27,11 +27,6 @@ _HISTORY = "process_history"
 _DEFAULTS = {_HISTORY: "on", "ignore_expired": "off"}
 _RELATIONAL_DEFAULTS = {_HISTORY: "off", "ignore_expired": "on"}  # the only values that such a target table allows
 _TRIAL_NAME = "kaiwudb_kubernetes_trial"
-# Of KWDB/KWDB sql/sqlutil/stream_utils.go.
-STREAM_OPTIONS = (
-    "enable", "max_delay", "sync_time", _HISTORY, "ignore_expired", "ignore_update", "max_retries",
-    "checkpoint_interval", "heartbeat_interval", "recalculate_delay_rounds", "buffer_size",
-)  # fmt: skip
 _STREAMS_QUERY = "SELECT name, target_table_name, options, query, status FROM kwdb_internal.kwdb_streams"
 _TABLES_QUERY = "SELECT database_name, schema_name, name FROM kwdb_internal.tables WHERE state = 'PUBLIC' LIMIT ALL"
 
@@ -79,9 +74,9 @@ def _parse_stream_options(entry: OptionReader) -> dict[str, str]:
     given = entry.get_value("options") or {}
     if not isinstance(given, Mapping):
         raise entry.build_input_error("options", "must be a dictionary such as {sync_time: 5m}")
-    unknown = [str(name) for name in given if name not in STREAM_OPTIONS]
-    if unknown:
-        raise entry.build_input_error("options", f"{unknown[0]} is not known; use some of {', '.join(STREAM_OPTIONS)}")
+    for name in given:  # which names exist depends on the release, so a trial statement checks that
+        if not re.fullmatch(r"[a-z][a-z0-9_]*", str(name)):
+            raise entry.build_input_error("options", f"{name!r} is not the name of an option, such as sync_time")
     words = {True: "on", False: "off"}  # as YAML reads them
     return {name: str(words[value] if isinstance(value, bool) else value).lower() for name, value in given.items()}
 

@@ -158,6 +158,17 @@ func (d *Dir) Expiration(name string) int64 {
 	return 0
 }
 
+// Expired says whether the certificate of a name has run out.
+func (d *Dir) Expired(name string) bool {
+	if d == nil { // an insecure node
+		return false
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	p := d.pairs[name]
+	return p != nil && p.leaf != nil && p.leaf.NotAfter.Before(time.Now())
+}
+
 // pick finds the pair of a name; the caller holds the lock. what: for the error.
 func (d *Dir) pick(what, name string) (*pair, error) {
 	p := d.pairs[name]

@@ -264,6 +264,8 @@ var views = map[string]struct {
 		}
 		return nil
 	}},
+	// No transaction holds locks here, so nothing waits.
+	"cluster_transactions": {"id node_id:i session_id start:t txn_string application_name", func(*planner, func(...any)) error { return nil }},
 	"kwdb_tse_info": {"wal_level:i", func(p *planner, add func(...any)) error {
 		level, err := strconv.Atoi(p.sess.srv.Setting("ts.wal.wal_level"))
 		add(level)
@@ -369,6 +371,8 @@ func (p *planner) informationSchema(db, name string) *relation {
 			}
 			return nil
 		})
+	case "schemata": // there are no other schemas
+		return list("catalog_name schema_name", func(add func(...any)) error { add(db, "public"); return nil })
 	case "procedure_privileges": // there are no grants on procedures
 		return list("grantee procedure_catalog procedure_schema procedure_name privilege_type", func(func(...any)) error { return nil })
 	case "columns":

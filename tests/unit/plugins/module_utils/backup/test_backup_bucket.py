@@ -25,7 +25,12 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_wit
 pytest.importorskip("boto3")
 
 HOST = "s3.oss-cn-hangzhou.aliyuncs.com"
-ERROR_CODES = {"unknown-key": "InvalidAccessKeyId", "expired": "ExpiredToken", "denied": "AccessDenied"}  # by bucket
+ERROR_CODES = {  # by bucket
+    "unknown-key": "InvalidAccessKeyId",
+    "expired": "ExpiredToken",
+    "denied": "AccessDenied",
+    "public": "PublicEndpointForbidden",
+}
 KEYS = {"s3_access_key": "LTAI-lab", "s3_secret_key": "lab-secret"}
 NO_KEYS = dict.fromkeys(KEYS, "")
 ROLE = "arn:aws:iam::1:role/backups"
@@ -238,13 +243,14 @@ def test_bucket_without_keys_uses_the_role_of_the_service_account(oss, tmp_path,
         ("unknown-key", {}, "s3_region"),
         ("expired", {}, " new "),
         ("denied", {}, "s3_encryption"),
+        ("public", {}, "s3_endpoint"),
         ("lab", {"s3_addressing_style": "path"}, "s3_addressing_style"),
         ("lab", NO_KEYS, "s3_access_key and s3_secret_key"),
     ],
 )
 def test_request_that_the_s3_store_refuses_is_reported_with_the_option_to_change(oss, bucket, options, remedy):
     with fails_with("destination", remedy):
-        Bucket(bucket, "", oss | options).delete_files(["one"])
+        Bucket(bucket, "", oss | options).write_file("one", io.BytesIO(b"1"))
 
 
 def test_denied_read_from_a_bucket_is_not_blamed_on_encryption(oss):

@@ -4,6 +4,7 @@
 
 from dataclasses import replace
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.comparison import Differences, compare_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
 
@@ -34,3 +35,20 @@ def test_changed_row_of_a_time_series_counts_as_missing_and_added():
     assert compare_rows(series, SAVED, changed) == Differences(missing=1, added=1)
     assert compare_rows(replace(series, kind="tags"), SAVED, changed) == Differences(changed=1, keys=("id 1",))
     assert "2 devices" in Differences(tags=2).description
+
+
+@pytest.mark.parametrize(
+    ("kind", "filled_in", "inserted", "another"),
+    [
+        ("TIMESTAMPTZ", "2026-12-29 22:05:41.297096439+00:00", "2026-12-29 22:05:41.297096+00:00", "2026-12-29 22:05:41.297097+00:00"),
+        ("TIMESTAMP", "2026-12-31 23:59:59.9999995+00:00", "2027-01-01 00:00:00+00:00", "2027-01-01 00:00:10+00:00"),
+        ("TIMESTAMP(0)", "2026-12-29 22:05:39.73+00:00", "2026-12-29 22:05:40+00:00", "2026-12-29 22:05:04+00:00"),
+        ("TIME(2)", "01:02:03.456789", "01:02:03.46", "01:02:03.45"),
+        ("DECIMAL(8,2)", "1.235", "1.24", "1.23"),
+        ("DECIMAL(40,2)", "3", "3.00", "NaN"),
+    ],
+)  # fmt: skip
+def test_default_of_a_later_column_equals_the_value_that_insert_makes_of_it(kind, filled_in, inserted, another):
+    table = replace(KINDS, columns=(Column("id", "INT8"), Column("x", kind)))
+    assert compare_rows(table, [["1", filled_in]], [["1", inserted]]) == Differences()
+    assert compare_rows(table, [["1", filled_in]], [["1", another]]).changed == 1

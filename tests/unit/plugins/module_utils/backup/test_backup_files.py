@@ -35,8 +35,13 @@ from .factories import (
 def test_summary_that_does_not_match_its_manifest_is_ignored(directory):
     *_older, four = create_backup_chain(directory)
     with suppress(Killed):
-        backup_files.save_verification_result(KilledDirectory(directory, writes_left=1), four, {"good": True})
-    assert backup_files.list_backups(directory).backups[0].verified is None
+        backup_files.finish_backup(KilledDirectory(directory, writes_left=1), four, {})
+    assert backup_files.list_backups(directory).backups[0].rows == four.row_count
+
+
+def test_newest_verification_counts_before_that_in_the_manifest_of_an_earlier_release(directory):
+    four = create_backup(directory, 4, build_part(None), verified={"good": False})
+    assert backup_files.list_backups(directory).backups[0].verified == {"good": False}
     backup_files.save_verification_result(directory, four, {"good": True})
     assert backup_files.list_backups(directory).backups[0].verified == {"good": True}
 
@@ -62,7 +67,7 @@ def test_backup_in_a_newer_format_is_refused_and_an_older_one_is_converted(direc
     assert converted == replace(one, parts={54: (replace(one.parts[54][0], mark=""),)})
     # The release that created the backup can still read it after this release has verified it.
     backup_files.save_verification_result(directory, converted, {"good": True})
-    assert json.loads(path.read_text()) == first | {"format": 1, "verified": {"good": True}}
+    assert json.loads(path.read_text()) == first | {"format": 1}
     assert backup_files.list_backups(directory).backups == [replace(converted, verified={"good": True}).summary]
 
 

@@ -26,7 +26,7 @@ TRIGGER_NAMES = {"schema_name": "public", "table_name": "orders", "trigger_name"
 ORDERS = Item("shop", "public", "orders", "table", 7, "CREATE TABLE orders (id INT8)")
 ANSWERS = {
     "information_schema.tables": [{"table_name": "kwdb_procedures"}],
-    "system.user_defined_routine": [{"name": "shout", "about": json.dumps(FUNCTION)}],
+    "routine_type = 2": [{"name": "shout", "about": json.dumps(FUNCTION)}],
     "system.comments": [{"object_id": 9, "comment": "pays"}],
     "information_schema.procedure_privileges": [
         {"procedure_schema": "crm", "procedure_name": "pay", "grantee": user, "privilege_type": "EXECUTE"}
@@ -109,9 +109,14 @@ def test_function_of_an_old_database_release_or_with_an_unknown_type_is_listed_a
     answers = {
         "information_schema.tables": [{"table_name": view}],
         "kwdb_internal.kwdb_functions": [{"function_name": "shout"}],
-        "system.user_defined_routine": [{"name": "shout", "about": json.dumps(FUNCTION | {"returnType": [12]})}],
+        "routine_type = 2": [{"name": "shout", "about": json.dumps(FUNCTION | {"returnType": [12]})}],
     }
     assert read_programs(answers) == ({}, ["function shout"])
+
+
+def test_routine_of_an_unknown_kind_is_listed_as_left_out():
+    answers = {"information_schema.tables": [{"table_name": "kwdb_procedures"}], "NOT IN (1, 2)": [{"name": "in_sql"}]}
+    assert read_programs(answers) == ({}, ["routine in_sql"])
 
 
 def test_pipes_are_listed_even_if_the_database_does_not_know_publications():

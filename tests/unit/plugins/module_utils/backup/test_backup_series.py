@@ -110,7 +110,8 @@ def database(monkeypatch):
 def back_up(directory, database, hour, older=None, warn=pytest.fail):
     backup = take._add_reusable_parts(build_unfinished_backup(directory, hour + 0.0001, METERS), older)
     database.statements = []
-    return take.save_planned_backup(database.open_session, directory, backup, False, 1, print, warn)
+    backup_files.mark_as_begun(directory, backup)
+    return take.save_planned_backup(database.open_session, directory, backup, 1, print, warn)
 
 
 def read_saved_rows(directory, backup):

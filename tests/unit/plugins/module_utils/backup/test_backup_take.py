@@ -80,5 +80,5 @@ def test_expected_size_is_reported_in_a_first_backup_and_written_ranges_are_quer
     monkeypatch.setattr(pace, "MESSAGE_INTERVAL", 0)
     monkeypatch.setattr(take, "run_in_parallel_sessions", lambda *arguments: arguments[-1]())
     lines = list[str]()
-    take.save_planned_backup(FakeDatabase().open_session, directory, backup, False, 1, lines.append, pytest.fail)
+    take.save_planned_backup(FakeDatabase().open_session, directory, backup, 1, lines.append, pytest.fail)
     assert set(lines) == {progress} and find.call_args.args[3] == [TABLE] * has_older

@@ -45,6 +45,7 @@ def test_renaming_of_tables_in_sql_text_compares_unquoted_names_in_lower_case():
     assert renamed == 'SELECT 1 FROM "old".a, "SHOP".a, "old".a'
     renamed = rename_tables("""SELECT nextval('"it''s".a')""", lambda name: ("x", *name[1:]))
     assert renamed == """SELECT nextval('"x".a')"""
+    assert list_table_names(r"""SELECT nextval(e'shop."it\'s \u6E29"')""") == [("shop", "it's 温")]
 
 
 @pytest.mark.parametrize(("text", "names"), [

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Whatever has happened to a schema, it comes back from a backup, or the backup has said what does not.
+
+KAIWUDB_LIVES sets the number of generated lives, KAIWUDB_MOVES their length, and KAIWUDB_SEED chooses others.
+KAIWUDB_SHRINK=1 simplifies a failing life, which takes some minutes.
+"""
+
+import os
+
+import pytest
+from hypothesis import HealthCheck, Phase, given, note, seed, settings
+from hypothesis import strategies as st
+
+from ..conftest import start_cluster
+from .forms import FORMS
+from .life import BEFORE, DURING, Life, Move
+
+pytestmark = pytest.mark.thorough
+LENGTH = int(os.environ.get("KAIWUDB_MOVES", "50"))
+MOVES = st.builds(
+    Move, st.sampled_from(FORMS), st.integers(0, 999), st.sampled_from(("",) * 2 * LENGTH + (BEFORE, DURING))
+)
+FOUND = {
+    "later primary key": ["ALTER TABLE notes ADD PRIMARY KEY (k)"],
+    "later defaults": [
+        "ALTER TABLE items ADD COLUMN created TIMESTAMPTZ DEFAULT now()",
+        "ALTER TABLE items ADD COLUMN seen TIMESTAMP(0) DEFAULT now()",
+        "ALTER TABLE items ADD COLUMN price DECIMAL(8,2) DEFAULT 1.235",
+    ],
+    "renamed row number": ["ALTER TABLE log RENAME COLUMN rowid TO number"],
+    "empty schema": ["CREATE SCHEMA empty"],
+    "materialized view": [
+        "CREATE MATERIALIZED VIEW keys AS SELECT k FROM notes",
+        "CREATE INDEX by_k ON keys (k)",
+        "DELETE FROM notes WHERE k = 3",
+    ],
+    "owner of a sequence": ["ALTER SEQUENCE numbers OWNED BY items.title"],
+    "sequence of schema public": ["ALTER TABLE side.orders ALTER COLUMN n SET DEFAULT nextval('numbers')"],
+    "sequence with a later start": ["ALTER SEQUENCE numbers INCREMENT 10 START 50"],
+    "empty zone": [f"ALTER TABLE plant.meters PARTITION BY HASHPOINT (PARTITION {name} VALUES IN [1])" for name in "ab"],
+    "sequence with an apostrophe": [
+        """CREATE SEQUENCE "it's 温" """,
+        """ALTER TABLE log ALTER COLUMN n SET DEFAULT nextval('"it''s 温"')""",
+    ],
+    "violated foreign key": ["INSERT INTO side.orders VALUES (9, 1)", "ALTER TABLE side.orders ADD FOREIGN KEY (k) REFERENCES items NOT VALID"],
+    "newer parent": ["CREATE TABLE parent (k INT4 PRIMARY KEY)", "ALTER TABLE notes ALTER PRIMARY KEY USING COLUMNS (k) INTERLEAVE IN PARENT parent (k)"],
+    "partitions and a hash-sharded index": [
+        "ALTER TABLE items PARTITION BY LIST (k) (PARTITION one VALUES IN (1))",
+        "CREATE INDEX spread ON items (n) USING HASH WITH BUCKET_COUNT = 4",
+    ],
+    "privilege in a schema": ["GRANT SELECT ON TABLE side.orders TO app"],
+    "audit with quotes": ['CREATE AUDIT "Logins" ON TABLE log FOR SELECT TO app'],
+    "view of a renamed database": ["CREATE VIEW last AS SELECT last_value FROM numbers", "DROP VIEW titles", "ALTER DATABASE shop RENAME TO store"],
+    "series dropped during a backup": [Move("DROP TABLE plant.meters", when=DURING)],
+    "series altered during a backup": [Move("ALTER TABLE plant.meters RENAME COLUMN title TO label", when=DURING)],
+}  # fmt: skip
+
+
+@pytest.fixture(scope="module")
+def product(kwbase, tmp_path_factory):
+    for side in start_cluster(kwbase, tmp_path_factory.mktemp("probe"), 1):
+        side.require_product("ALTER of these objects")
+    return kwbase
+
+
+@pytest.mark.parametrize("case", FOUND)
+def test_found_history_comes_back(product, tmp_path, case):
+    life = Life(product, tmp_path)
+    moves = [move if isinstance(move, Move) else Move(move) for move in FOUND[case]]
+    assert life.find_unannounced_differences(moves) == {}
+    assert len(life.history) == len(moves)
+
+
+@seed(int(os.environ.get("KAIWUDB_SEED", "1")))
+@settings(
+    max_examples=int(os.environ.get("KAIWUDB_LIVES", "15")),
+    deadline=None,
+    database=None,
+    phases=[Phase.generate, *([Phase.shrink] if os.environ.get("KAIWUDB_SHRINK") else [])],
+    suppress_health_check=list(HealthCheck),
+)
+@given(moves=st.lists(MOVES, min_size=2 * LENGTH, max_size=2 * LENGTH, unique=True))  # the database refuses a third
+def test_generated_life_comes_back(product, tmp_path_factory, moves):
+    life = Life(product, tmp_path_factory.mktemp("life"))
+    try:
+        assert life.find_unannounced_differences(moves, LENGTH) == {}
+    finally:
+        note("\n".join(life.history))
