@@ -150,9 +150,11 @@ def correct_zone_statement(statement: str) -> str:
 
     The engine writes times without quotes, and empty lists, but refuses both. Return "" if the zone sets nothing.
     """
-    head, using, rest = statement.partition(" USING\n\t")
-    values = [_UNQUOTED_TIME.sub(r"'\1'", value) for value in rest.split(",\n\t") if not value.endswith(" = '[]'")]
-    return head + using + ",\n\t".join(values) if any(values) or not using else ""
+    head, using, rest = statement.partition(" USING\n")
+    values = [_UNQUOTED_TIME.sub(r"'\1'", value) for value in rest.lstrip().split(",\n\t") if not value.endswith(" = '[]'")]
+    if not using:
+        return statement
+    return f"{head}{using}\t" + ",\n\t".join(values) if any(values) else ""
 
 
 def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_users: t.Collection[str]) -> dict[str, str]:
