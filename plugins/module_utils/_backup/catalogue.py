@@ -282,9 +282,7 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
                 Reason.SCHEMA_CHANGE,
             )
         items.append(_add_current_value_if_sequence(run_query, item))
-    items = descriptors.complete_statements(run_query, items)
-    has_other_schemas = any(item.schema != "public" for item in items)
-    return _add_schemas_to_foreign_keys(run_query, database, items) if has_other_schemas else items
+    return descriptors.complete_statements(run_query, items)
 
 
 def _build_column(row: Mapping[str, Any]) -> Column:
@@ -297,30 +295,6 @@ def _add_current_value_if_sequence(run_query: RunQuery, item: Item) -> Item:
         return item
     state = run_query(f"SELECT last_value, is_called FROM {item.sql_name}")[0]
     return replace(item, value=state["last_value"], called=state["is_called"])
-
-
-def _add_schemas_to_foreign_keys(run_query: RunQuery, database: str, items: list[Item]) -> list[Item]:
-    """Add database and schema of the referenced table to all foreign keys, because the engine omits them."""
-    items_by_id = {item.id: item for item in items}
-    foreign_keys: dict[int, list[tuple[str, Item]]] = {}
-    for row in run_query(
-        "SELECT conname, conrelid::INT8 AS its_own, confrelid::INT8 AS other"
-        f" FROM {quote_identifier(database)}.pg_catalog.pg_constraint WHERE contype = 'f'"
-    ):
-        if referenced := items_by_id.get(row["other"]):
-            foreign_keys.setdefault(row["its_own"], []).append((row["conname"], referenced))
-
-    def qualify_referenced_table(statement: str, item: Item) -> str:
-        for name, referenced in foreign_keys.get(item.id, ()):
-            if any(f" ADD CONSTRAINT {text} FOREIGN KEY " in statement for text in (name, quote_identifier(name))):
-                schema = quote_identifier(database, referenced.schema)
-                return statement.replace(") REFERENCES ", f") REFERENCES {schema}.", 1)
-        return statement
-
-    return [
-        replace(item, alter=tuple(qualify_referenced_table(statement, item) for statement in item.alter))
-        for item in items
-    ]
 
 
 def correct_create_statement(definition: dict[str, Any], columns: Sequence[Column], defaults: Mapping[str, str]) -> str:

@@ -99,7 +99,7 @@ def _restore_sequence_value(session: RetryingSession, target: RestoredItem) -> N
     twice.
     """
     numbers = _SEQUENCE.search(target.item.create)
-    if target.item.value is None or numbers is None:
+    if target.item.value is None or numbers is None or target.item.create.endswith(" VIRTUAL"):
         return
     step, start = map(int, numbers.groups())
     [row] = session.run_sql(f"SELECT last_value, is_called FROM {target.temporary_sql_name}")

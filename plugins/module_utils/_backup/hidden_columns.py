@@ -3,7 +3,8 @@
 """Adapts the hidden columns of an altered table to those that its CREATE TABLE brings back. Pure.
 
 A table without a primary key has a hidden column that numbers its rows. The engine keeps this column when a key is
-added, and keeps its name when others change. CREATE TABLE says nothing of both.
+added, and keeps its name when others change. Likewise, the hidden column of a hash-sharded index can outlive the index
+or the names of its columns. CREATE TABLE says nothing of all this.
 """
 
 from __future__ import annotations
@@ -17,14 +18,29 @@ from .items import Column, Item
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s,()]+)'  # an SQL identifier
 _PRIMARY_KEY = re.compile(rf"^\tCONSTRAINT {_NAME} PRIMARY KEY \(", re.MULTILINE)
+_SHARDED = re.compile(rf"\(((?:{_NAME} (?:ASC|DESC)(?:, )?)+)\) USING HASH WITH BUCKET_COUNT = (\d+)")
 _FAMILY = re.compile(rf"(,\n\tFAMILY {_NAME} )\(((?:{_NAME}(?:, )?)*)\)")
 
 
-def omit_unused_row_numbers(table: Item) -> Item:
-    """Return a table without the hidden row numbers that a later primary key has replaced."""
-    if table.kind != "table" or not _PRIMARY_KEY.search(table.create):
+def omit_unused_columns(table: Item) -> Item:
+    """Return a table without the row numbers that a later key has replaced, and without the shards of dropped indexes."""
+    if table.kind != "table":
         return table
-    return replace(table, columns=tuple(column for column in table.columns if not _is_row_number(column)))
+    has_key = bool(_PRIMARY_KEY.search(table.create))
+    shards = {_name_shard_column(*index) for index in _SHARDED.findall("\n".join((table.create, *table.alter)))}
+
+    def is_unused(column: Column) -> bool:
+        if not column.hidden or column.name in table.key:
+            return False
+        return column.name not in shards if column.computed else has_key
+
+    return replace(table, columns=tuple(column for column in table.columns if not is_unused(column)))
+
+
+def _name_shard_column(columns: str, buckets: str) -> str:
+    """Return the name that the engine gives the hidden column of a hash-sharded index."""
+    names = (name[1:-1].replace('""', '"') if name[0] == '"' else name for name in re.findall(_NAME, columns)[::2])
+    return f"kwdb_internal_{'_'.join(sorted(names))}_shard_{buckets}"
 
 
 def find_renamed_row_number(table: Item) -> tuple[str, str] | None:
@@ -37,11 +53,12 @@ def find_renamed_row_number(table: Item) -> tuple[str, str] | None:
 
 
 def correct_families(table: Item) -> str:
-    """Return the CREATE TABLE with the new table's name of the hidden column, and without families that are empty."""
+    """Return the CREATE TABLE whose families name only columns that the new table has, by their names there."""
     given, saved = find_renamed_row_number(table) or ("", "")
+    known = {text for column in table.columns for text in (column.name, quote_identifier(column.name))}
 
     def correct(match: re.Match[str]) -> str:
-        names = re.findall(_NAME, match[2])
+        names = [name for name in re.findall(_NAME, match[2]) if name in known]
         names = [given if name in (saved, quote_identifier(saved)) else name for name in names]
         return f"{match[1]}({', '.join(names)})" if names else ""
 

@@ -13,7 +13,7 @@ from .._common.errors import Reason, Refusal, TaskError
 from .._sql.objects.change import quote_identifier
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from .backup_files import Backup
-from .hidden_columns import omit_unused_row_numbers
+from .hidden_columns import omit_unused_columns
 from .items import Item, format_object_name, join_first_few, normalize_table_name
 from .table_statements import postpone_partitions
 
@@ -166,7 +166,7 @@ def plan_restore(
 
 def _make_creatable(item: Item) -> Item:
     """Return an item in a form that CREATE accepts, which that of an altered table may not be."""
-    return replace(omit_unused_row_numbers(item), create=postpone_partitions(item.create, item.name))
+    return replace(omit_unused_columns(item), create=postpone_partitions(item.create, item.name))
 
 
 def _choose_temporary_name(item: Item, name: str, backup: Backup) -> str:

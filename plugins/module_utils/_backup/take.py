@@ -22,7 +22,7 @@ from . import backup_files, changed_series, lost_files, series, slices, tags, un
 from .backup_files import Backup
 from .catalogue import Catalogue, read_catalogue
 from .destination import Destination
-from .functions_and_triggers import read_unsaved_pipes_and_publications
+from .functions_and_triggers import find_broken_schedules, read_unsaved_pipes_and_publications
 from .nearest_node import read_node_addresses
 from .pace import ProgressReporter
 from .parts import UNKNOWN, ChangedRows, Part
@@ -112,7 +112,7 @@ def _plan_new_backup(
             )
         finally:
             session.rollback()
-        catalogue.left_out.update(unsaved)
+        catalogue.left_out.update(unsaved | find_broken_schedules(run_query, catalogue.programs))
         return _add_reusable_parts(
             replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue), previous
         )

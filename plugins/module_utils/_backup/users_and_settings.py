@@ -151,7 +151,9 @@ def correct_zone_statement(statement: str) -> str:
     The engine writes times without quotes, and empty lists, but refuses both. Return "" if the zone sets nothing.
     """
     head, using, rest = statement.partition(" USING\n")
-    values = [_UNQUOTED_TIME.sub(r"'\1'", value) for value in rest.lstrip().split(",\n\t") if not value.endswith(" = '[]'")]
+    values = [
+        _UNQUOTED_TIME.sub(r"'\1'", value) for value in rest.lstrip().split(",\n\t") if not value.endswith(" = '[]'")
+    ]
     if not using:
         return statement
     return f"{head}{using}\t" + ",\n\t".join(values) if any(values) else ""

@@ -3,6 +3,7 @@
 """A secure cluster for measurements that can be lost, for the tests and the benchmark of playbook rebuild."""
 
 import json
+import os
 import random
 from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta, timezone
@@ -23,7 +24,9 @@ class Plant:
     def __init__(self, place, **options):
         self.place = place
         self.host = min(workers().values())
-        self.port = random.randrange(30000, 30086)  # Kubernetes chooses these node ports last
+        # Kubernetes chooses the node ports up to 30085 last. Each process of pytest has some of them for itself.
+        worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+        self.port = random.randrange(30000 + worker % 4, 30086, 4)
         self.ca_file = place.home / "ca.crt"
         self.passwords = {}
         self.options = place.defaults | {

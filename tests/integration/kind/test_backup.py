@@ -35,7 +35,8 @@ def test_backup_is_created_and_verified(cluster, place):
     assert manifest.stat().st_mode & 0o077 == 0
     said = run_playbook(place, "verify_backup", kaiwudb_verify_namespace=place.namespace)
     assert "shop.orders: 300 rows, same as in the backup" in said
-    assert json.loads(manifest.read_text())["verified"]["good"] is True
+    [verification] = manifest.parent.glob("verified-*.json")
+    assert json.loads(verification.read_text())["good"] is True
     until("nothing is left of the cluster that was made for it", lambda: not place.pods(f"{NAME}-verify"))
     assert place.get("statefulset", f"{NAME}-verify") is None
     run_playbook(place, "backups", kaiwudb_backup_max_age="1h", kaiwudb_backup_max_verified_age="1h")

@@ -48,6 +48,14 @@ def test_drill_opens_the_identity_and_forecasts_a_rebuild(plant, place):
     assert "open for clients within" in said
 
 
+def test_another_key_fails_the_drill_and_a_restore_of_users_but_not_one_of_rows(plant, place):
+    other = {"backup_key": "another key, long enough"}
+    assert "does not open" in plant.play("verify_backup", fails=True, verify_namespace=place.namespace, **other)
+    other["restore_databases"] = {NAME: "copy"}
+    assert "wrong_key" in plant.play("restore", fails=True, restore_include=["users"], **other)
+    assert "This restore does not need it" in plant.play("restore", **other)
+
+
 def test_rebuild_is_refused_while_the_old_cluster_is_there(plant):
     assert "still exists" in plant.play("rebuild", fails=True)
     assert "still runs in namespace" in plant.play("rebuild", fails=True, name="second", restore_cluster=NAME)

@@ -9,13 +9,16 @@ from kindlab import REPO, STANDIN
 from plant import Plant
 
 pytestmark = pytest.mark.thorough
+KEY = "a key with enough 字符 in it"  # of the backups that have an identity
 NEEDS_PRODUCT = pytest.mark.skipif(STANDIN, reason="the stand-in has no sequences, foreign keys and views")
 
 
 def lose_cluster(place, commit, folder):
     shutil.unpack_archive(REPO / f"tests/lab/backup/released/{commit}.zip", folder)
     undeclared = dict.fromkeys(("databases", "users", "grants"))
-    plant = Plant(place, single_node=True, backup_location=str(folder), restore_cluster="orders", **undeclared)
+    plant = Plant(
+        place, single_node=True, backup_location=str(folder), restore_cluster="orders", backup_key=KEY, **undeclared
+    )
     plant.lose_everything()
     return plant
 

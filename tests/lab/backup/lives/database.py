@@ -76,6 +76,7 @@ class Database:
         found = [(kind, about) for kind, about in found if about.get("state") != "DROP"]
         own_names = {about["id"]: about["name"] for _kind, about in found}
         self.objects, self.names = defaultdict(dict), {}
+        self.users = {"public", *(name for (name,) in self.run("SELECT username FROM system.users"))}
         for kind, about in found:
             parent = about.get("parentId") or about.get("dbId")
             schema = own_names.get(about.get("unexposedParentSchemaId") or about.get("schemaId"), "public")
@@ -201,6 +202,8 @@ class Database:
             simple[key] = (
                 [self.names.get(each) for each in value[key]] if key.endswith("s") else self.names.get(value[key])
             )
+        if "users" in value:  # a schema keeps the privileges of a dropped user
+            simple["users"] = [each for each in value["users"] if each["user"] in self.users]
         if "families" in value:  # a hidden column that no index has is of no use, and the place of any is invisible
             indexed = {name for index in (value["primaryIndex"], *value["indexes"]) for name in index["columnNames"]}
             hidden = {each["name"] for each in value["columns"] if each["hidden"]}
@@ -221,6 +224,8 @@ class Database:
                     value["triggers"], key=lambda each: (each["event"], each["actionTime"], each["triggerOrder"])
                 )
             ]
+            if not set(value["primaryIndex"]["columnNames"]) - hidden:
+                del simple["primaryIndex"]["name"]  # no statement shows it
             del simple["tsTable"]["partitionInterval"]  # it is that of the database in which the table was created
             simple["checks"] = [each for each in simple["checks"] if not each["hidden"]]  # those of hash shards
             for each in simple["checks"]:

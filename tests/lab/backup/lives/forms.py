@@ -15,7 +15,8 @@ These forms are not generated:
 | temporary tables, views and sequences | they end with their session |
 | `CREATE`, `ALTER` and `DROP STREAM` | a stream writes rows at times of its own; see `test_series_schema.py` |
 | `ALTER RANGE` | it belongs to the whole cluster; see `test_restore.py` |
-| `CREATE CHANGEFEED`, `ALTER COLUMN … USING`, `CYCLE`, `CACHE`, partial indexes | KWDB 3.2 refuses them |
+| `CREATE CHANGEFEED`, `ALTER INDEX … PARTITION BY`, views of time series | KWDB 3.2 refuses them |
+| `ALTER COLUMN … USING`, `CYCLE`, `CACHE`, partial indexes | likewise |
 | `IF EXISTS`, `IF NOT EXISTS`, `CONCURRENTLY`, several commands in one statement | they reach no other state |
 """
 
@@ -55,7 +56,7 @@ CHOICES = {
     "retention": ("0s", "36500d", "200y"),
     "when": ("BEFORE INSERT", "AFTER INSERT", "AFTER UPDATE", "BEFORE DELETE"),
     "options": ("", "START 5 INCREMENT 3", "INCREMENT -1", "MINVALUE 0 MAXVALUE 1000", "NO MINVALUE NO MAXVALUE"),
-    "zone": ("USING gc.ttlseconds = 95000", "USING num_replicas = 5", "USING DEFAULT", "DISCARD"),
+    "placement": ("USING gc.ttlseconds = 95000", "USING num_replicas = 5", "USING DEFAULT", "DISCARD"),
 }  # fmt: skip
 
 # The schema with which every life begins.
@@ -81,7 +82,7 @@ CREATE TS DATABASE {new} RETENTIONS {retention} PARTITION INTERVAL 5d COMMENT 'm
 ALTER DATABASE {database} RENAME TO {new}
 ALTER DATABASE {ts_database} RENAME TO {new}
 ALTER TS DATABASE {ts_database} SET RETENTIONS = {retention}
-ALTER DATABASE {database} CONFIGURE ZONE {zone}
+ALTER DATABASE {database} CONFIGURE ZONE {placement}
 COMMENT ON DATABASE {database} IS {comment}
 DROP DATABASE {database} {cascade}
 DROP DATABASE {ts_database} {cascade}
@@ -96,7 +97,7 @@ CREATE TABLE {schema}.{new} (k INT4 PRIMARY KEY, n JSONB, title STRING, INVERTED
 CREATE TABLE {schema}.{new} (k INT4 PRIMARY KEY, n INT4 REFERENCES {table} (k) {action})
 CREATE TABLE {schema}.{new} (k INT4 PRIMARY KEY, n INT8 DEFAULT nextval({sequence_text}))
 CREATE TABLE {schema}.{new} (k INT4, n INT4, PRIMARY KEY (k, n)) INTERLEAVE IN PARENT {table} (k)
-CREATE TABLE {schema}.{new} (k INT4 PRIMARY KEY) PARTITION BY LIST (k) (PARTITION one VALUES IN (1), PARTITION rest VALUES IN (DEFAULT))
+CREATE TABLE {schema}.{new} (k INT4 PRIMARY KEY) PARTITION BY LIST (k) (PARTITION one VALUES IN (1), PARTITION rest VALUES IN (2, 3))
 CREATE TABLE {schema}.{new} (k INT4 PRIMARY KEY) PARTITION BY HASH (k) (PARTITION one VALUES IN (0), PARTITION two VALUES IN (1))
 CREATE TABLE {schema}.{new} AS SELECT * FROM {table}
 CREATE TABLE {schema}.{new} (k PRIMARY KEY, n) AS SELECT 1, 'one'
@@ -130,10 +131,10 @@ ALTER TABLE {table} ADD CONSTRAINT {new} FOREIGN KEY ({column}) REFERENCES {tabl
 ALTER TABLE {table} ADD FOREIGN KEY (k) REFERENCES {table} (n) {action} {valid}
 ALTER TABLE {table} VALIDATE CONSTRAINT {constraint}
 ALTER TABLE {table} DROP CONSTRAINT {constraint} {cascade}
-ALTER TABLE {table} PARTITION BY RANGE (k) (PARTITION {new} VALUES FROM (MINVALUE) TO (3), PARTITION one VALUES FROM (3) TO (MAXVALUE))
+ALTER TABLE {table} PARTITION BY RANGE (k) (PARTITION {new} VALUES FROM (0) TO (3), PARTITION one VALUES FROM (3) TO (9))
 ALTER TABLE {table} PARTITION BY NOTHING
-ALTER TABLE {table} CONFIGURE ZONE {zone}
-ALTER PARTITION one OF TABLE {table} CONFIGURE ZONE {zone}
+ALTER TABLE {table} CONFIGURE ZONE {placement}
+ALTER PARTITION one OF TABLE {table} CONFIGURE ZONE {placement}
 COMMENT ON TABLE {table} IS {comment}
 COMMENT ON COLUMN {table}.{column} IS {comment}
 TRUNCATE {table} {cascade}
@@ -144,15 +145,13 @@ CREATE INDEX {new} ON {table} ({column}) USING HASH WITH BUCKET_COUNT = 4
 CREATE INDEX {new} ON {table} (k) INTERLEAVE IN PARENT {table} (k)
 CREATE INVERTED INDEX {new} ON {table} ({column})
 ALTER INDEX {table}@{index} RENAME TO {new}
-ALTER INDEX {table}@{index} PARTITION BY LIST (n) (PARTITION {new} VALUES IN (1, 2))
-ALTER INDEX {table}@{index} CONFIGURE ZONE {zone}
+ALTER INDEX {table}@{index} CONFIGURE ZONE {placement}
 COMMENT ON INDEX {table}@{index} IS {comment}
 DROP INDEX {table}@{index} {cascade}
 CREATE VIEW {schema}.{new} ({new}) AS SELECT 1 FROM {table}
 CREATE VIEW {schema}.{new} AS SELECT k, n FROM {table} WHERE k > 1
 CREATE VIEW {schema}.{new} AS SELECT k FROM {view}
 CREATE VIEW {schema}.{new} AS SELECT last_value AS k FROM {sequence}
-CREATE VIEW {schema}.{new} AS SELECT k FROM {series}
 CREATE MATERIALIZED VIEW {schema}.{new} AS SELECT k FROM {table}
 REFRESH MATERIALIZED VIEW {materialized}
 CREATE INDEX {new} ON {materialized} (k)
@@ -189,7 +188,7 @@ ALTER TABLE {series} RENAME TAG {tag} TO {new}
 ALTER TABLE {series} DROP TAG {tag}
 ALTER TABLE {series} SET RETENTIONS = {retention}
 ALTER TABLE {series} PARTITION BY HASHPOINT (PARTITION {new} VALUES IN [1, 2], PARTITION one VALUES FROM (5) TO (50))
-ALTER TABLE {series} CONFIGURE ZONE {zone}
+ALTER TABLE {series} CONFIGURE ZONE {placement}
 CREATE INDEX {new} ON {series} ({tag})
 DROP INDEX {series}@{index}
 COMMENT ON TABLE {series} IS {comment}

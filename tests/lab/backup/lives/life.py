@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import shutil
 from contextlib import contextmanager, suppress
 from typing import NamedTuple
@@ -53,6 +54,7 @@ class Life:
         self.kwbase, self.folder = kwbase, folder
         self.place = Directory(str(folder / "backups"))
         self.history = []
+        self._numbers = itertools.cycle(range(4, 28))  # of new rows
 
     def find_unannounced_differences(self, moves, most_changes=99):
         """Make the moves and a backup, restore it into a new cluster, and compare the two."""
@@ -102,7 +104,7 @@ class Life:
                 self.history.append(f"{statement}  -- {move.when}" if move.when else statement)
                 database.read_objects()
                 if statement.startswith("CREATE") and "TABLE" in statement:
-                    database.insert_rows((1, 2, 3 + len(self.history) % 24))
+                    database.insert_rows((next(self._numbers), next(self._numbers)))
 
     def _back_up(self, side, interrupt=lambda: None):
         return run.make_backup(InterruptingDirectory(self.place.url, interrupt), side.session, OPTIONS, print).backup
@@ -110,6 +112,8 @@ class Life:
 
 def _is_announced(key, titles):
     """Return whether a title names the object of a fact. One that begins with `rows of` excuses nothing else."""
-    _kind, name, fact = key
+    kind, name, fact = key
+    if kind == "schedule":
+        return any(title.startswith(kind) and title.endswith(name) for title in titles)
     plain = name.replace('."public".', ".").replace('""', "\0").replace('"', "").replace("\0", '"')
     return any(title.endswith(f" {plain}") and (fact == "rows" or not title.startswith("rows of")) for title in titles)

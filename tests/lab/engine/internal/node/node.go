@@ -154,7 +154,7 @@ func Start(cfg Config) (*Node, error) {
 		publish: make(chan struct{}, 1), poked: make(chan struct{}, 1), startedAt: time.Now().UTC(),
 		meta: &mirror{id: rangeMeta}, live: &mirror{id: rangeLiveness}, lastWork: map[kv.RangeID]time.Time{}}
 	n.rpc = &clients{secure: n.secure}
-	n.bornExpired = cfg.Certs.Expired("node.crt")
+	n.bornExpired = cfg.Certs.Expired("node")
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.open(); err != nil {
 		n.Close()

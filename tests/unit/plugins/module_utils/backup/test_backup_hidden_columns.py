@@ -22,9 +22,9 @@ def build_table(create, hidden_name="rowid"):
 
 
 def test_row_numbers_are_restored_only_while_they_are_the_key():
-    assert hidden_columns.omit_unused_row_numbers(build_table(WITH_KEY)).columns == (KEY,)
+    assert hidden_columns.omit_unused_columns(build_table(WITH_KEY)).columns == (KEY,)
     without_key = build_table(WITHOUT_KEY.format("rowid"))
-    assert hidden_columns.omit_unused_row_numbers(without_key) == without_key
+    assert hidden_columns.omit_unused_columns(without_key) == without_key
     assert hidden_columns.find_renamed_row_number(without_key) is None
 
 
