@@ -14,8 +14,8 @@ pytestmark = [
     pytest.mark.skipif(STANDIN, reason="run make thorough PART=damaged-stores"),
     needs_docker,
 ]
-# What a power failure leaves of files that were never synced.
-EMPTY_SCHEMA_FILES = 'find "$1/tsdb/schema" -type f -exec sh -c \': > "$0.empty"; mv "$0.empty" "$0"\' {} ";"'
+# What a power failure can leave of a file that was never synced. Both 3.2.1 and 3.2.2 crash on it at every start.
+EMPTY_A_FILE = ': > "$1/kwbase.start_mode"'
 
 
 @pytest.fixture(scope="module")
@@ -41,7 +41,7 @@ def damage_and_cure(plant, ordinals):
     place = plant.place
     stores = {place.directory(NAME, ordinal): place.kube_node_of_volume(NAME, ordinal) for ordinal in ordinals}
     for directory, worker in stores.items():
-        on_node(worker, "sh", "-c", EMPTY_SCHEMA_FILES, "sh", directory)
+        on_node(worker, "sh", "-c", EMPTY_A_FILE, "sh", directory)
     pods = [f"{NAME}-{ordinal}" for ordinal in ordinals]
     place.kubectl("delete", "pod", *pods, "--grace-period=1")
 
