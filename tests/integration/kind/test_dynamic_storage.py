@@ -190,25 +190,28 @@ def test_larger_storage_size_replaces_the_volumes_if_the_storage_class_cannot_ex
     assert place.good(NAME).writes == []
 
 
-@pytest.mark.thorough
-def test_killed_move_to_another_class_and_a_smaller_size_is_completed_by_a_plain_run(four_nodes, place):
+@pytest.fixture(scope="module")  # the later tests go on with this class
+def other_class(place):
     other = {key: value for key, value in default_class().items() if key != "metadata"}
     kubectl("create", "--filename=-", stdin={**other, "metadata": {"name": place.namespace}})
-    try:
-        how = {"storage_class": place.namespace, "storage_size": "1Gi"}
-        assert place.refused(NAME, "invalid_option", confirm=None, **how).writes == []
-        place.await_gates(NAME, **how)
-        assert place.kill_when(NAME, "a node leaves", lambda: "renew" in str(place.journal(NAME)["operation"]), **how)
-        place.defaults["storage_size"] = None
-        place.good(NAME, seconds=900, confirm=None)
-        claims = [read_claim(place, ordinal)["spec"] for ordinal in range(4)]
-        moved = {(claim["storageClassName"], claim["resources"]["requests"]["storage"]) for claim in claims}
-        assert moved == {(place.namespace, "1Gi")}
-        assert_all_rows_exist(place)
-        place.defaults |= how
-        place.assert_settled(NAME)
-    finally:
-        kubectl("delete", "storageclass", place.namespace)
+    yield place.namespace
+    kubectl("delete", "storageclass", place.namespace)
+
+
+@pytest.mark.thorough
+def test_killed_move_to_another_class_and_a_smaller_size_is_completed_by_a_plain_run(four_nodes, place, other_class):
+    how = {"storage_class": other_class, "storage_size": "1Gi"}
+    assert place.refused(NAME, "invalid_option", confirm=None, **how).writes == []
+    place.await_gates(NAME, **how)
+    assert place.kill_when(NAME, "a node leaves", lambda: "renew" in str(place.journal(NAME)["operation"]), **how)
+    place.defaults["storage_size"] = None
+    place.good(NAME, seconds=900, confirm=None)
+    claims = [read_claim(place, ordinal)["spec"] for ordinal in range(4)]
+    moved = {(claim["storageClassName"], claim["resources"]["requests"]["storage"]) for claim in claims}
+    assert moved == {(other_class, "1Gi")}
+    assert_all_rows_exist(place)
+    place.defaults |= how
+    place.assert_settled(NAME)
 
 
 @pytest.mark.thorough
