@@ -92,7 +92,7 @@ def _has_name(statement: str, template: str, part: Descriptor) -> bool:
 def _format_owner(run_query: RunQuery, sequence: Item, descriptor: Descriptor, names: Names) -> t.Iterator[str]:
     """Yield the statement that ties a sequence to the column with which it is dropped, if there is one."""
     owner = descriptor["sequenceOpts"].get("sequenceOwner") or {}
-    if (table_id := owner.get("ownerTableId")) in names:
+    if (table_id := owner.get("ownerTableId", 0)) in names:
         for column in read_descriptors(run_query, [table_id])[table_id]["columns"]:
             if column["id"] == owner["ownerColumnId"]:
                 yield f"ALTER SEQUENCE {sequence.sql_name} OWNED BY {quote_identifier(*names[table_id], column['name'])}"
