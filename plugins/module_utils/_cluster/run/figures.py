@@ -80,13 +80,13 @@ def read_series_and_error_statistics(
     return Figures(report, total, rate, silence_limits, streams, power_risk, _read_open_transactions(ctx))
 
 
-def _read_open_transactions(ctx: Context) -> list[open_transactions.OpenTransaction]:
+def _read_open_transactions(ctx: Context) -> t.Sequence[open_transactions.OpenTransaction]:
     if not ctx.profile.has_time_series:  # older releases do not list transactions
-        return []
+        return ()
     try:
-        return open_transactions.read_open_transactions(ctx.engine.run_query, _LONG_TRANSACTION)
+        return tuple(open_transactions.read_open_transactions(ctx.engine.run_query, _LONG_TRANSACTION))
     except EngineError:
-        return []
+        return ()
 
 
 def _read_power_failure_risk(
