@@ -15,18 +15,17 @@ from .._sql.objects.change import quote_identifier, quote_identifiers, quote_lit
 from .._sql.table_names import list_table_names
 from . import descriptors, functions_and_triggers
 from .functions_and_triggers import StoredProgram
-from .items import Column, Item, Rows, RunQuery, format_object_name, group_rows_by_columns, join_first_few
+from .items import IDENTIFIER, Column, Item, Rows, RunQuery, format_object_name, group_rows_by_columns, join_first_few
 from .table_statements import add_missing_quotes, complete_series_create_statement, has_all_series_clauses
 
 T = TypeVar("T")
 
 SYSTEM_NAMES = ("system", "information_schema", "pg_catalog", "kwdb_internal", "pg_extension")
-_NAME = r'(?:"(?:[^"]|"")+"|[^\s,()]+)'  # an SQL identifier
 # The definition of a column whose default is a text, with all clauses that may follow the default.
 _DEFAULT = re.compile(
     r"^(\t.*? NULL DEFAULT )('.*')((?: ENCODE \w+)?(?: COMPRESS \w+(?: LEVEL \w+)?)?,?)$", re.MULTILINE
 )
-_MATERIALIZED = re.compile(rf"^(CREATE MATERIALIZED VIEW {_NAME} )\({_NAME}(?:, {_NAME})*\) AS ")
+_MATERIALIZED = re.compile(rf"^(CREATE MATERIALIZED VIEW {IDENTIFIER} )\({IDENTIFIER}(?:, {IDENTIFIER})*\) AS ")
 # Increase this when the result of `_read_tables_views_and_sequences` changes, so that no backup reuses older results.
 _DEFINITIONS_FORMAT = "2"
 # Settings that belong to a single cluster or release, and are not saved.

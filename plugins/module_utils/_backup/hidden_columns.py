@@ -14,12 +14,11 @@ import re
 from dataclasses import replace
 
 from .._sql.objects.change import quote_identifier
-from .items import Column, Item
+from .items import IDENTIFIER, Column, Item
 
-_NAME = r'(?:"(?:[^"]|"")+"|[^\s,()]+)'  # an SQL identifier
-_PRIMARY_KEY = re.compile(rf"^\tCONSTRAINT {_NAME} PRIMARY KEY \(", re.MULTILINE)
-_SHARDED = re.compile(rf"\(((?:{_NAME} (?:ASC|DESC)(?:, )?)+)\) USING HASH WITH BUCKET_COUNT = (\d+)")
-_FAMILY = re.compile(rf"(,\n\tFAMILY {_NAME} )\(((?:{_NAME}(?:, )?)*)\)")
+_PRIMARY_KEY = re.compile(rf"^\tCONSTRAINT {IDENTIFIER} PRIMARY KEY \(", re.MULTILINE)
+_SHARDED = re.compile(rf"\(((?:{IDENTIFIER} (?:ASC|DESC)(?:, )?)+)\) USING HASH WITH BUCKET_COUNT = (\d+)")
+_FAMILY = re.compile(rf"(,\n\tFAMILY {IDENTIFIER} )\(((?:{IDENTIFIER}(?:, )?)*)\)")
 
 
 def omit_unused_columns(table: Item) -> Item:
@@ -39,7 +38,7 @@ def omit_unused_columns(table: Item) -> Item:
 
 def _name_shard_column(columns: str, buckets: str) -> str:
     """Return the name that the engine gives the hidden column of a hash-sharded index."""
-    names = (name[1:-1].replace('""', '"') if name[0] == '"' else name for name in re.findall(_NAME, columns)[::2])
+    names = (name[1:-1].replace('""', '"') if name[0] == '"' else name for name in re.findall(IDENTIFIER, columns)[::2])
     return f"kwdb_internal_{'_'.join(sorted(names))}_shard_{buckets}"
 
 
@@ -58,7 +57,7 @@ def correct_families(table: Item) -> str:
     known = {text for column in table.columns for text in (column.name, quote_identifier(column.name))}
 
     def correct(match: re.Match[str]) -> str:
-        names = [name for name in re.findall(_NAME, match[2]) if name in known]
+        names = [name for name in re.findall(IDENTIFIER, match[2]) if name in known]
         names = [given if name in (saved, quote_identifier(saved)) else name for name in names]
         return f"{match[1]}({', '.join(names)})" if names else ""
 

@@ -11,6 +11,7 @@ from typing import Any
 
 from .._sql.objects.change import quote_identifier
 
+IDENTIFIER = r'(?:"(?:[^"]|"")+"|[^\s,()]+)'  # the pattern of a name in SQL
 Rows = list[dict[str, Any]]
 RunQuery = Callable[[str], Rows]  # runs a query as of the backup's moment, and returns typed values
 

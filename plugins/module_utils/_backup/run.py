@@ -15,12 +15,12 @@ from .._common.times import parse_duration
 from . import identity, readable_period, retention, take
 from .as_of import parse_past_moment
 from .backup_files import Backup, mark_as_begun
+from .blocking_transactions import report_blocking_transactions
 from .destination import Destination
 from .items import normalize_table_name
 from .moving_ranges import wait_for_settled_ranges
 from .reconnecting_session import OpenSession, RetryingSession
 from .restore_plan import REBUILD_COMMENT
-from .waiting import report_blocking_transactions
 
 # Values of options that are not set.
 DEFAULTS: t.Mapping[str, t.Any] = {

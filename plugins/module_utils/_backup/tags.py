@@ -14,12 +14,11 @@ import typing as t
 from dataclasses import replace
 
 from .._sql.objects.change import quote_identifier
-from .items import Column, Item
+from .items import IDENTIFIER, Column, Item
 
 DEVICES_KIND = "tags"  # kind of an item whose rows are devices
-_NAME = r'(?:"(?:[^"]|"")+"|[^\s,()]+)'  # an SQL identifier
 _BLOCK = re.compile(r"^\) TAGS \(\n(.*?) \) PRIMARY TAGS\((.*?)\)", re.MULTILINE | re.DOTALL)
-_TAG = re.compile(rf"^\t({_NAME}) .*?( NOT NULL)?,?$", re.MULTILINE)
+_TAG = re.compile(rf"^\t({IDENTIFIER}) .*?( NOT NULL)?,?$", re.MULTILINE)
 
 
 class Tags(t.NamedTuple):
@@ -36,7 +35,7 @@ def parse_tag_columns(table: Item) -> Tags:
     if match is None:
         return Tags((), (), ())
     not_null_by_name = dict(_TAG.findall(match[1]))
-    primary = re.findall(_NAME, match[2])
+    primary = re.findall(IDENTIFIER, match[2])
 
     def select_columns(names: t.Collection[str]) -> tuple[Column, ...]:
         return tuple(column for column in table.columns if {column.name, quote_identifier(column.name)} & set(names))

@@ -6,7 +6,7 @@ import threading
 
 import psycopg
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run, waiting
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import blocking_transactions, run
 
 from .lives.life import OPTIONS, InterruptingDirectory
 
@@ -45,7 +45,7 @@ def test_backup_begins_again_if_a_series_is_renamed(alone, back_up_during, then)
 
 def test_waiting_backup_names_the_statement_that_frees_it(alone, place, monkeypatch):
     alone.require_product("locks")
-    monkeypatch.setattr(waiting, "PATIENCE", 2)
+    monkeypatch.setattr(blocking_transactions, "PATIENCE", 2)
     alone.create_database("shop", "t")
     told = threading.Event()
 

@@ -61,11 +61,7 @@ def format_status_lines(
         *([f"  majority {lost_majority}"] if lost_majority else []),
         *(f"  pods     {pod}: {remedy}" for pod, remedy in remedies.items() if remedy),
         *(f"  ranges   {item['why']}" for item in (summarize_ranges(health, observed) or {}).get("stuck", ())),
-        *(
-            [f"  behind   a node is catching up with {lag}"]
-            if health and (lag := health.describe_lag(observed))
-            else []
-        ),
+        *([f"  behind   a node is catching up with {lag}"] if lag else []),
         _format_operations_and_drift(observed, ", ".join(drift) or "none", has_active_run=has_active_run),
         *_format_unfinished_changes(observed),
         # pylint: disable-next=used-before-assignment
