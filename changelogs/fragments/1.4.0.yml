@@ -5,10 +5,14 @@ release_summary: >-
 bugfixes:
   - >-
     restore and rebuild - altered tables come back, also from existing backups - with a later primary key, a later column with a default, a foreign key
-    that is ``NOT VALID``, a newer interleave parent, or partitions and a hash-sharded index.
+    that is ``NOT VALID``, a newer interleave parent, partitions and a hash-sharded index, a default that no longer works, and in other states that
+    only ``ALTER`` reaches.
   - >-
     backup - it saves privileges on tables outside schema ``public``, empty schemas, the owners of sequences and the indexes of materialized views.
-    **Earlier backups lack these, so make a new one.** It warns of materialized views, broken views and unknown kinds of routines.
+    **Earlier backups lack these, so make a new one.** It warns of materialized views, of unknown kinds of routines, and of views, triggers,
+    procedures, schedules and defaults that no longer work.
+  - >-
+    kaiwudb_privs and ``kaiwudb_grants`` - ``objs`` can name a table outside schema ``public``.
   - >-
     backup - a time series that is dropped or altered meanwhile no longer stops later backups. A backup that waits for a transaction names it, and so
     does ``status``.

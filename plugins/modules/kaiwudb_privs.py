@@ -34,7 +34,7 @@ options:
     required: true
   type:
     description:
-      - V(database) means the database itself and tables that are created later, V(table) the existing tables.
+      - V(database) means the database itself and tables that are created later, V(table) the existing tables of schema C(public).
     type: str
     choices: [both, database, table]
     default: both

@@ -12,10 +12,9 @@ from typing import Any, TypeVar
 from .._common.errors import InputError, Reason, TaskError
 from .._sql.objects import settings
 from .._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
-from .._sql.table_names import list_table_names
 from . import descriptors, functions_and_triggers
 from .functions_and_triggers import StoredProgram
-from .items import IDENTIFIER, Column, Item, Rows, RunQuery, format_object_name, group_rows_by_columns, join_first_few
+from .items import IDENTIFIER, Column, Item, Rows, RunQuery, group_rows_by_columns, join_first_few
 from .table_statements import add_missing_quotes, complete_series_create_statement, has_all_series_clauses
 
 T = TypeVar("T")
@@ -170,8 +169,6 @@ def read_catalogue(
         items += database_items
     for view in (item for item in items if item.is_materialized_view):
         left_out[f"rows of materialized view {view.display_name}"] = "a restore computes them anew"
-    if selected_names is None and not is_past_moment:
-        left_out |= _find_broken_views(items)
     saved_names = sorted(database.name for database in databases)
     programs = () if tables else functions_and_triggers.read_stored_programs(run_query, saved_names, items, left_out)
     return Catalogue(
@@ -185,18 +182,6 @@ def read_catalogue(
         programs,
         checksum,
     )
-
-
-def _find_broken_views(items: Sequence[Item]) -> dict[str, str]:
-    """Return the views that name a table which no longer exists under that name, with an explanation."""
-    names = {(item.database, item.schema, item.name) for item in items}
-    return {
-        f"view {view.display_name}": f"it uses {format_object_name(*name)}, which does not exist"
-        for view in items
-        if view.kind == "view"
-        for name in list_table_names(view.create)
-        if len(name) == 3 and name not in names and not set(name[:2]) & set(SYSTEM_NAMES)
-    }
 
 
 def _build_not_found_error(object_kind: str, name: str, existing: Iterable[str]) -> TaskError:

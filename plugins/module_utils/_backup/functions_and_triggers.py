@@ -13,7 +13,6 @@ import re
 import typing as t
 from dataclasses import dataclass
 
-from .._common.errors import Reason
 from .._sql.errors import SqlError
 from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.statements import SplitError
@@ -116,23 +115,6 @@ def read_unsaved_pipes_and_publications(run_query: RunQuery) -> dict[str, str]:
         for row in rows:
             left_out[f"{kind} {row['name']}"] = "backups do not contain it; create it again after a restore"
     return left_out
-
-
-def find_broken_schedules(run_query: RunQuery, programs: t.Iterable[StoredProgram]) -> dict[str, str]:
-    """Return the schedules that the engine would not create again, because their table or column is gone.
-
-    Call it outside a transaction, which an error would end.
-    """
-    broken = {}
-    for schedule in (program for program in programs if program.kind == "schedule"):
-        try:
-            run_query(f"EXPLAIN {schedule.create}")
-        except SqlError as error:
-            if error.reason not in REFUSAL_REASONS:
-                raise
-            if error.reason == Reason.NOT_FOUND:
-                broken[schedule.display_name] = f"its statement no longer works: {error.message}"
-    return broken
 
 
 def _read_functions(run_query: RunQuery, left_out: dict[str, str]) -> t.Iterator[StoredProgram]:

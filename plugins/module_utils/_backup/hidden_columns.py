@@ -14,7 +14,7 @@ import re
 from dataclasses import replace
 
 from .._sql.objects.change import quote_identifier
-from .items import IDENTIFIER, Column, Item
+from .items import IDENTIFIER, Column, Item, remove_quotes
 
 _PRIMARY_KEY = re.compile(rf"^\tCONSTRAINT {IDENTIFIER} PRIMARY KEY \(", re.MULTILINE)
 _SHARDED = re.compile(rf"\(((?:{IDENTIFIER} (?:ASC|DESC)(?:, )?)+)\) USING HASH WITH BUCKET_COUNT = (\d+)")
@@ -38,7 +38,7 @@ def omit_unused_columns(table: Item) -> Item:
 
 def _name_shard_column(columns: str, buckets: str) -> str:
     """Return the name that the engine gives the hidden column of a hash-sharded index."""
-    names = (name[1:-1].replace('""', '"') if name[0] == '"' else name for name in re.findall(IDENTIFIER, columns)[::2])
+    names = map(remove_quotes, re.findall(IDENTIFIER, columns)[::2])
     return f"kwdb_internal_{'_'.join(sorted(names))}_shard_{buckets}"
 
 

@@ -29,6 +29,10 @@ def format_object_name(database: str, schema: str, name: str) -> str:
     return ".".join(filter(None, (database, "" if schema == "public" else schema, name)))
 
 
+def remove_quotes(identifier: str) -> str:
+    return identifier[1:-1].replace('""', '"') if identifier.startswith('"') else identifier
+
+
 def join_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:
     """Join the first `count` texts, and say how many were omitted: `a, b and 3 more`."""
     return separator.join(texts[:count]) + (f" and {len(texts) - count} more" if texts[count:] else "")

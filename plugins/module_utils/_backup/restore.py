@@ -19,6 +19,7 @@ from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.statements import split_statements
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from . import check_constraints, creation, loading, restore_obstacles, users_and_settings
+from .broken_definitions import remove_broken_defaults
 from .destination import Destination
 from .functions_and_triggers import ACTIVE_KINDS
 from .items import join_first_few
@@ -63,6 +64,7 @@ def restore_backup(
             say("continuing an interrupted restore")
         users_and_settings.restore_setting_needed_before_tables(session, plan)
         left_out = users_and_settings.create_stored_programs(session, plan, ["function"])  # tables may need them
+        plan = _omit_broken_defaults(session, plan, left_out)
         refused = creation.create_databases_and_tables(session, plan, leftovers)
         created = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
         unfinished_tables = [table for table in created.tables if table.item.id not in leftovers.completed]
@@ -75,42 +77,48 @@ def restore_backup(
         if not plan.history_later:
             compared |= loader.load_and_compare(series, leftovers.partly_loaded)
         history_seconds = time.monotonic() - history_began
+        for table in plan.tables:
+            if error_message := refused.get(table.item.id):
+                compared[table.item.id] = loading.build_comparison_of_refused_table(plan.backup, table, error_message)
+            elif (damage := plan.damaged.get(table.item.id)) and table.item.id not in leftovers.completed:
+                compared[table.item.id] = loading.build_comparison_of_damaged_table(plan.backup, table, damage)
+        problems = {table_id: table.differences for table_id, table in compared.items() if not table.whole}
         for target in plan.targets:
-            if (error_message := refused.get(target.item.id)) and target.item.kind == "sequence":
+            if target.item.kind == "sequence" and (error_message := refused.get(target.item.id)):
+                problems[target.item.id] = f"sequence {target.display_name} cannot be created ({error_message})"
                 left_out[f"sequence {target.display_name}"] = error_message
-            elif error_message:
-                compared[target.item.id] = loading.build_comparison_of_refused_table(plan.backup, target, error_message)
-            elif (damage := plan.damaged.get(target.item.id)) and target.item.id not in leftovers.completed:
-                compared[target.item.id] = loading.build_comparison_of_damaged_table(plan.backup, target, damage)
-        # The user must decide what to do with these.
-        differing_tables = [
-            table
-            for table in plan.tables
-            if not accept_differences and table.item.id in compared and not compared[table.item.id].whole
-        ]
-        missing = {
-            target.name_in_backup for target in plan.targets if target in differing_tables or target.item.id in refused
-        }
-        left_out |= _open_for_clients(session, created, leftovers, differing_tables, missing, say)
+        unfinished = {} if accept_differences else problems  # the user must decide what to do with these
+        differing = [target for target in plan.targets if target.item.id in unfinished]
+        missing = {target.name_in_backup for target in plan.targets if target in differing or target.item.id in refused}
+        left_out |= _open_for_clients(session, created, leftovers, differing, missing, say)
         if not plan.history_later:
-            left_out |= finish_after_last_row(session, created, differing_tables)
-    if differing_tables and not plan.history_later:
-        raise _build_tables_differ_error(differing_tables, compared, refused, left_out)
-    unfinished = {table.item.id: compared[table.item.id].differences for table in differing_tables}
+            left_out |= finish_after_last_row(session, created, differing)
+    if unfinished and not plan.history_later:
+        loaded = [table for table in differing if table.item.id not in refused]
+        raise _build_tables_differ_error([unfinished[each.item.id] for each in differing], loaded, compared, left_out)
     return RestoreResult(tuple(compared.values()), left_out, history_seconds, unfinished)
 
 
+def _omit_broken_defaults(session: RetryingSession, plan: RestorePlan, left_out: dict[str, str]) -> RestorePlan:
+    """Return the plan without the defaults for which CREATE would refuse a whole table, and add them to `left_out`."""
+    items, broken = remove_broken_defaults(session, (target.item for target in plan.targets))
+    left_out |= broken
+    return replace(
+        plan, targets=tuple(replace(target, item=item) for target, item in zip(plan.targets, items, strict=True))
+    )
+
+
 def _build_tables_differ_error(
-    differing_tables: t.Sequence[RestoredItem],
+    problems: t.Sequence[str],
+    loaded_tables: t.Sequence[RestoredItem],
     comparisons: t.Mapping[int, TableComparison],
-    refused: t.Container[int],
     left_out: dict[str, str],
 ) -> TaskError:
-    differences = join_first_few([comparisons[table.item.id].differences for table in differing_tables], 3, "; ")
+    differences = join_first_few(problems, 3, "; ")
     exceptions = f", except {', '.join(left_out)}" if left_out else ""
     remedy = f"If the differences are acceptable, run again with {user_option_name('accept_differences')}=true."
-    if loaded := [table.temporary_sql_name for table in differing_tables if table.item.id not in refused]:
-        temporary_names = join_first_few(loaded, 3)
+    if loaded_tables:
+        temporary_names = join_first_few([table.temporary_sql_name for table in loaded_tables], 3)
         remedy += f" Until then these tables keep their temporary names: {temporary_names}."
         remedy += " To restore them once more, drop them and run again."
     return TaskError(
@@ -144,7 +152,8 @@ def _open_for_clients(
     left_out = _add_foreign_keys(session, plan, leftovers, say)
     for name in plan.databases.values():
         session.run_sql(f"COMMENT ON DATABASE {quote_identifier(name)} IS {quote_literal(plan.comment_while_renaming)}")
-    _rename_tables_to_final_names(session, [table for table in unfinished_tables if table not in differing_tables])
+    whole_tables = [table for table in unfinished_tables if table not in differing_tables]
+    _rename_tables_to_final_names(session, [table for table in whole_tables if not table.is_loaded_under_final_name])
     for table in plan.tables:
         if table not in differing_tables:
             left_out |= _add_indexes_partitions_and_comments(session, table)
@@ -258,10 +267,7 @@ def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Le
                 title = f"foreign key of {table.display_name}: {statement}"
                 # Without this clause, the engine refuses a key that was NOT VALID and that some rows violate.
                 clause = " NOT VALID" if phase == "alter" and statement.startswith("ALTER TABLE ") else ""
-                with (
-                    catch_and_record_refusal(left_out, title, ("constraint", "not_found")),
-                    ignore_failures(Reason.EXISTS),
-                ):
+                with catch_and_record_refusal(left_out, title), ignore_failures(Reason.EXISTS):
                     # The engine's statement omits the schema of the other table if that is public.
                     schemas = (table.item.schema, "public")
                     session.run_in_database(

@@ -53,7 +53,7 @@ def check_target_and_find_leftovers(session: RetryingSession, plan: RestorePlan)
             raise Refusal(f"there is no database {target.database}", Reason.NOT_FOUND, remedy, resumable=False)
         tables = existing.get(target.database, set())
         is_loading = (target.item.schema, target.temporary_name) in tables
-        if target.item.kind != "sequence" and (target.item.schema, target.name) in tables:
+        if not target.is_loaded_under_final_name and (target.item.schema, target.name) in tables:
             is_restored = (
                 comments[target.database] == plan.comment_while_renaming
                 if plan.databases

@@ -12,10 +12,9 @@ from functools import cached_property
 from .._common.errors import Reason, Refusal, TaskError
 from .._sql.objects.change import quote_identifier
 from .._sql.table_names import TableName, list_table_names, rename_tables
+from .altered_tables import make_creatable
 from .backup_files import Backup
-from .hidden_columns import omit_unused_columns
-from .items import Item, format_object_name, join_first_few, normalize_table_name
-from .table_statements import postpone_partitions
+from .items import Item, format_object_name, join_first_few, normalize_table_name, remove_quotes
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s.(]+)'  # an SQL identifier
 _MAX_TEMPORARY_NAME_LENGTH = 100  # names of time series can have 128 characters
@@ -36,6 +35,10 @@ class RestoredItem:
     database: str  # its new database
     name: str  # its new name
     temporary_name: str  # its temporary name until all rows are loaded
+
+    @property
+    def is_loaded_under_final_name(self) -> bool:
+        return self.item.kind != "view" and self.temporary_name == self.name
 
     @property
     def temporary_sql_name(self) -> str:
@@ -143,7 +146,7 @@ def plan_restore(
                 left_out[f"triggers of {saved_name}"] = "a restore of single tables does not include triggers"
             *qualifiers, name = new_name.split(".", 1 if "." in item.name else 2)
             database, schema = (*qualifiers, *(item.database, item.schema)[len(qualifiers) :])
-            item = replace(_make_creatable(item), schema=schema, alter=(), validate=())
+            item = replace(make_creatable(item), schema=schema, alter=(), validate=())
             targets.append(RestoredItem(item, database, name, _choose_temporary_name(item, name, backup)))
         return RestorePlan(backup, {}, tuple(targets), left_out, ())
     all_databases = {database.name: database.name for database in backup.catalogue.databases}
@@ -154,19 +157,21 @@ def plan_restore(
     # Create sequences first, because a column's default may use a sequence that is newer than the table.
     kinds = ("sequence", "table", "view")
     ordered = sorted(
-        (_make_creatable(item) for item in backup.catalogue.items if item.database in chosen),
+        (make_creatable(item) for item in backup.catalogue.items if item.database in chosen),
         key=lambda item: (kinds.index(item.kind), item.id),
     )
+    # The engine renames no table to the name of a sequence in schema public, so such a table begins with its own name.
+    taken = {(item.database, item.name) for item in ordered if (item.kind, item.schema) == ("sequence", "public")}
     restored = tuple(
-        RestoredItem(item, chosen[item.database], item.name, _choose_temporary_name(item, item.name, backup))
+        RestoredItem(
+            item,
+            chosen[item.database],
+            item.name,
+            item.name if (item.database, item.name) in taken else _choose_temporary_name(item, item.name, backup),
+        )
         for item in ordered
     )
     return _remove_dangling_foreign_keys(RestorePlan(backup, chosen, restored, left_out, tuple(include)))
-
-
-def _make_creatable(item: Item) -> Item:
-    """Return an item in a form that CREATE accepts, which that of an altered table may not be."""
-    return replace(omit_unused_columns(item), create=postpone_partitions(item.create, item.name))
 
 
 def _choose_temporary_name(item: Item, name: str, backup: Backup) -> str:
@@ -212,11 +217,7 @@ def _remove_dangling_foreign_keys(plan: RestorePlan) -> RestorePlan:
 def _find_constraint_name(statement: str) -> str | None:
     """Return the name of the constraint that a statement adds or validates."""
     match = re.search(rf" (?:ADD|VALIDATE) CONSTRAINT ({_NAME})", statement)
-    return _remove_quotes(match[1]) if match else None
-
-
-def _remove_quotes(name: str) -> str:
-    return name[1:-1].replace('""', '"') if name.startswith('"') else name
+    return remove_quotes(match[1]) if match else None
 
 
 def replace_database_names(statement: str, databases: t.Mapping[str, str]) -> str:
@@ -231,4 +232,4 @@ def _replace_database_name(name: TableName, databases: t.Mapping[str, str]) -> T
 def parse_first_identifier(text: str) -> str:
     """Return the SQL identifier at the beginning of a text, without its quotes."""
     match = re.match(_NAME, text)
-    return _remove_quotes(match[0]) if match else ""
+    return remove_quotes(match[0]) if match else ""

@@ -78,15 +78,6 @@ def add_missing_quotes(create_statement: str) -> str:
     return "".join(f'"{word}"' if kind == "word" and _RESERVED_LATER.fullmatch(word) else word for kind, word in words)
 
 
-def postpone_partitions(create_statement: str, table_name: str) -> str:
-    """Partition a table with a hash-sharded index by a statement of its own, because CREATE TABLE refuses both."""
-    if " USING HASH WITH BUCKET_COUNT " not in create_statement:
-        return create_statement
-    return create_statement.replace(
-        "\n) PARTITION BY ", f"\n);\nALTER TABLE {quote_identifier(table_name)} PARTITION BY ", 1
-    )
-
-
 def remove_unsupported_clauses(create_statement: str, release: Version | None) -> str:
     """Remove those clauses from the CREATE TABLE of a time series that a database release (None: newest) refuses."""
     for clause, since, until in _CLAUSES:

@@ -20,9 +20,10 @@ from .._sql.objects.change import quote_literal
 from .._sql.psycopg_session import WireSession
 from . import backup_files, changed_series, lost_files, series, slices, tags, unchanged_slices
 from .backup_files import Backup
+from .broken_definitions import find_broken_definitions
 from .catalogue import Catalogue, read_catalogue
 from .destination import Destination
-from .functions_and_triggers import find_broken_schedules, read_unsaved_pipes_and_publications
+from .functions_and_triggers import read_unsaved_pipes_and_publications
 from .nearest_node import read_node_addresses
 from .pace import ProgressReporter
 from .parts import UNKNOWN, ChangedRows, Part
@@ -112,12 +113,15 @@ def _plan_new_backup(
             )
         finally:
             session.rollback()
-        catalogue.left_out.update(unsaved | find_broken_schedules(run_query, catalogue.programs))
+        catalogue.left_out.update(unsaved)
         return _add_reusable_parts(
             replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue), previous
         )
 
-    return retrying_session.run_with_retries(plan_in_one_transaction)
+    backup = retrying_session.run_with_retries(plan_in_one_transaction)
+    if not request.as_of:  # the engine tells only what works now
+        backup.catalogue.left_out.update(find_broken_definitions(retrying_session, backup.catalogue))
+    return backup
 
 
 def _find_backup_to_reuse(

@@ -164,7 +164,7 @@ def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_user
     left_out: dict[str, str] = {}
     catalogue = plan.backup.catalogue
     rows = [row for row in catalogue.grants if row["database"] in plan.databases and row["grantee"] in existing_users]
-    in_schemas = [row for row in rows if row["schema"] not in ("", "public")]  # the planner knows only public
+    in_schemas = [row for row in rows if row["schema"] not in ("", "public")]  # the planner has no grants on schemas
     wanted = [_convert_saved_grant(row, plan.databases[row["database"]]) for row in rows if row not in in_schemas]
     for change in grants.plan_grant_changes(wanted, session.query_as_text):
         with catch_and_record_refusal(left_out, change.title):

@@ -188,7 +188,7 @@ class RebuildRun:
         problem = (
             f"{pluralize(len(tables), 'table')} did not come back whole: {join_first_few([*tables.values()], 3, '; ')}"
         )
-        table = next(table for table in self.plan.tables if str(table.item.id) in tables)
+        table = next(target for target in reversed(self.plan.targets) if str(target.item.id) in tables)
         remedy = (
             "The cluster is open, and streams and backups wait. What could be loaded of such a table has a temporary "
             f"name, such as {table.temporary_sql_name}. Mend the cause, or drop that table and restore "

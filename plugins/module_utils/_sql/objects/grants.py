@@ -33,7 +33,7 @@ class Grant:
     database: str
     privileges: frozenset[str]  # all of `PRIVILEGES` instead of ALL
     on_database: bool = True  # whether they are wanted for new tables
-    tables: tuple[tuple[str, str], ...] | None = None  # existing tables as (schema, name); None means all
+    tables: tuple[tuple[str, str], ...] | None = None  # existing tables as (schema, name); None: all in public
     present: bool = True
     exclusive: bool = False  # whether all other privileges there are revoked
 
@@ -86,8 +86,9 @@ def plan_grant_changes(desired: Sequence[Grant], run_query: RunQuery) -> list[Ch
         database = quote_identifier(name)
         rows = run_query(f"SHOW GRANTS ON DATABASE {database}")  # each grant is listed once for every schema
         found: list[tuple[Place, Row]] = [((name,), row) for row in rows if row["schema_name"] == "public"]
-        if any(grant.database == name and grant.tables != () for grant in desired):
-            rows = run_query(f"SHOW GRANTS ON TABLE {database}.*")
+        for schema in _list_schemas([grant for grant in desired if grant.database == name]):
+            prefix = database if schema == "public" else quote_identifier(name, schema)
+            rows = run_query(f"SHOW GRANTS ON TABLE {prefix}.*")
             found += [((name, row["schema_name"], row["table_name"]), row) for row in rows]
         for place, row in found:
             privilege = row["privilege_type"]
@@ -101,6 +102,11 @@ def plan_grant_changes(desired: Sequence[Grant], run_query: RunQuery) -> list[Ch
     return _plan_differences(_merge_grants(desired, current), current)
 
 
+def _list_schemas(grants: Sequence[Grant]) -> list[str]:
+    named = {schema for grant in grants for schema, _table in grant.tables or ()}
+    return sorted(named | {"public" for grant in grants if grant.tables is None})
+
+
 def _list_tables_of_database(current: Privileges, database: str) -> list[Place]:
     return sorted(place for place in current if place[0] == database and len(place) > 1)
 
@@ -108,7 +114,7 @@ def _list_tables_of_database(current: Privileges, database: str) -> list[Place]:
 def _list_places(grant: Grant, current: Privileges) -> list[Place]:
     database: list[Place] = [(grant.database,)] if grant.on_database else []
     if grant.tables is None:
-        return database + _list_tables_of_database(current, grant.database)
+        return database + [place for place in _list_tables_of_database(current, grant.database) if place[1] == "public"]
     return database + [(grant.database, *table) for table in grant.tables]
 
 

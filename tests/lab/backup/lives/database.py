@@ -224,12 +224,26 @@ class Database:
                     value["triggers"], key=lambda each: (each["event"], each["actionTime"], each["triggerOrder"])
                 )
             ]
+            interleave = simple["primaryIndex"]["interleave"]  # in itself, a table is stored as if it had no parent
+            interleave["ancestors"] = [
+                each for each in interleave["ancestors"] if each["tableId"] != self.names[value["id"]]
+            ]
             if not set(value["primaryIndex"]["columnNames"]) - hidden:
                 del simple["primaryIndex"]["name"]  # no statement shows it
             del simple["tsTable"]["partitionInterval"]  # it is that of the database in which the table was created
             simple["checks"] = [each for each in simple["checks"] if not each["hidden"]]  # those of hash shards
             for each in simple["checks"]:
                 del each["validity"]  # a restore validates a CHECK that all rows satisfy
+            storable = {each["name"] for each in value["columns"]} - set(value["primaryIndex"]["columnNames"])
+            for each in simple["indexes"]:  # every index has the primary key, and may name a dropped column
+                each["storeColumnNames"] = [name for name in each["storeColumnNames"] if name in storable]
+            required = {each["id"]: each["defaultExpr"] for each in value["columns"] if not each["nullable"]}
+            for key, each in zip(
+                sorted(value["outboundFks"], key=lambda key: key["name"]), simple["outboundFks"], strict=True
+            ):
+                defaults = [required[column] for column in key["originColumnIds"] if column in required]
+                impossible = {"SET_NULL": defaults, "SET_DEFAULT": not all(defaults)}  # for a NOT NULL column
+                each |= {event: "NO_ACTION" for event in ("onDelete", "onUpdate") if impossible.get(key[event])}
             for each in simple["triggers"]:
                 del each["triggerBody"]  # it has the names of its time; `try_out` shows what it does
         return simple
@@ -258,9 +272,9 @@ class Database:
         tables = sorted(self._read_stored_columns().items())
         for name, columns in tables:
             required = [(each, kind) for each, kind in columns if not each["nullable"] and not each["defaultExpr"]]
-            outcomes["table", name, "insert"] = [
-                self.try_to_run(_build_insert(name, required or columns[:1], number)) for number in (1, 28)
-            ]
+            results = [self.try_to_run(_build_insert(name, required or columns[:1], number)) for number in (1, 28)]
+            # A table that is interleaved in itself refuses a duplicate key with an internal error.
+            outcomes["table", name, "insert"] = ["23505" if each == "XXUUU" else each for each in results]
         for name, columns in tables:
             stable = [(each, kind) for each, kind in columns if not VOLATILE.search(each["defaultExpr"] or "")]
             outcomes["table", name, "rows after the inserts"] = self._read_rows(name, stable)

@@ -111,9 +111,18 @@ class Life:
 
 
 def _is_announced(key, titles):
-    """Return whether a title names the object of a fact. One that begins with `rows of` excuses nothing else."""
+    """Return whether a title names the object of a fact, or that part of it."""
     kind, name, fact = key
     if kind == "schedule":
         return any(title.startswith(kind) and title.endswith(name) for title in titles)
+    if fact in ("insert", "rows after the inserts") and any(
+        title.startswith(("trigger", "default")) for title in titles
+    ):
+        return True  # a broken one has refused all rows, so other triggers did not fire
     plain = name.replace('."public".', ".").replace('""', "\0").replace('"', "").replace("\0", '"')
-    return any(title.endswith(f" {plain}") and (fact == "rows" or not title.startswith("rows of")) for title in titles)
+    prefixes = {"rows": f"rows of materialized view {plain}", "triggers": f"trigger {plain}.", "columns": "default of"}
+    return any(
+        title in (f"{kind} {plain}", f"view {plain}", f"table {plain}")
+        or (fact in prefixes and title.startswith(prefixes[fact]) and f" {plain}" in title)
+        for title in titles
+    )

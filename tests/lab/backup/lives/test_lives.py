@@ -58,6 +58,31 @@ FOUND = {
     "broken schedule": ["CREATE SCHEDULE s FOR SQL 'DELETE FROM shop.notes WHERE n = 9' RECURRING '@yearly'", "ALTER TABLE notes DROP COLUMN n"],
     "violated foreign key": ["INSERT INTO side.orders VALUES (9, 1)", "ALTER TABLE side.orders ADD FOREIGN KEY (k) REFERENCES items NOT VALID"],
     "newer parent": ["CREATE TABLE parent (k INT4 PRIMARY KEY)", "ALTER TABLE notes ALTER PRIMARY KEY USING COLUMNS (k) INTERLEAVE IN PARENT parent (k)"],
+    "its own parent": ["ALTER TABLE items ALTER PRIMARY KEY USING COLUMNS (k, n) INTERLEAVE IN PARENT items (k)"],
+    "name of a sequence in schema public": ["CREATE SEQUENCE orders"],
+    "no column": ["CREATE TABLE t (k INT4)", "ALTER TABLE t DROP COLUMN k"],
+    "computed column with a default": ["ALTER TABLE items ADD COLUMN m INT4 AS (k * 2) STORED", "ALTER TABLE items ALTER COLUMN m SET DEFAULT 5"],
+    "index that stores a later key": ["CREATE INDEX i ON notes (n) STORING (k)", "ALTER TABLE notes ADD PRIMARY KEY (k)"],
+    "index that stores a dropped column": [
+        "CREATE TABLE t (k INT4 PRIMARY KEY, n JSONB, title STRING, m INT4, INVERTED INDEX (n), INDEX (title) STORING (n), UNIQUE (m))",
+        "ALTER TABLE t DROP COLUMN n",
+    ],
+    "impossible action": [
+        "ALTER TABLE notes ADD FOREIGN KEY (n) REFERENCES items ON DELETE SET NULL ON UPDATE SET DEFAULT",
+        "ALTER TABLE notes ALTER COLUMN n SET NOT NULL",
+    ],
+    "default of another type": ["ALTER TABLE log ALTER COLUMN what SET DEFAULT '5'::STRING", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"],
+    "dropped function": [
+        "CREATE FUNCTION twice(x INT8) RETURNS INT8 LANGUAGE LUA BEGIN 'function twice(x) return 2 * x end' END",
+        "ALTER TABLE log ALTER COLUMN n SET DEFAULT twice(1)",
+        "CREATE VIEW doubled AS SELECT twice(n) AS n FROM log",
+        "CREATE PROCEDURE p() BEGIN SELECT twice(n) FROM log; END",
+        "DROP FUNCTION twice",
+    ],
+    "trigger with a renamed table": [
+        "CREATE TRIGGER t AFTER INSERT ON items FOR EACH ROW BEGIN INSERT INTO notes VALUES (NEW.k); END",
+        "ALTER TABLE notes RENAME TO remarks",
+    ],
     "partitions and a hash-sharded index": [
         "ALTER TABLE items PARTITION BY LIST (k) (PARTITION one VALUES IN (1))",
         "CREATE INDEX spread ON items (n) USING HASH WITH BUCKET_COUNT = 4",

@@ -124,3 +124,10 @@ def test_restore_of_a_database_or_table_name_that_the_backup_lacks_is_refused_wi
     with fails_with("not_found", "nosuch", resumable=False) as error:
         restore_plan.plan_restore(build_backup(build_table()), databases, tables, ())
     assert "shop" in str(error.value)
+
+
+def test_table_with_the_name_of_a_sequence_in_public_is_never_renamed():
+    sequence = replace(build_table("items"), kind="sequence", id=90)
+    backup = build_backup(sequence, build_table("items", schema="crm"))
+    [table] = restore_plan.plan_restore(backup, None, None, ()).tables
+    assert table.temporary_name == "items"

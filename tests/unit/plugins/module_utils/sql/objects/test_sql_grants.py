@@ -54,3 +54,13 @@ def test_tables_are_read_only_for_databases_with_grants_on_tables():
     grants = [{**GRANT, "database": "plant", "type": "database"}, {**GRANT, "privs": "DROP", "type": "table"}]
     titles = [change.title for change in plan_changes({'SHOW GRANTS ON DATABASE "plant"': []}, grants=grants)]
     assert titles == ["app gets SELECT on database plant", "app gets DROP on 2 tables of shop"]
+
+
+def test_table_of_another_schema_gets_only_the_grant_that_names_it():
+    row = {"schema_name": "side", "table_name": "orders", "grantee": "admin", "privilege_type": "ALL"}
+    grants = [{**GRANT, "objs": ["side.orders"]}, {**GRANT, "privs": "DROP", "type": "table"}]
+    changes = plan_changes({'SHOW GRANTS ON TABLE "shop"."side".*': [row]}, grants=grants)
+    assert [change.title for change in changes] == [
+        "app gets SELECT on table shop.side.orders",
+        "app gets DROP on 2 tables of shop",
+    ]

@@ -1,0 +1,76 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Finds definitions that the engine keeps, but would not create again.
+
+The engine lets users drop or rename a function, table or column that a default, view, trigger, procedure or schedule
+still names. EXPLAIN tells whether such a definition works, and changes nothing.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+from dataclasses import replace
+from functools import cache, partial
+
+from .._common.errors import Reason, TaskError
+from .._sql.objects.change import quote_identifier
+from .altered_tables import make_creatable
+from .catalogue import Catalogue
+from .items import IDENTIFIER, Item, remove_quotes
+from .reconnecting_session import REFUSAL_REASONS, RetryingSession
+
+# A default with a function or a cast. A constant fits each type to which its column can be altered.
+_DEFAULT = re.compile(rf"^(\t({IDENTIFIER}) (\S+) (?:NOT )?NULL) DEFAULT (.*?(?:\(|::).*?)(?=,?$)", re.MULTILINE)
+_PROCEDURE_NAME = re.compile(r'(?<=^CREATE PROCEDURE )(?:"[^"]*"|[^"(])+')
+
+
+def find_broken_definitions(session: RetryingSession, catalogue: Catalogue) -> dict[str, str]:
+    """Return the names of the definitions that no longer work, with the reasons."""
+    problems = remove_broken_defaults(session, map(make_creatable, catalogue.tables))[1]
+    for view in (item for item in catalogue.items if item.kind == "view"):
+        problems[f"view {view.display_name}"] = _find_problem(session, view.database, view.schema, view.create)
+    for program in catalogue.programs:
+        if program.kind == "schedule":  # EXPLAIN does not take every statement that a schedule can run
+            problems[program.display_name] = _find_problem(
+                session, "system", "public", program.create, (Reason.NOT_FOUND,)
+            )
+        elif program.kind in ("trigger", "procedure"):
+            # EXPLAIN refuses the name of an existing procedure before it looks at the statements.
+            create = _PROCEDURE_NAME.sub(quote_identifier("kaiwudb.kubernetes trial"), program.create)
+            problems[program.display_name] = _find_problem(session, program.databases[0], program.schema, create)
+    return {name: problem for name, problem in problems.items() if problem}
+
+
+def remove_broken_defaults(session: RetryingSession, items: t.Iterable[Item]) -> tuple[list[Item], dict[str, str]]:
+    """Return the items without the defaults that the engine refuses, and the names of these with the reasons."""
+    find_problem = cache(partial(_find_problem, session, "system", "public"))
+    broken = {}
+
+    def remove_if_broken(table: Item, match: re.Match[str]) -> str:
+        definition, column, column_type, default = match.groups()
+        if problem := find_problem(f"SELECT ({default}):::{column_type}"):
+            broken[f"default of column {remove_quotes(column)} of {table.display_name}"] = problem
+        return definition if problem else match[0]
+
+    mended = [
+        replace(item, create=_DEFAULT.sub(partial(remove_if_broken, item), item.create))
+        if item.kind == "table" and not item.series
+        else item
+        for item in items
+    ]
+    return mended, broken
+
+
+def _find_problem(
+    session: RetryingSession, database: str, schema: str, statement: str, reasons: t.Container[str] = REFUSAL_REASONS
+) -> str:
+    """Return why the engine would refuse a statement; an empty text if it would not, or if it cannot tell."""
+    try:
+        session.run_in_database(database, (schema, "public"), f"EXPLAIN {statement}")
+    except TaskError as error:
+        if error.reason not in REFUSAL_REASONS:
+            raise
+        if error.reason in reasons and error.reason != Reason.UNSUPPORTED:
+            return f"it no longer works: {error.msg}"
+    return ""
