@@ -13,6 +13,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run, scheduled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import HOUR, create_backup
@@ -73,3 +74,18 @@ def test_service_mesh_proxy_is_stopped_after_the_backup(status):
         scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])
     assert requested == ["/quitquitquit"]
     scheduled.end_meshes([(proxy.server_port, "/quitquitquit")])  # the proxy has stopped: no error
+
+
+@pytest.mark.parametrize(("own", "bundle"), [({}, "/etc/roots.pem"), ({"AWS_CA_BUNDLE": "/mine.pem"}, "/mine.pem")])
+def test_pod_uses_its_own_endpoint_and_the_authorities_of_its_image(tmp_path, monkeypatch, own, bundle):
+    options = {"s3_endpoint": "https://public.example", "env": {"AWS_ENDPOINT_URL_S3": "https://inner.example"} | own}
+    (tmp_path / "settings").write_text(json.dumps(SETTINGS | {"options": options}))
+    monkeypatch.setattr(scheduled, "SETTINGS", tmp_path / "settings")
+    monkeypatch.setattr(scheduled, "TERMINATION_LOG", tmp_path / "log")
+    monkeypatch.setattr(scheduled.os, "environ", {})
+    monkeypatch.setattr(scheduled.signal, "signal", Mock())
+    monkeypatch.setattr(scheduled.ssl, "get_default_verify_paths", lambda: Mock(cafile="/etc/roots.pem"))
+    monkeypatch.setattr(scheduled, "open_destination", opened := Mock(side_effect=TaskError("closed", "destination")))
+    assert scheduled.main() == 1
+    assert opened.call_args.args[0]["s3_endpoint"] == "https://inner.example"
+    assert scheduled.os.environ["AWS_CA_BUNDLE"] == bundle
