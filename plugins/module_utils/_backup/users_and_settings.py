@@ -252,6 +252,8 @@ def _convert_saved_user(saved_user: t.Mapping[str, t.Any]) -> User:
     """Convert a user in a backup to the User from which CREATE USER is planned."""
     options = saved_user["options"]
     flags = tuple(flag for flag in ("NOLOGIN", "CREATEROLE") if flag in options)
+    if saved_user["role"] and "NOLOGIN" not in options:  # CREATE ROLE would add it
+        flags += ("LOGIN",)
     return User(
         saved_user["name"],
         role=saved_user["role"],

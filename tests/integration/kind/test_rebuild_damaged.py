@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Playbook rebuild from a backup with one damaged table. Each test continues where the last one ended."""
+"""Playbook rebuild from a backup with damaged tables. Each test continues where the last one ended."""
 
 import psycopg
 import pytest
@@ -17,18 +17,20 @@ def plant(place):
     plant.hand_out_logins()
     assert plant.try_to_write("'2126-01-01 00:00:00', 7, 'pump'")
     plant.sql("CREATE DATABASE shop")
-    for table in ("items", "orders", "notes"):
+    for table in ("items", "orders", "notes", "stock"):
         plant.sql(f"CREATE TABLE shop.{table} (k INT8 PRIMARY KEY)")
         plant.sql(f"INSERT INTO shop.{table} VALUES (1), (2); GRANT SELECT ON TABLE shop.{table} TO writer")
     plant.play("backup")
+    plant.play("backup", backup_reread=True)
     plant.lose_everything()
     return plant
 
 
 @pytest.fixture(scope="module")
 def damaged_files(plant, place):
-    """Empty the files of shop.orders and shop.notes, the two newest tables. Return their contents by path."""
-    files = sorted(place.home.glob("backups/*/*/data/*/0*.csv.gz"), key=lambda path: int(path.parent.name))[-2:]
+    """Empty the files of the three newest tables in the newer backup. Return their contents by path."""
+    newer = max(place.home.glob("backups/*/*/data"))
+    files = sorted(newer.glob("*/0*.csv.gz"), key=lambda path: int(path.parent.name))[-3:]
     contents = {path: path.read_bytes() for path in files}
     for path in files:
         path.write_bytes(b"")
@@ -42,12 +44,20 @@ def test_list_and_check_mode_name_the_damage(plant, damaged_files):
 
 def test_rebuild_opens_and_loads_everything_else_before_it_fails(plant, damaged_files):
     said = plant.play("rebuild", fails=True)
-    assert "2 tables did not come back whole: shop.orders lacks 2 of 2 rows" in said
+    assert "3 tables did not come back whole: shop.orders lacks 2 of 2 rows" in said
     assert plant.query("SELECT temperature FROM measurements") == [(7,)]
     assert plant.query("SELECT k FROM shop.items ORDER BY k") == [(1,), (2,)]
     with pytest.raises(psycopg.errors.UndefinedTable):
         plant.query("SELECT k FROM shop.orders")
     assert "NOT RESTORED: shop.orders" in plant.play("status")
+
+
+def test_table_can_be_restored_from_an_older_backup_meanwhile(plant, place, damaged_files):
+    older, newer = (path.parent.name for path in sorted(place.home.glob("backups/*/*/data")))
+    plant.sql(f'DROP TABLE shop."stock {newer}"')
+    plant.play("restore", restore_backup=older, restore_tables="shop.stock")
+    assert "2 tables did not come back whole" in plant.play("rebuild", fails=True)
+    assert plant.query("SELECT k FROM shop.stock ORDER BY k") == [(1,), (2,)]
 
 
 def test_table_comes_back_when_its_file_is_mended_and_later_changes_stay(plant, damaged_files):

@@ -88,6 +88,7 @@ FOUND = {
         "CREATE INDEX spread ON items (n) USING HASH WITH BUCKET_COUNT = 4",
     ],
     "privilege in a schema": ["GRANT SELECT ON TABLE side.orders TO app", "GRANT ALL ON SCHEMA side TO app"],
+    "role that can log in": ["CREATE ROLE report", "ALTER ROLE report WITH LOGIN"],
     "audit with quotes": ['CREATE AUDIT "Logins" ON TABLE log FOR SELECT TO app'],
     "view of a renamed database": ["CREATE VIEW last AS SELECT last_value FROM numbers", "DROP VIEW titles", "ALTER DATABASE shop RENAME TO store"],
     "series dropped during a backup": [Move("DROP TABLE plant.meters", when=DURING)],

@@ -112,7 +112,7 @@ def test_environment_and_directory_are_restored_after_the_task(tmp_path, monkeyp
 class Text(str):
     """A subclass of str, like the texts of templates and vaults."""
 
-    def __str__(self):
+    def __str__(self):  # pylint: disable=invalid-str-returned
         return self
 
 

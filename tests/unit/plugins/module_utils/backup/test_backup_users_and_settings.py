@@ -209,3 +209,9 @@ def test_existing_program_is_completed_if_the_restore_created_it_and_reported_if
     plan = build_plan(*["settings"] * (saved.kind == "audit"), databases={"shop": "shop"}, programs=(saved,))
     assert bool(users_and_settings.create_stored_programs(session, plan, [saved.kind])) is is_left_out
     assert [call.args[2] for call in session.run_in_database.call_args_list] == [saved.create, *follow_up]
+
+
+@pytest.mark.parametrize(("options", "flag"), [({"NOLOGIN": None}, "NOLOGIN"), ({}, "LOGIN")])
+def test_role_can_log_in_only_if_it_could(options, flag):
+    users_and_settings._create_user(database := Database(), saved_user("z", "\\x", role=True, options=options))
+    assert database.committed == [f'CREATE ROLE "z" WITH {flag}']
