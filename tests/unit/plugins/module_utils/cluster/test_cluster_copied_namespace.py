@@ -3,7 +3,10 @@
 """A copy of a new cluster in another namespace does not start, and runs leave it alone."""
 
 import json
+import os
+import signal
 import subprocess
+from contextlib import suppress
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
@@ -52,7 +55,12 @@ def run_start_script(world, namespace):
     variables = [item for item in container["env"] if "valueFrom" in item]
     env = {item["name"]: fields[item["valueFrom"]["fieldRef"]["fieldPath"]] for item in variables}
     command = [*container["command"][:4], "/bin/echo", "runs"]
-    return subprocess.run(command, env=env, capture_output=True, text=True, timeout=10, check=False)
+    pipe = subprocess.PIPE
+    with subprocess.Popen(command, env=env, stdout=pipe, stderr=pipe, text=True, start_new_session=True) as process:
+        output, errors = process.communicate(timeout=10)
+    with suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)  # its loops in the background
+    return subprocess.CompletedProcess(command, process.returncode, output, errors)
 
 
 def test_pod_starts_only_in_its_own_namespace(new):
