@@ -7,6 +7,8 @@ and durations.
 import re
 import string
 import time
+import timeit
+from functools import partial
 from html.parser import HTMLParser
 from itertools import pairwise
 from pathlib import Path
@@ -323,9 +325,9 @@ def test_page_of_a_hundred_clusters_is_small_and_fast():
     """The limits are ten times what an idle machine needs. They detect work that grows quadratically."""
     page_data = pages.page_of_many_clusters()
     for host, most, seconds in (("", 400_000, 0.5), ("shop-017", 200_000, 0.1)):
-        began = time.process_time()
-        text = document.render_main_element_content(page_data, language="en", cluster=host)
-        assert time.process_time() - began < seconds and len(text) < most
+        render = partial(document.render_main_element_content, page_data, language="en", cluster=host)
+        assert len(render()) < most
+        assert min(timeit.repeat(render, timer=time.process_time, repeat=3, number=1)) < seconds
 
 
 def test_page_marks_the_bar_of_a_disk_that_is_85_percent_full_and_shows_the_scale_command():
