@@ -22,6 +22,7 @@ HOURLY, RESTORES = (
 )  # in tests/lab/backup
 REBUILDS = "test_history.py or test_random_series.py"
 LIVES = "test_lives.py"
+BUCKETS = "test_company_buckets.py"  # `make e2e` runs it; with the product it shows no more, and takes far longer
 # Files of tests/integration/kind. The part `connections` runs all that no other part names, so a new one is not missed.
 FILES = {
     "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
@@ -119,7 +120,7 @@ PARTS = (
             ("restores", RESTORES),
             ("rebuilds", REBUILDS),
             ("lives", LIVES),
-            ("others", f"not ({HOURLY} or {RESTORES} or {REBUILDS} or {LIVES})"),
+            ("others", f"not ({HOURLY} or {RESTORES} or {REBUILDS} or {LIVES} or {BUCKETS})"),
         )
     ),
     *(
