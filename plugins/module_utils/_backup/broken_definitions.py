@@ -69,7 +69,7 @@ def _find_problem(
     try:
         session.run_in_database(database, (schema, "public"), f"EXPLAIN {statement}")
     except TaskError as error:
-        if error.reason not in REFUSAL_REASONS:
+        if error.reason not in (*REFUSAL_REASONS, Reason.EXISTS):
             raise
         if error.reason in reasons and error.reason != Reason.UNSUPPORTED:
             return f"it no longer works: {error.msg}"

@@ -5,12 +5,14 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 from .._common.errors import Reason
 from .._engine.profiles import Version, parse_version
 from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.statements import split_statements
 from . import hidden_columns
+from .broken_definitions import remove_broken_defaults
 from .reconnecting_session import REFUSAL_REASONS, RetryingSession
 from .refusals import catch_and_record_refusal, ignore_failures
 from .restore_obstacles import Leftovers
@@ -23,16 +25,19 @@ _ENABLE_HASHED_INDEXES = "SET experimental_enable_hash_sharded_indexes = on"  # 
 _SEQUENCE = re.compile(r" INCREMENT (-?\d+) START (-?\d+)")
 
 
-def create_databases_and_tables(session: RetryingSession, plan: RestorePlan, leftovers: Leftovers) -> dict[int, str]:
+def create_databases_and_tables(
+    session: RetryingSession, plan: RestorePlan, leftovers: Leftovers
+) -> tuple[dict[int, str], dict[str, str]]:
     """Create databases, sequences, and tables under temporary names. Foreign keys and views come later.
 
-    Return why the database refused a table or a sequence, by its id.
+    Return why the database refused a table or a sequence, by its id, and the defaults that tables had to go without.
     """
     _create_databases_and_schemas(session, plan)
     [engine] = session.run_sql("SELECT version() AS version")
     release = parse_version(engine["version"].partition(" ")[2])
     pending = [item for item in plan.targets if item.item.kind != "view" and item.item.id not in leftovers.completed]
-    while True:  # a table may be interleaved in a newer one, so try the refused ones again
+    broken_defaults: dict[str, str] = {}
+    while True:  # a table may have a broken default, or be interleaved in a newer one, so try the refused ones again
         refused: dict[int, str] = {}
         for target in pending:
             with catch_and_record_refusal(refused, target.item.id):
@@ -41,9 +46,12 @@ def create_databases_and_tables(session: RetryingSession, plan: RestorePlan, lef
                     _restore_sequence_value(session, target)
                 else:
                     _create_table(session, plan, target, leftovers, release)
-        if len(refused) in (0, len(pending)):
-            return refused
-        pending = [target for target in pending if target.item.id in refused]
+        again = [target for target in pending if target.item.id in refused]
+        items, broken = remove_broken_defaults(session, (target.item for target in again))
+        broken_defaults |= broken
+        if len(again) in (0, len(pending)) and not broken:
+            return refused, broken_defaults
+        pending = [replace(target, item=item) for target, item in zip(again, items, strict=True)]
 
 
 def _create_databases_and_schemas(session: RetryingSession, plan: RestorePlan) -> None:

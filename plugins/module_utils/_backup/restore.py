@@ -19,7 +19,6 @@ from .._sql.objects.change import quote_identifier, quote_literal
 from .._sql.statements import split_statements
 from .._sql.table_names import TableName, list_table_names, rename_tables
 from . import check_constraints, creation, loading, restore_obstacles, users_and_settings
-from .broken_definitions import remove_broken_defaults
 from .destination import Destination
 from .functions_and_triggers import ACTIVE_KINDS
 from .items import join_first_few
@@ -64,8 +63,8 @@ def restore_backup(
             say("continuing an interrupted restore")
         users_and_settings.restore_setting_needed_before_tables(session, plan)
         left_out = users_and_settings.create_stored_programs(session, plan, ["function"])  # tables may need them
-        plan = _omit_broken_defaults(session, plan, left_out)
-        refused = creation.create_databases_and_tables(session, plan, leftovers)
+        refused, broken_defaults = creation.create_databases_and_tables(session, plan, leftovers)
+        left_out |= broken_defaults
         created = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
         unfinished_tables = [table for table in created.tables if table.item.id not in leftovers.completed]
         loader = TableLoader(open_session, destination, plan.backup, session_count, say)
@@ -97,15 +96,6 @@ def restore_backup(
         loaded = [table for table in differing if table.item.id not in refused]
         raise _build_tables_differ_error([unfinished[each.item.id] for each in differing], loaded, compared, left_out)
     return RestoreResult(tuple(compared.values()), left_out, history_seconds, unfinished)
-
-
-def _omit_broken_defaults(session: RetryingSession, plan: RestorePlan, left_out: dict[str, str]) -> RestorePlan:
-    """Return the plan without the defaults for which CREATE would refuse a whole table, and add them to `left_out`."""
-    items, broken = remove_broken_defaults(session, (target.item for target in plan.targets))
-    left_out |= broken
-    return replace(
-        plan, targets=tuple(replace(target, item=item) for target, item in zip(plan.targets, items, strict=True))
-    )
 
 
 def _build_tables_differ_error(
