@@ -77,7 +77,9 @@ def read_definitions(side, name):
 def test_functions_triggers_audits_and_schedules_are_restored(live, other, place, name):
     create_programs(live, name)
     backup = live.back_up(place, databases=(name,))
-    assert backup.catalogue.left_out == {}
+    assert list(backup.catalogue.left_out) == (
+        [] if live.stand_in else [f"rows of materialized view {name}.small_order"]
+    )
     kinds = {program.kind for program in backup.catalogue.programs}
     assert kinds == ({"procedure", "trigger"} if live.stand_in else {*KINDS} - {"stream"})
     # The trigger must not fire while rows are loaded. So the log stays empty, as in the backup.
