@@ -68,8 +68,8 @@ FOUND = {
         "ALTER TABLE t DROP COLUMN n",
     ],
     "impossible action": [
-        "ALTER TABLE notes ADD FOREIGN KEY (n) REFERENCES items ON DELETE SET NULL ON UPDATE SET DEFAULT",
-        "ALTER TABLE notes ALTER COLUMN n SET NOT NULL",
+        "CREATE TABLE t (k INT4 PRIMARY KEY, n INT4 REFERENCES items ON DELETE SET NULL ON UPDATE SET DEFAULT)",
+        "ALTER TABLE t ALTER COLUMN n SET NOT NULL",
     ],
     "default of another type": ["ALTER TABLE log ALTER COLUMN what SET DEFAULT '5'::STRING", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"],
     "dropped function": [
