@@ -52,6 +52,14 @@ class StoredProgram:
         """The program's name in messages, such as `procedure shop.pay`."""
         return f"{self.kind} {format_object_name(self.databases[0] if self.databases else '', self.schema, self.name)}"
 
+    @property
+    def statements_after_creation(self) -> tuple[str, ...]:
+        """`then`, after an audit has its saved name: CREATE stores the quotes that a name needs, and RENAME does not."""
+        if self.kind != "audit" or _QUOTED_NAME.fullmatch(self.name):
+            return self.then
+        name = quote_identifier(self.name)
+        return (f"ALTER AUDIT IF EXISTS {quote_identifier(name)} RENAME TO {name}", *self.then)
+
     def is_trigger_of(self, table: Item) -> bool:
         is_same_schema = self.databases == (table.database,) and self.schema == table.schema
         return self.kind == "trigger" and is_same_schema and self.name.startswith(f"{table.name}.")

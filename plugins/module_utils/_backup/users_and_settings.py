@@ -218,7 +218,7 @@ def create_stored_programs(session: RetryingSession, plan: RestorePlan, kinds: t
             if is_created or (
                 existing and databases and (existing.create, existing.rest) == (renamed.create, renamed.rest)
             ):
-                for statement in program.then:
+                for statement in program.statements_after_creation:
                     session.run_in_database(database, (renamed.schema,), statement)
             elif program.kind != "function" and existing != renamed:
                 left_out[renamed.display_name] = "the cluster already has one with this name, which was not changed"

@@ -90,6 +90,7 @@ FOUND = {
     "privilege in a schema": ["GRANT SELECT ON TABLE side.orders TO app", "GRANT ALL ON SCHEMA side TO app"],
     "role that can log in": ["CREATE ROLE report", "ALTER ROLE report WITH LOGIN"],
     "audit with quotes": ['CREATE AUDIT "Logins" ON TABLE log FOR SELECT TO app'],
+    "renamed audit": ["CREATE AUDIT a ON DATABASE FOR CREATE TO root", "ALTER AUDIT a ENABLE", 'ALTER AUDIT a RENAME TO "a,b (c)"'],
     "view of a renamed database": ["CREATE VIEW last AS SELECT last_value FROM numbers", "DROP VIEW titles", "ALTER DATABASE shop RENAME TO store"],
     "series dropped during a backup": [Move("DROP TABLE plant.meters", when=DURING)],
     "series altered during a backup": [Move("ALTER TABLE plant.meters RENAME COLUMN title TO label", when=DURING)],

@@ -190,7 +190,7 @@ STREAM = StoredProgram("stream", "s", ("shop",), "CREATE STREAM s", then=("ENABL
 @pytest.mark.parametrize(
     ("saved", "existing", "follow_up", "is_left_out"),
     [
-        (AUDIT, None, ["ENABLE"], False),
+        (AUDIT, None, ['ALTER AUDIT IF EXISTS """a""" RENAME TO "a"', "ENABLE"], False),
         (AUDIT, AUDIT, [], False),
         (AUDIT, replace(AUDIT, then=()), [], True),
         (STREAM, replace(STREAM, then=()), ["ENABLE"], False),  # an interrupted run has created it
@@ -203,7 +203,7 @@ def test_existing_program_is_completed_if_the_restore_created_it_and_reported_if
     monkeypatch, saved, existing, follow_up, is_left_out
 ):
     exists = TaskError("it already exists", "sql") if existing else None
-    session = Mock(run_sql=Mock(return_value=[]), run_in_database=Mock(side_effect=[exists, None]))
+    session = Mock(run_sql=Mock(return_value=[]), run_in_database=Mock(side_effect=[exists, None, None]))
     in_cluster = [replace(AUDIT, name="another"), existing]
     monkeypatch.setattr(users_and_settings.functions_and_triggers, "read_stored_programs", lambda *_what: in_cluster)
     plan = build_plan(*["settings"] * (saved.kind == "audit"), databases={"shop": "shop"}, programs=(saved,))
