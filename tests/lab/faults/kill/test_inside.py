@@ -23,13 +23,14 @@ SLACK = 15.0  # seconds by which a command may exceed its timeout on a busy mach
 def list_extra_processes(chain, pod):
     """Return the commands of all processes in the database container that somebody has started there.
 
-    These are all except the server, its loop that deletes old log files, zombies and this ps.
+    These are all except the server, the loops of its start script with their commands, zombies and this ps.
     """
-    lines = [line.split(None, 2) for line in chain.place.exec(pod, "ps", "-o", "pid,stat,args").splitlines()[1:]]
+    lines = [line.split(None, 3) for line in chain.place.exec(pod, "ps", "-o", "pid,ppid,stat,args").splitlines()[1:]]
+    loops = {pid for pid, _parent, _stat, words in lines if "sleep 3600" in words or "ts.wal.wal_level" in words}
     return [
         words
-        for pid, stat, words in lines
-        if pid != "1" and stat[0] != "Z" and not words.startswith("ps ") and "sleep 3600" not in words
+        for pid, parent, stat, words in lines
+        if pid != "1" and stat[0] != "Z" and not words.startswith("ps ") and loops.isdisjoint((pid, parent))
     ]
 
 
