@@ -71,6 +71,7 @@ def _find_problem(
     except TaskError as error:
         if error.reason not in (*REFUSAL_REASONS, Reason.EXISTS):
             raise
-        if error.reason in reasons and error.reason != Reason.UNSUPPORTED:
+        cannot_explain = error.reason == Reason.UNSUPPORTED or "syntax error" in error.msg
+        if error.reason in reasons and not cannot_explain:
             return f"it no longer works: {error.msg}"
     return ""

@@ -20,15 +20,15 @@ PROGRAMS = (
 
 
 class SessionWithoutFunction:
-    def __init__(self, reason="not_found"):
-        self.reason, self.statements = reason, []
+    def __init__(self, reason="not_found", message="unknown function: twice()"):
+        self.reason, self.message, self.statements = reason, message, []
 
     def run_in_database(self, _database, _schemas, statement):
         self.statements.append(statement)
         if "shop.public.p(" in statement:
             raise TaskError('procedure "p" already exists', "exists")
         if "twice" in statement:
-            raise TaskError("unknown function: twice()", self.reason)
+            raise TaskError(self.message, self.reason)
 
 
 def find_broken(session):
@@ -44,6 +44,7 @@ def test_everything_that_uses_a_dropped_function_is_named_by_explain_alone():
 
 def test_nothing_is_named_if_the_engine_cannot_explain_it():
     assert find_broken(SessionWithoutFunction("unsupported")) == {}
+    assert find_broken(SessionWithoutFunction("syntax", 'at or near "procedure": syntax error')) == {}
 
 
 def test_failure_of_the_cluster_is_not_taken_for_a_broken_definition():
