@@ -49,8 +49,12 @@ class Job:
 
     def check(self, name: str, *argv: object, **options: Any) -> None:
         """Run a command as one check, which passes if its exit code is 0."""
-        code = self.run(*argv, **options)
-        self.checks.append(Check(name, FAILED, self._explain(code)) if code else Check(name, PASSED))
+        if code := self.run(*argv, **options):
+            self.checks.append(Check(name, FAILED, self._explain(code)))
+            if not self.echo:  # the output of later commands would hide the reason
+                print(f"--- {name}\n{ws.tail_of(self.log)}\n---", flush=True)
+        else:
+            self.checks.append(Check(name, PASSED))
 
     def require(self, name: str, *argv: object, **options: Any) -> None:
         """Run a command that the rest of the stage needs. Raise StageError if it fails."""

@@ -53,7 +53,10 @@ def lint(job: Job) -> None:
     job.check("ruff", tool / "ruff", "check")
     job.check("ansible-lint", tool / "ansible-lint", "--offline", cwd=ws.sync_tree(), env=env)
     job.check("antsibull-changelog", tool / "antsibull-changelog", "lint")
-    job.check("nox", tool / "nox", "-R", f"--envdir={ws.LAB / 'nox'}", env=ws.own_home_env(ws.first(), "nox"))
+    # In a copy of its own: `reuse lint` takes the caches that other stages write meanwhile for source files.
+    options = ["-R", "--stop-on-first-error", f"--envdir={ws.LAB / 'nox'}"]
+    copy = ws.sync_tree(ws.LAB / "nox" / "sources")
+    job.check("nox", tool / "nox", *options, cwd=copy, env=ws.own_home_env(ws.first(), "nox"))
     if "non-fatal error" in ws.tail_of(job.log, 200):  # nox only warns of them
         job.checks.append(Check("galaxy-importer", FAILED, "it reports errors"))
     docs(job)

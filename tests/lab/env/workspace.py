@@ -34,8 +34,8 @@ KIND = REPO / "tests" / "lab" / "kind"
 COLLECTIONS = LAB / "collections"  # the collection as a user installs it, from its tarball
 TREE = LAB / "tree"  # a copy of the files that git does not ignore, at a path that Ansible's tools accept
 COLLECTION = TREE / "ansible_collections" / "kaiwudb" / "kubernetes"
-# Keep these in the copy: files of git, and those that ansible-test may be writing in another stage.
-_THEIRS = (COLLECTION / ".git", COLLECTION / "tests" / "output")
+# Kept in the copy, because ansible-test may be writing it in another stage.
+_TEST_OUTPUT = COLLECTION / "tests" / "output"
 _BYTECODE = "__pycache__"  # kept, so that the next run of the unit tests is faster
 
 PYTHONS = ("3.11", "3.12", "3.13", "3.14")
@@ -233,29 +233,29 @@ def kubernetes_version() -> str:
         return ""
 
 
-def sync_tree() -> Path:
-    """Update the copy of the collection in .lab/tree and return its directory. Only changed files are written."""
+def sync_tree(copy: Path = COLLECTION) -> Path:
+    """Update a copy of the collection, by default that in .lab/tree, and return it. Only changed files are written."""
     listed = subprocess.check_output(["git", "ls-files", "-coz", "--exclude-standard"], cwd=REPO, text=True).split("\0")
     wanted = {name for name in listed if name and (REPO / name).is_file()}
     with _tree_lock:
-        if not (COLLECTION / ".git").exists():  # ansible-test lists the files with git
-            subprocess.run(["git", "init", "-q", COLLECTION], check=True)
+        if not (copy / ".git").exists():  # ansible-test lists the files with git
+            subprocess.run(["git", "init", "-q", copy], check=True)
         for name in wanted:
-            source, target = REPO / name, COLLECTION / name
+            source, target = REPO / name, copy / name
             if not target.is_file() or _stamp(source) != _stamp(target):
                 target.parent.mkdir(parents=True, exist_ok=True)
                 shutil.copy2(source, target)
-        _delete_other_files(COLLECTION, wanted)
-    return COLLECTION
+        _delete_other_files(copy, {copy / name for name in wanted})
+    return copy
 
 
-def _delete_other_files(folder: Path, wanted: set[str]) -> None:
+def _delete_other_files(folder: Path, wanted: set[Path]) -> None:
     for path in list(folder.iterdir()):
-        if path in _THEIRS or path.name == _BYTECODE:
+        if path == _TEST_OUTPUT or path.name in (".git", _BYTECODE):
             continue
         if path.is_dir() and not path.is_symlink():  # a link may lead out of the copy
             _delete_other_files(path, wanted)
-        elif path.relative_to(COLLECTION).as_posix() not in wanted:
+        elif path not in wanted:
             path.unlink()
     if set(os.listdir(folder)) <= {_BYTECODE}:
         shutil.rmtree(folder)
