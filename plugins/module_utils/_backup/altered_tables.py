@@ -13,15 +13,11 @@ from dataclasses import replace
 from .._sql.objects.change import quote_identifier
 from .._sql.table_names import list_table_names
 from .hidden_columns import omit_unused_columns
-from .items import IDENTIFIER, Item, remove_quotes
+from .items import FOREIGN_KEY, IDENTIFIER, IDENTIFIERS, PRIMARY_KEY, TABLE_NAME, Item, remove_quotes, split_identifiers
 
-_NAMES = rf"{IDENTIFIER}(?:, {IDENTIFIER})*"
-_ORDERED_NAMES = rf"(?:{IDENTIFIER} (?:ASC|DESC)(?:, )?)+"
-_PARENT = re.compile(rf'(?<=\n\)) INTERLEAVE IN PARENT (?:"[^"]*"|[^\s"])+ \({_NAMES}\)')
-_PRIMARY_KEY = re.compile(rf"^\tCONSTRAINT {IDENTIFIER} PRIMARY KEY \(({_ORDERED_NAMES})\)", re.MULTILINE)
-_STORING = re.compile(rf"( (?:ASC|DESC)\)(?: USING HASH WITH BUCKET_COUNT = \d+)?) STORING \(({_NAMES})\)")
+_PARENT = re.compile(rf"(?<=\n\)) INTERLEAVE IN PARENT {TABLE_NAME} \({IDENTIFIERS}\)")
+_STORING = re.compile(rf"( (?:ASC|DESC)\)(?: USING HASH WITH BUCKET_COUNT = \d+)?) STORING \(({IDENTIFIERS})\)")
 _NOT_NULL = re.compile(rf"^\t({IDENTIFIER}) \S+(?: COLLATE \S+)? NOT NULL( DEFAULT (?!NULL\b))?", re.MULTILINE)
-_FOREIGN_KEY = re.compile(rf" FOREIGN KEY \(({_NAMES})\) REFERENCES ")
 _COMPUTED_WITH_DEFAULT = re.compile(
     rf"^(\t({IDENTIFIER}) .*? NULL) DEFAULT (.*?)(?= AS \(.*\) STORED,?$)", re.MULTILINE
 )
@@ -62,9 +58,9 @@ def _remove_parent_if_itself(table: Item) -> Item:
 
 def _correct_stored_columns(table: Item) -> Item:
     """Remove from STORING clauses a dropped column, and those of a later primary key, which every index has anyway."""
-    key = _PRIMARY_KEY.search(table.create)
-    key_columns = re.findall(IDENTIFIER, key[1])[::2] if key else []
-    storable = {column.name for column in table.columns} - set(map(remove_quotes, key_columns))
+    key = PRIMARY_KEY.search(table.create)
+    key_columns = split_identifiers(key[1])[::2] if key else []
+    storable = {column.name for column in table.columns} - set(key_columns)
 
     def keep_storable(match: re.Match[str]) -> str:
         stored = [name for name in re.findall(IDENTIFIER, match[2]) if remove_quotes(name) in storable]
@@ -79,7 +75,7 @@ def _remove_impossible_actions(table: Item) -> Item:
     required = dict(_NOT_NULL.findall(table.create))  # the value is empty if a column has no default
 
     def remove_from(statement: str) -> str:
-        key = _FOREIGN_KEY.search(statement)
+        key = FOREIGN_KEY.search(statement)
         for column in re.findall(IDENTIFIER, key[1]) if key else ():
             if column in required:
                 impossible = "NULL" if required[column] else "(?:NULL|DEFAULT)"

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from .._common.errors import InputError, Reason, TaskError
 from .._sql.objects import settings
 from .._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
+from .._sql.table_names import list_table_names
 from . import descriptors, functions_and_triggers
 from .functions_and_triggers import StoredProgram
 from .items import IDENTIFIER, Column, Item, Rows, RunQuery, group_rows_by_columns, join_first_few
@@ -58,7 +59,7 @@ class Catalogue:
     zones: Rows = field(default_factory=list)  # as `_read_zone_configurations` returns them
     settings: Rows = field(default_factory=list)  # as `read_cluster_settings` returns them
     programs: tuple[StoredProgram, ...] = ()
-    mark: str = ""  # the result of `_query_checksum_of_definitions`; empty if an earlier release made the backup
+    mark: str = ""  # the result of `_query_checksum_of_definitions`; empty if the definitions cannot be reused
 
     @property
     def tables(self) -> list[Item]:
@@ -67,6 +68,18 @@ class Catalogue:
     @property
     def left_out_warnings(self) -> list[str]:
         return [f"not in the backup: {name} ({explanation})" for name, explanation in self.left_out.items()]
+
+    def leave_out(self, tables: Mapping[Item, str]) -> Catalogue:
+        """Return the catalogue without these tables, their privileges and their zones. The values are the reasons."""
+        names = {(table.database, table.schema, table.name) for table in tables}
+        return replace(
+            self,
+            items=tuple(item for item in self.items if item not in tables),
+            left_out=self.left_out | {f"table {table.display_name}": why for table, why in tables.items()},
+            grants=[row for row in self.grants if (row["database"], row["schema"], row["table"]) not in names],
+            zones=[row for row in self.zones if names.isdisjoint(list_table_names(row["target"]))],
+            mark="" if tables else self.mark,  # the next backup must not take these definitions for complete
+        )
 
 
 def parse_catalogue(data: dict[str, Any]) -> Catalogue:

@@ -4,10 +4,6 @@
 
 from __future__ import annotations
 
-import typing as t
-from dataclasses import replace
-
-from .._sql.table_names import list_table_names
 from .catalogue import Catalogue
 from .items import Item
 from .reconnecting_session import OpenSession, RetryingSession
@@ -34,15 +30,3 @@ def _list_series_and_present_tables(
     with RetryingSession(open_session) as session:
         rows = session.run_sql(_TABLES) if series else []
     return series, {(row["database_name"], row["name"]): row["table_id"] for row in rows}
-
-
-def leave_out(catalogue: Catalogue, dropped: t.Sequence[Item]) -> Catalogue:
-    """Return the catalogue without these tables, their privileges and their zones."""
-    names = {(table.database, table.schema, table.name) for table in dropped}
-    return replace(
-        catalogue,
-        items=tuple(item for item in catalogue.items if item not in dropped),
-        left_out=catalogue.left_out | {f"table {table.display_name}": "dropped during the backup" for table in dropped},
-        grants=[row for row in catalogue.grants if (row["database"], row["schema"], row["table"]) not in names],
-        zones=[row for row in catalogue.zones if names.isdisjoint(list_table_names(row["target"]))],
-    )

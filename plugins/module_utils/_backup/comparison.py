@@ -4,7 +4,8 @@
 
 Rows are compared by their values, not by their texts: release 3.1 writes a FLOAT4 as `1.1`, and release 3.2 writes the
 same value as `1.100000023841858`. They are also rounded as INSERT does it: a column that was added with a default may
-have more digits than its type allows.
+have more digits than its type allows. Computed columns do not count: they follow from the others, but ALTER COLUMN TYPE
+does not compute them anew.
 """
 
 from __future__ import annotations
@@ -81,6 +82,9 @@ def compare_rows(table: Item, saved_rows: t.Iterable[Row], table_rows: t.Iterabl
         for position, column in enumerate(table.columns)
         if (normalize := _choose_normalizer(column.type, table.series))
     }
+    computed = [
+        position for position, column in enumerate(table.columns) if column.computed and column.name not in table.key
+    ]
     # By key and hash of a row: how often the backup has it, less how often the table has it.
     balance: Counter[tuple[Row, int]] = Counter()
 
@@ -88,6 +92,8 @@ def compare_rows(table: Item, saved_rows: t.Iterable[Row], table_rows: t.Iterabl
         values = list(row)
         for position, normalize in normalizers.items():
             values[position] = (text := values[position]) and normalize(text)
+        for position in computed:
+            values[position] = None
         row_hash = hash(tuple(values))
         return (tuple(values[position] for position in key_positions) or (str(row_hash),), row_hash)
 

@@ -10,15 +10,14 @@ import typing as t
 from dataclasses import replace
 
 from .._sql.objects.change import quote_identifier, quote_identifiers
-from .items import Item, RunQuery
+from .items import TABLE_NAME, Item, RunQuery
 
 Descriptor = dict[str, t.Any]
 Names = t.Mapping[int, tuple[str, str, str]]  # database, schema and name of every table, by id
 
 _TABLES = "SELECT table_id, database_name, schema_name, name FROM kwdb_internal.tables WHERE state = 'PUBLIC' LIMIT ALL"
-_TABLE_NAME = r'(?:"(?:[^"]|"")+"|[^\s"(])+'
-_PARENT = re.compile(rf"(?<=\) INTERLEAVE IN PARENT ){_TABLE_NAME}")
-_REFERENCED = re.compile(rf"(?<=\) REFERENCES ){_TABLE_NAME}")
+_PARENT = re.compile(rf"(?<=\) INTERLEAVE IN PARENT ){TABLE_NAME}")
+_REFERENCED = re.compile(rf"(?<=\) REFERENCES ){TABLE_NAME}")
 
 
 def read_descriptors(run_query: RunQuery, ids: t.Collection[int]) -> dict[int, Descriptor]:

@@ -14,10 +14,9 @@ import re
 from dataclasses import replace
 
 from .._sql.objects.change import quote_identifier
-from .items import IDENTIFIER, Column, Item, remove_quotes
+from .items import IDENTIFIER, ORDERED_IDENTIFIERS, PRIMARY_KEY, Column, Item, split_identifiers
 
-_PRIMARY_KEY = re.compile(rf"^\tCONSTRAINT {IDENTIFIER} PRIMARY KEY \(", re.MULTILINE)
-_SHARDED = re.compile(rf"\(((?:{IDENTIFIER} (?:ASC|DESC)(?:, )?)+)\) USING HASH WITH BUCKET_COUNT = (\d+)")
+_SHARDED = re.compile(rf"\(({ORDERED_IDENTIFIERS})\) USING HASH WITH BUCKET_COUNT = (\d+)")
 _FAMILY = re.compile(rf"(,\n\tFAMILY {IDENTIFIER} )\(((?:{IDENTIFIER}(?:, )?)*)\)")
 
 
@@ -25,7 +24,7 @@ def omit_unused_columns(table: Item) -> Item:
     """Return a table without the row numbers that a later key has replaced, and without the shards of dropped indexes."""
     if table.kind != "table":
         return table
-    has_key = bool(_PRIMARY_KEY.search(table.create))
+    has_key = bool(PRIMARY_KEY.search(table.create))
     shards = {_name_shard_column(*index) for index in _SHARDED.findall("\n".join((table.create, *table.alter)))}
 
     def is_unused(column: Column) -> bool:
@@ -38,7 +37,7 @@ def omit_unused_columns(table: Item) -> Item:
 
 def _name_shard_column(columns: str, buckets: str) -> str:
     """Return the name that the engine gives the hidden column of a hash-sharded index."""
-    names = map(remove_quotes, re.findall(IDENTIFIER, columns)[::2])
+    names = split_identifiers(columns)[::2]
     return f"kwdb_internal_{'_'.join(sorted(names))}_shard_{buckets}"
 
 

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from operator import itemgetter
@@ -11,7 +12,13 @@ from typing import Any
 
 from .._sql.objects.change import quote_identifier
 
-IDENTIFIER = r'(?:"(?:[^"]|"")+"|[^\s,()]+)'  # the pattern of a name in SQL
+# Patterns of SQL as the engine writes it.
+IDENTIFIER = r'(?:"(?:[^"]|"")+"|[^\s,()]+)'
+IDENTIFIERS = rf"{IDENTIFIER}(?:, {IDENTIFIER})*"
+ORDERED_IDENTIFIERS = rf"(?:{IDENTIFIER} (?:ASC|DESC)(?:, )?)+"
+TABLE_NAME = r'(?:"(?:[^"]|"")+"|[^\s"(])+'
+PRIMARY_KEY = re.compile(rf"^\tCONSTRAINT {IDENTIFIER} PRIMARY KEY \(({ORDERED_IDENTIFIERS})\)", re.MULTILINE)
+FOREIGN_KEY = re.compile(rf" FOREIGN KEY \(({IDENTIFIERS})\) REFERENCES {TABLE_NAME} ?\(({IDENTIFIERS})\)")
 Rows = list[dict[str, Any]]
 RunQuery = Callable[[str], Rows]  # runs a query as of the backup's moment, and returns typed values
 
@@ -31,6 +38,11 @@ def format_object_name(database: str, schema: str, name: str) -> str:
 
 def remove_quotes(identifier: str) -> str:
     return identifier[1:-1].replace('""', '"') if identifier.startswith('"') else identifier
+
+
+def split_identifiers(text: str) -> list[str]:
+    """Return the names in a list such as `a, "B"`, without their quotes."""
+    return list(map(remove_quotes, re.findall(IDENTIFIER, text)))
 
 
 def join_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:

@@ -93,7 +93,7 @@ def restore_backup(
         if not plan.history_later:
             left_out |= finish_after_last_row(session, created, differing)
     if unfinished and not plan.history_later:
-        loaded = [table for table in differing if table.item.id not in refused]
+        loaded = [table for table in differing if table.item.id not in refused and not table.is_loaded_under_final_name]
         raise _build_tables_differ_error([unfinished[each.item.id] for each in differing], loaded, compared, left_out)
     return RestoreResult(tuple(compared.values()), left_out, history_seconds, unfinished)
 
@@ -257,7 +257,8 @@ def _add_foreign_keys(session: RetryingSession, plan: RestorePlan, leftovers: Le
                 title = f"foreign key of {table.display_name}: {statement}"
                 # Without this clause, the engine refuses a key that was NOT VALID and that some rows violate.
                 clause = " NOT VALID" if phase == "alter" and statement.startswith("ALTER TABLE ") else ""
-                with catch_and_record_refusal(left_out, title), ignore_failures(Reason.EXISTS):
+                harmless = Reason.EXISTS if phase == "alter" else Reason.NOT_FOUND  # a refused key is reported once
+                with catch_and_record_refusal(left_out, title), ignore_failures(harmless):
                     # The engine's statement omits the schema of the other table if that is public.
                     schemas = (table.item.schema, "public")
                     session.run_in_database(

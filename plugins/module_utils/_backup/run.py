@@ -17,7 +17,7 @@ from .as_of import parse_past_moment
 from .backup_files import Backup, mark_as_begun
 from .blocking_transactions import report_blocking_transactions
 from .destination import Destination
-from .items import normalize_table_name
+from .items import join_first_few, normalize_table_name
 from .moving_ranges import wait_for_settled_ranges
 from .reconnecting_session import OpenSession, RetryingSession
 from .restore_plan import REBUILD_COMMENT
@@ -133,8 +133,22 @@ def _make_one_backup(
     warnings: list[str] = []
     with wait_for_settled_ranges(open_session, backup, say, warnings.append):
         backup = take.save_planned_backup(open_session, destination, backup, params["parallel"], say, warnings.append)
+    _raise_if_tables_are_unreadable(backup)
     removed = retention.remove_old_backups(destination, backup, params["keep"], keep_seconds, warnings.append)
     return BackupResult(backup, is_begun, removed, warnings)
+
+
+def _raise_if_tables_are_unreadable(backup: Backup) -> None:
+    """Raise TaskError, so that nobody overlooks a missing table, and older backups of it stay."""
+    unreadable = [
+        f"{name}: {why}" for name, why in backup.catalogue.left_out.items() if why.startswith(take.UNREADABLE)
+    ]
+    if unreadable:
+        raise TaskError(
+            f"backup {backup.name} has everything but {join_first_few(unreadable, 3, '; ')}",
+            Reason.SQL,
+            "Create the missing function again, or drop the broken CHECK or computed column. Older backups stay until then.",
+        )
 
 
 def _refuse_half_rebuilt_databases(backup: Backup) -> None:

@@ -20,7 +20,7 @@ from .._sql.objects.change import quote_literal
 from .._sql.psycopg_session import WireSession
 from . import backup_files, changed_series, lost_files, series, slices, tags, unchanged_slices
 from .backup_files import Backup
-from .broken_definitions import find_broken_definitions
+from .broken_definitions import find_broken_definitions, find_unreadable_tables
 from .catalogue import Catalogue, read_catalogue
 from .destination import Destination
 from .functions_and_triggers import read_unsaved_pipes_and_publications
@@ -33,6 +33,7 @@ from .slices import Slice
 from .summary import AnyBackup
 
 _DAY = 86400
+UNREADABLE = "no query can read it"  # begins the reason in `left_out`
 
 
 @dataclass(frozen=True)
@@ -119,9 +120,12 @@ def _plan_new_backup(
         )
 
     backup = retrying_session.run_with_retries(plan_in_one_transaction)
-    if not request.as_of:  # the engine tells only what works now
-        backup.catalogue.left_out.update(find_broken_definitions(retrying_session, backup.catalogue))
-    return backup
+    if request.as_of:  # the engine tells only what works now
+        return backup
+    unreadable = find_unreadable_tables(retrying_session, backup.catalogue)
+    catalogue = backup.catalogue.leave_out({table: f"{UNREADABLE}; {why}" for table, why in unreadable.items()})
+    catalogue.left_out.update(find_broken_definitions(retrying_session, catalogue))
+    return replace(backup, catalogue=catalogue)
 
 
 def _find_backup_to_reuse(
@@ -205,7 +209,7 @@ def save_planned_backup(
             if gone != changed_series.find_dropped_series(open_session, backup.catalogue):
                 problem = f"another table has taken the name {gone[0].display_name}"
                 raise _abandon_backup_of_changed_table(destination, backup, problem)
-        backup = replace(backup, catalogue=changed_series.leave_out(backup.catalogue, gone))
+        backup = replace(backup, catalogue=backup.catalogue.leave_out(dict.fromkeys(gone, "dropped during the backup")))
 
 
 def _abandon_too_old_backup(destination: Destination, backup: Backup, error: TaskError) -> TaskError:

@@ -116,11 +116,16 @@ def _is_announced(key, titles):
     if kind == "schedule":
         return any(title.startswith(kind) and title.endswith(name) for title in titles)
     if fact in ("insert", "rows after the inserts") and any(
-        title.startswith(("trigger", "default")) for title in titles
+        title.startswith(("trigger", "default", "foreign key")) for title in titles
     ):
         return True  # a broken one has refused all rows, so other triggers did not fire
     plain = name.replace('."public".', ".").replace('""', "\0").replace('"', "").replace("\0", '"')
-    prefixes = {"rows": f"rows of materialized view {plain}", "triggers": f"trigger {plain}.", "columns": "default of"}
+    prefixes = {
+        "rows": f"rows of materialized view {plain}",
+        "triggers": f"trigger {plain}.",
+        "columns": "default of",
+        "outboundFks": "foreign key of",
+    }
     return any(
         title in (f"{kind} {plain}", f"view {plain}", f"table {plain}")
         or (fact in prefixes and title.startswith(prefixes[fact]) and f" {plain}" in title)

@@ -9,6 +9,8 @@ KAIWUDB_SHRINK=1 simplifies a failing life, which takes some minutes.
 import os
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from hypothesis import HealthCheck, Phase, given, note, seed, settings
 from hypothesis import strategies as st
 
@@ -72,6 +74,11 @@ FOUND = {
         "ALTER TABLE t ALTER COLUMN n SET NOT NULL",
     ],
     "default of another type": ["ALTER TABLE log ALTER COLUMN what SET DEFAULT '5'::STRING", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"],
+    "foreign key of another type": [
+        "CREATE TABLE parent (k STRING PRIMARY KEY)",
+        "CREATE TABLE child (k STRING REFERENCES parent)",
+        "ALTER TABLE child ALTER COLUMN k TYPE BYTES",
+    ],
     "dropped function": [
         "CREATE FUNCTION twice(x INT8) RETURNS INT8 LANGUAGE LUA BEGIN 'function twice(x) return 2 * x end' END",
         "ALTER TABLE log ALTER COLUMN n SET DEFAULT twice(1)",
@@ -110,6 +117,26 @@ def test_found_history_comes_back(product, tmp_path, case):
     moves = [move if isinstance(move, Move) else Move(move) for move in FOUND[case]]
     assert life.find_unannounced_differences(moves) == {}
     assert len(life.history) == len(moves)
+
+
+def test_computed_column_is_computed_anew_after_a_change_of_type(product, tmp_path):
+    moves = [
+        "ALTER TABLE log ADD COLUMN copy STRING AS (what::STRING) STORED",
+        "ALTER TABLE log ALTER COLUMN what TYPE BYTES",
+    ]
+    differences = Life(product, tmp_path).find_unannounced_differences(map(Move, moves))
+    _lost, restored = differences["table", '"shop"."public"."log"', "rows"]
+    assert restored == [(number, f"\\x3{number}", f"\\x3{number}") for number in "123"]
+
+
+def test_unreadable_table_fails_the_backup_which_has_all_others(product, tmp_path):
+    moves = ["ALTER TABLE log ADD CHECK (lower(what) != 'x')", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"]
+    life = Life(product, tmp_path)
+    with pytest.raises(TaskError, match=r"has everything but table shop\.log"):
+        life.find_unannounced_differences(map(Move, moves))
+    [backup] = backup_files.list_backups(life.place).backups
+    assert backup.finished
+    assert (backup.tables, backup.rows) == (4, 12)
 
 
 @seed(int(os.environ.get("KAIWUDB_SEED", "1")))
