@@ -18,7 +18,7 @@ import typing as t
 from ansible import errors
 from ansible.executor import task_executor
 
-from ..module_utils._backup.bucket import S3_ARGS
+from ..module_utils._backup.storage.bucket import S3_ARGS
 from ..module_utils._cluster.spec import backup_schedule
 from ..module_utils._cluster.spec.options import BY_NAME
 from ..module_utils._kube.connection_options import AUTH_ARGS

@@ -54,7 +54,7 @@ def connect(cluster: Cluster) -> Any:
 
 def back_up(side: Any, folder: Path) -> int:
     """Back up the database `big`, and return the bytes that this has added to the folder."""
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 
     return side.back_up(Directory(str(folder)), databases=("big",)).size_of_new_files
 

@@ -58,7 +58,8 @@ def _measure_load(cluster: Cluster, way: str, folder: Path) -> tuple[float, floa
 
 
 def _load_in_subprocess(address: str, way: str, folder: str) -> None:
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, destination
+    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
 
     cluster = Cluster(Path("/bin/true"), Path(folder))
     cluster.nodes[1] = Node(1, address, "", "", Path(folder), starts=1)

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import vault
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import vault
 
 KEY = "a key with enough 字符 in it"
 ANSIBLE = VaultLib([("default", VaultSecret(KEY.encode()))])

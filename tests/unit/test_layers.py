@@ -11,9 +11,10 @@ from graphlib import TopologicalSorter
 from pathlib import Path
 
 UTILS = Path(__file__).resolve().parents[2] / "plugins" / "module_utils"
-# Packages of module_utils, the lowest first. Those of _cluster are listed one by one.
+# Packages of module_utils, the lowest first. Those of _backup and _cluster are listed one by one.
 LAYERS = (
-    "_common", "_kube", "_tls", "_engine", "_host_storage", "_sql", "_backup",
+    "_common", "_kube", "_tls", "_engine", "_host_storage", "_sql",
+    "_backup.storage", "_backup.schema", "_backup.format", "_backup.restoring", "_backup.saving",
     "_cluster.spec", "_cluster.state", "_cluster.gates", "_cluster.plan", "_cluster.context", "_cluster.steps", "_cluster.run",
     "_page", "_support", "_live", "_rebuild", "_modules",
 )  # fmt: skip
@@ -43,7 +44,9 @@ def imported(path, *, for_types=False):
 
 def layer_of(parts):
     """Return the number of the layer of a file or an import; -1 for other libraries."""
-    name = ".".join(parts[:2]) if parts[0] == "_cluster" else parts[0]
+    name = ".".join(parts[:2]) if parts[0] in ("_cluster", "_backup") else parts[0]
+    if parts[0] == "_backup" and name not in LAYERS:  # the program of the pods, or helpers of all packages
+        name = "_backup.saving" if name.startswith(("_backup.scheduled", "_backup.packing")) else "_backup.storage"
     return LAYERS.index(name) if name in LAYERS else -1
 
 

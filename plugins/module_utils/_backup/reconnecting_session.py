@@ -17,13 +17,21 @@ from .._sql.objects.change import Change, quote_identifiers, quote_literal
 from .._sql.psycopg_session import WireSession
 from .._sql.session import Outcome
 from .._sql.statements import Statement
-from .table_csv import SESSION_STATEMENTS
 
 T = t.TypeVar("T")
 TextRows = t.Iterator[tuple[str | None, ...]]  # pylint: disable=unsupported-binary-operation
 # Opens a session. The number spreads sessions over the pods; the address, if any, selects a node if it is reachable.
 OpenSession = t.Callable[[int, "str | None"], AbstractContextManager[WireSession]]
 
+APPLICATION_NAME = "kaiwudb.kubernetes backup"  # application name of sessions that make or restore a backup
+# Settings with which every session returns the same texts, whatever defaults the cluster has. Under READ COMMITTED,
+# AS OF SYSTEM TIME reads the present, and GRANT does not work inside a transaction (KWDB 3.2.1).
+SESSION_STATEMENTS = (
+    f"SET application_name = {quote_literal(APPLICATION_NAME)}",
+    "SET extra_float_digits = 3",
+    "SET TIME ZONE 'UTC'",
+    "SET default_transaction_isolation = 'serializable'",
+)
 STATEMENT_TIMEOUT = 1800  # seconds; checking a foreign key of a large table takes long
 MOST_SECONDS_OF_RETRIES = 300.0  # seconds without success before giving up; a replaced pod returns sooner
 _RETRY_PAUSE_SECONDS = 1.0

@@ -30,9 +30,9 @@ from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
 from .._sql.psycopg_session import WireSession
 from .._sql.session import Login
-from . import run
-from .destination import open_destination
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
+from .saving import run
+from .storage.destination import open_destination
 
 SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 VARIABLES_FILE = "variables.json"  # in the program's archive: the name of the Ansible variable for each option

@@ -8,15 +8,15 @@ import os
 import typing as t
 from contextlib import AbstractContextManager, suppress
 
-from .._backup import backup_files
-from .._backup.backup_files import Backup
-from .._backup.bucket import S3_ARGS
-from .._backup.destination import Destination, open_destination
-from .._backup.identity import refuse_short_key
-from .._backup.items import join_first_few
+from .._backup.format import backup_files
+from .._backup.format.backup_files import Backup
+from .._backup.format.identity import refuse_short_key
+from .._backup.format.summary import Summary
 from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
-from .._backup.run import parse_duration_option
-from .._backup.summary import Summary
+from .._backup.saving.run import parse_duration_option
+from .._backup.schema.items import join_first_few
+from .._backup.storage.bucket import S3_ARGS
+from .._backup.storage.destination import Destination, open_destination
 from .._cluster.spec import backup_schedule
 from .._cluster.spec.names import PROVED, Names
 from .._cluster.state.journal import Journal

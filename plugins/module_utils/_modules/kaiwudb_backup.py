@@ -10,11 +10,12 @@ from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup import backup_files, run
-from .._backup.as_of import explain_assumed_time_zone
-from .._backup.backup_files import Backup
-from .._backup.destination import open_destination
-from .._backup.run import parse_backup_request, parse_duration_option
+from .._backup.format import backup_files
+from .._backup.format.backup_files import Backup
+from .._backup.saving import run
+from .._backup.saving.as_of import explain_assumed_time_zone
+from .._backup.saving.run import parse_backup_request, parse_duration_option
+from .._backup.storage.destination import open_destination
 from .._cluster.spec import manifests
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups

@@ -10,10 +10,10 @@ from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup import backup_files, lost_files
-from .._backup.destination import open_destination
-from .._backup.run import parse_duration_option
-from .._backup.summary import Summary
+from .._backup.format import backup_files, lost_files
+from .._backup.format.summary import Summary
+from .._backup.saving.run import parse_duration_option
+from .._backup.storage.destination import open_destination
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
 from .._common.call import ModuleCall

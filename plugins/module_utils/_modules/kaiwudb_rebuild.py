@@ -11,10 +11,11 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup import backup_files, identity, restore, restore_plan, retention, users_and_settings
-from .._backup.backup_files import Backup
-from .._backup.destination import Destination, open_destination
-from .._backup.identity import Identity
+from .._backup.format import backup_files, identity, retention
+from .._backup.format.backup_files import Backup
+from .._backup.format.identity import Identity
+from .._backup.restoring import restore, restore_plan, users_and_settings
+from .._backup.storage.destination import Destination, open_destination
 from .._cluster.run.run import run_task
 from .._cluster.spec import manifests
 from .._cluster.spec.allowed_values import parse_requested_options

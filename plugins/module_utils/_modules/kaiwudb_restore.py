@@ -11,20 +11,12 @@ from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup import (
-    backup_files,
-    damaged_files,
-    identity,
-    restore,
-    restore_obstacles,
-    restore_plan,
-    retention,
-    users_and_settings,
-)
-from .._backup.backup_files import Backup
-from .._backup.destination import Destination, open_destination, split_off_backup_folder
+from .._backup.format import backup_files, identity, retention
+from .._backup.format.backup_files import Backup
+from .._backup.format.summary import Summary
 from .._backup.reconnecting_session import OpenSession, RetryingSession
-from .._backup.summary import Summary
+from .._backup.restoring import damaged_files, restore, restore_obstacles, restore_plan, users_and_settings
+from .._backup.storage.destination import Destination, open_destination, split_off_backup_folder
 from .._cluster.run.lock import Lock, wrap_show_with_lock_check
 from .._cluster.spec.names import Names
 from .._common import values

@@ -14,8 +14,8 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.bucket import S3_ARGS
-from .._backup.destination import open_destination
+from .._backup.storage.bucket import S3_ARGS
+from .._backup.storage.destination import open_destination
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._common.call import ModuleCall

@@ -7,9 +7,9 @@ from __future__ import annotations
 import secrets
 import typing as t
 
-from .._backup.backup_files import Backup
-from .._backup.identity import Identity
-from .._backup.items import join_first_few
+from .._backup.format.backup_files import Backup
+from .._backup.format.identity import Identity
+from .._backup.schema.items import join_first_few
 from .._cluster.spec import cert_manager
 from .._cluster.spec.certificates import APP_USER
 from .._cluster.spec.names import Manifest, Names

@@ -7,7 +7,7 @@ from __future__ import annotations
 import socket
 import struct
 
-from .._backup.backup_files import Backup
+from .._backup.format.backup_files import Backup
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import BY_NAME, Options
 from .._cluster.state.journal import Journal

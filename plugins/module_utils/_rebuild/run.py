@@ -15,15 +15,15 @@ import typing as t
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 
-from .._backup import damaged_files, restore
-from .._backup.destination import Destination
-from .._backup.history import History
-from .._backup.items import join_first_few
-from .._backup.loading import TableLoader
 from .._backup.pace import MESSAGE_INTERVAL
 from .._backup.reconnecting_session import OpenSession, RetryingSession
-from .._backup.restore_plan import RestorePlan
-from .._backup.users_and_settings import format_password_update
+from .._backup.restoring import damaged_files, restore
+from .._backup.restoring.history import History
+from .._backup.restoring.loading import TableLoader
+from .._backup.restoring.restore_plan import RestorePlan
+from .._backup.restoring.users_and_settings import format_password_update
+from .._backup.schema.items import join_first_few
+from .._backup.storage.destination import Destination
 from .._cluster.run.lock import Lock, wrap_show_with_lock_check
 from .._cluster.spec.names import Names
 from .._cluster.state.journal import Journal

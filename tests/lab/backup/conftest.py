@@ -17,20 +17,24 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    changed_rows,
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import changed_rows, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import (
+    Backup,
+    mark_as_begun,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     damaged_files,
     history,
     loading,
     restore,
     restore_plan,
-    table_csv,
-    take,
-    unchanged_slices,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup, mark_as_begun
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Destination, Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import take, unchanged_slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import (
+    Destination,
+    Directory,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import DatabasePod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.psycopg_session import WireSession

@@ -15,9 +15,10 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue, loading, restore_plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import parse_past_moment
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import loading, restore_plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.as_of import parse_past_moment
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups

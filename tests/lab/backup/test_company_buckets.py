@@ -11,8 +11,9 @@ import itertools
 import os
 from contextlib import suppress
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, lost_files, run
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import open_destination
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, lost_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import open_destination
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from hypothesis import HealthCheck, example, given, seed, settings
 from hypothesis import strategies as st

@@ -9,7 +9,7 @@ import os
 import socket
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import open_destination
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import open_destination
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from local.bucket import served

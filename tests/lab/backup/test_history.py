@@ -5,7 +5,8 @@
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import history, restore, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import history, restore
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 

@@ -10,8 +10,9 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue, retention, table_csv
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import retention, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 

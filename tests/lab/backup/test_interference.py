@@ -6,7 +6,7 @@ import threading
 
 import psycopg
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import blocking_transactions, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import blocking_transactions, run
 
 from .lives.life import OPTIONS, InterruptingDirectory
 

@@ -4,11 +4,11 @@
 The examples are from the documentation of KWDB.
 """
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    catalogue,
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     restore_plan,
     users_and_settings,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
 
 KINDS = ("function", "procedure", "trigger", "audit", "stream", "schedule")
 TABLES = """

@@ -7,8 +7,8 @@ from collections import Counter
 from contextlib import suppress
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import saved_rows
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.unchanged_slices import WrittenKeyRanges
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import saved_rows
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.unchanged_slices import WrittenKeyRanges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_identifier
 

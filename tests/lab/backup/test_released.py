@@ -18,7 +18,7 @@ import zipfile
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
 

@@ -9,7 +9,8 @@ from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore, restore_plan, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import restore, restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import (

@@ -10,7 +10,9 @@ import threading
 import time
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import saved_rows, series, table_csv, tags
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import saved_rows, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import series
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import tags
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
 
 DEVICES = 20

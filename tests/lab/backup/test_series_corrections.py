@@ -5,7 +5,7 @@
 import time
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore, restore_plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import restore, restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 
 from local.cluster import until

@@ -10,7 +10,7 @@ import typing as t
 from dataclasses import replace
 from functools import partial
 
-from ..._backup.table_csv import APPLICATION_NAME
+from ..._backup.reconnecting_session import APPLICATION_NAME
 from ..._common.errors import InputError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name

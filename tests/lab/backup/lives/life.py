@@ -9,14 +9,14 @@ import shutil
 from contextlib import contextmanager, suppress
 from typing import NamedTuple
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
-    backup_files,
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     restore,
     restore_plan,
-    run,
     users_and_settings,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 
 from local.cluster import Cluster
 

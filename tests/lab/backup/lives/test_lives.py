@@ -9,7 +9,7 @@ KAIWUDB_SHRINK=1 simplifies a failing life, which takes some minutes.
 import os
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from hypothesis import HealthCheck, Phase, given, note, seed, settings
 from hypothesis import strategies as st

@@ -8,7 +8,7 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option

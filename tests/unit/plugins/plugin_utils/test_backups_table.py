@@ -5,9 +5,9 @@
 from dataclasses import replace
 from datetime import datetime, timezone
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import Backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import backup_to_dict
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.backups_table import format_backups_table
 

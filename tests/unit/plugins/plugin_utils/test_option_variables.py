@@ -6,7 +6,7 @@ import pytest
 from ansible import errors
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import S3_ARGS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.bucket import S3_ARGS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import BY_NAME
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection_options import AUTH_ARGS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import (

@@ -10,12 +10,18 @@ from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.backup_files import Backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue, SavedDatabase
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Destination, Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import Backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import (
+    Catalogue,
+    SavedDatabase,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import (
+    Destination,
+    Directory,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 

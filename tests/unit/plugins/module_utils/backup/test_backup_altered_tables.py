@@ -3,8 +3,8 @@
 """Statements that KWDB 3.2.2 shows for altered tables, and refuses to run."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.altered_tables import make_creatable
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.altered_tables import make_creatable
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
 
 COLUMNS = tuple(Column(name, "INT4") for name in ("k", "n, m", "x", "y"))

@@ -5,7 +5,7 @@ import time
 from datetime import datetime, timedelta, timezone
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import as_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import as_of
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 NOW = datetime(2026, 12, 21, 12, 0, tzinfo=timezone.utc).timestamp()

@@ -3,10 +3,12 @@
 """Definitions that name a function or table which is gone."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import broken_definitions
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import broken_definitions
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.functions_and_triggers import (
+    StoredProgram,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 COLUMNS = """\ta INT8 NULL DEFAULT 1,\n\t"B" INT8 NOT NULL{},\n\tc TIMESTAMPTZ NULL DEFAULT now()"""

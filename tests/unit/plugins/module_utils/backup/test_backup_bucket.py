@@ -18,7 +18,10 @@ from unittest.mock import Mock
 from urllib.parse import parse_qs, unquote, urlsplit
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import Bucket, parse_endpoint_options
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.bucket import (
+    Bucket,
+    parse_endpoint_options,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 

@@ -5,9 +5,9 @@
 from dataclasses import asdict, replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 
 from .factories import TABLE
 

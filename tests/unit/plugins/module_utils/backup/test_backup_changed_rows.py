@@ -10,8 +10,8 @@ from dataclasses import replace
 from zlib import crc32
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import changed_rows
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import changed_rows
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 
 from .factories import TABLE
 

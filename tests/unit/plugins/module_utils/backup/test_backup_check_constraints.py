@@ -5,9 +5,9 @@
 import re
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import check_constraints
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import check_constraints
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_plan import RestoredItem
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 CREATE = "CREATE TABLE prices (\n\tprice INT8 NULL,\n\tCONSTRAINT positive CHECK (price > 0),\n\tFAMILY f (price)\n)"

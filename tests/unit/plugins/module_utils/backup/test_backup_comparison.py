@@ -5,8 +5,11 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.comparison import Differences, compare_rows
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.comparison import (
+    Differences,
+    compare_rows,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
 
 COLUMNS = (Column("id", "INT8"), Column("x", "FLOAT4"), Column("y", "FLOAT8"), Column("z", "FLOAT4[]"))
 KINDS = Item("shop", "public", "kinds", "table", 54, "", columns=COLUMNS, key=("id",))

@@ -4,8 +4,8 @@
 
 from dataclasses import replace
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import creation, restore_plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_obstacles import Leftovers
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import creation, restore_plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_obstacles import Leftovers
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from .factories import build_backup, build_table

@@ -6,7 +6,7 @@ import os
 import stat
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import destination
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 ONE = "orders-1c2d3e4f/20261219T080000Z-5a2b"

@@ -13,9 +13,13 @@ from dataclasses import asdict, replace
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, older_formats, retention
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.parts import Part
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.slices import Slice
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import (
+    backup_files,
+    older_formats,
+    retention,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.slices import Slice
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import (

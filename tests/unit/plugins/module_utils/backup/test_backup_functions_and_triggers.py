@@ -9,8 +9,8 @@ import json
 from dataclasses import asdict
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import functions_and_triggers
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import functions_and_triggers
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
 AUDIT_COLUMNS = ("audit_name", "target_type", "target_id", "operations", "operators", "enable")

@@ -5,8 +5,8 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import hidden_columns
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import hidden_columns
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 
 from .factories import TABLE
 

@@ -6,8 +6,8 @@ import re
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import loading
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import loading
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_plan import RestoredItem
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 

@@ -6,7 +6,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, lost_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, lost_files
 
 from .factories import create_backup_chain
 

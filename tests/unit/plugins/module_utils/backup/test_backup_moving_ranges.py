@@ -5,7 +5,7 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import moving_ranges
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import moving_ranges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from .factories import TABLE, FakeDatabase, build_backup

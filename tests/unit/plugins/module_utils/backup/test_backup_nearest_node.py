@@ -6,7 +6,7 @@ import json
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import nearest_node
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import nearest_node
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 QUERY = "SELECT count(*) FROM t"

@@ -6,8 +6,8 @@ import re
 from datetime import datetime, timezone
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import readable_period
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.as_of import parse_past_moment
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import readable_period
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.as_of import parse_past_moment
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 

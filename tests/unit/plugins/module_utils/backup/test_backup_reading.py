@@ -12,18 +12,18 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import (
     changed_rows,
-    reading,
     saved_rows,
     slices,
     table_csv,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
     RetryingSession,
     run_in_parallel_sessions,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import reading
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 

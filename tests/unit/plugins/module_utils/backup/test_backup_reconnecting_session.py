@@ -5,7 +5,7 @@ from contextlib import closing
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import reconnecting_session
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_csv import SESSION_STATEMENTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import SESSION_STATEMENTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, classify_sql_error
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome

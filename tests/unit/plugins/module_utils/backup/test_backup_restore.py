@@ -5,10 +5,13 @@
 from dataclasses import replace
 from types import SimpleNamespace
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Item
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_plan import RestoredItem, RestorePlan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import restore
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_plan import (
+    RestoredItem,
+    RestorePlan,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from .factories import build_backup, build_table

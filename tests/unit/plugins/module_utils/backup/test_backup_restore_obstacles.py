@@ -7,8 +7,11 @@ from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore_obstacles, restore_plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restore_obstacles import Leftovers
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
+    restore_obstacles,
+    restore_plan,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_obstacles import Leftovers
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import TABLE, build_backup

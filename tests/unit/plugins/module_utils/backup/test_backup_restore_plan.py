@@ -5,8 +5,10 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import restore_plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import StoredProgram
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import restore_plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.functions_and_triggers import (
+    StoredProgram,
+)
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import build_backup, build_table

@@ -14,7 +14,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, retention
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, retention
 
 from .factories import (
     HOUR,

@@ -6,7 +6,7 @@ import time
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run, take
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run, take
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
 from .factories import HOUR, create_backup, read_all_backups

@@ -12,7 +12,8 @@ from threading import Thread
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import run, scheduled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import scheduled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 

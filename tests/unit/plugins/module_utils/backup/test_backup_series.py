@@ -14,22 +14,20 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import (
     backup_files,
     saved_rows,
-    series,
     slices,
     table_csv,
-    tags,
-    take,
-    unchanged_slices,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column, Item
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reading import SliceReader
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
     RetryingSession,
     run_in_parallel_sessions,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import series, take, unchanged_slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.reading import SliceReader
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import tags
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import times
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with

@@ -6,7 +6,7 @@ from dataclasses import replace
 from itertools import pairwise
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import slices, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import slices, table_csv
 
 from .factories import TABLE, build_part
 

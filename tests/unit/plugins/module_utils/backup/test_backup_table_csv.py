@@ -7,8 +7,8 @@ import io
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import table_csv
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 
 from .factories import TABLE, build_table
 

@@ -3,7 +3,7 @@
 """CREATE TABLE statements of several releases of the database, and their conversion for other releases."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_statements import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.table_statements import (
     add_missing_quotes,
     complete_series_create_statement,
     remove_unsupported_clauses,

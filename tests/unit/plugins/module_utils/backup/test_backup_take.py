@@ -7,9 +7,10 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace, series, take, unchanged_slices
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.items import Column
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.unchanged_slices import WrittenKeyRanges
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import series, take, unchanged_slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.unchanged_slices import WrittenKeyRanges
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 
 from .factories import (
     HOUR,

@@ -7,7 +7,8 @@ from dataclasses import replace
 from itertools import pairwise
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import slices, unchanged_slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import unchanged_slices
 
 from .factories import HOUR, TABLE, FakeDatabase, build_backup
 

@@ -8,9 +8,9 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import users_and_settings
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.functions_and_triggers import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import users_and_settings
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.functions_and_triggers import (
     ACTIVE_KINDS,
     StoredProgram,
 )

@@ -14,7 +14,7 @@ import time
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing, scheduled
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.bucket import S3_ARGS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.bucket import S3_ARGS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import backup_schedule as schedule_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.objects import plan_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ScheduleStep

@@ -10,8 +10,8 @@ from contextlib import nullcontext
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.identity import Identity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.identity import Identity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.rebuild import (

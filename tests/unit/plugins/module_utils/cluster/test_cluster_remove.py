@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import chain
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.table_csv import SESSION_STATEMENTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import SESSION_STATEMENTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.remove import check_deletion_protection
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step

@@ -9,8 +9,9 @@ from datetime import datetime, timezone
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import backup_files, scheduled
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import scheduled
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import connection, credentials, secrets
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError

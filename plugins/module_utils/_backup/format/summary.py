@@ -1,0 +1,74 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The summary of a backup, which lists show and which has a small file of its own. Pure.
+
+There may be hundreds of hourly backups, and the manifest of a large one has tens of MiB. So lists read only the
+summaries.
+"""
+
+from __future__ import annotations
+
+import time
+import typing as t
+from dataclasses import dataclass
+
+from ..._common.times import format_utc
+
+
+class AnyBackup:
+    """Properties that a backup and its summary have in common."""
+
+    folder: str
+    seconds: float
+    window: int
+    asked: dict[str, t.Any]
+
+    @property
+    def name(self) -> str:
+        """The backup's name, such as `20261219T080000Z-5a2b`."""
+        return self.folder.rpartition("/")[2]
+
+    @property
+    def cluster_folder(self) -> str:
+        """The folder with all backups of the cluster: its name and id, such as `orders-1c2d3e4f`."""
+        return self.folder.partition("/")[0]
+
+    @property
+    def selected_databases_or_tables(self) -> list[str]:
+        """The names of the databases or tables that the backup is limited to; empty if it has everything."""
+        return self.asked.get("tables") or self.asked.get("databases") or []
+
+    def folder_of_other_backup(self, backup_name: str) -> str:
+        """Return the folder of another backup of the same cluster."""
+        return f"{self.cluster_folder}/{backup_name}"
+
+    @property
+    def formatted_time(self) -> str:
+        """The time as of which the backup reads the rows, as text in UTC."""
+        return format_utc(self.seconds)
+
+    @property
+    def can_be_continued(self) -> bool:
+        """Whether an unfinished backup can still be continued, because the database still has the rows of its time."""
+        return time.time() < self.seconds + self.window
+
+
+@dataclass(frozen=True)
+class Summary(AnyBackup):
+    """The summary of a backup, finished or not."""
+
+    folder: str  # its path in the destination
+    cluster: dict[str, str]  # name, namespace, id and version
+    seconds: float  # the moment as of which its rows are read, as a Unix time
+    window: int  # seconds after that moment for which the database keeps old rows; 0: it can never be finished
+    asked: dict[str, t.Any]  # the options that select its content
+    finished: str | None  # time when it was completed
+    follows: str  # name of the older backup whose parts it may reuse
+    lies_with: list[str]  # names of all older backups whose files it reuses
+    verified: dict[str, t.Any] | None  # time and result of the last complete restore
+    databases: list[str]  # names
+    tables: int  # number of tables
+    rows: int
+    size: int  # bytes of all files that it needs
+    added: int  # bytes of the files in its own folder
+    left_out: dict[str, str]  # what it does not contain, and why

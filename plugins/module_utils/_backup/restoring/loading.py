@@ -1,0 +1,302 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Inserts the rows of a backup into new tables, and compares them, part by part, so that no statement takes long."""
+
+from __future__ import annotations
+
+import itertools
+import typing as t
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from ..._common.errors import Reason, TaskError
+from ..._common.parallel import TaskQueue
+from ..._common.wording import pluralize
+from ..format import changed_rows, saved_rows, table_csv
+from ..format.backup_files import Backup
+from ..format.parts import Part
+from ..pace import Progress
+from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
+from ..refusals import catch_and_record_refusal, ignore_failures
+from ..saving import series
+from ..schema import tags
+from ..schema.items import Item
+from ..storage.destination import Destination
+from . import check_constraints, comparison
+from .comparison import Differences, Row
+from .restore_plan import RestoredItem
+
+T = t.TypeVar("T")
+Devices = dict[Row, Row]  # all tags of each device, by its primary tags
+_ROWS_AT_A_TIME = 1000  # rows that are converted to text at a time
+_MOST_GROUPED_VALUES = 1_000_000  # values that a session keeps in memory to group their rows by device
+
+
+@dataclass(frozen=True)
+class TableComparison:
+    """The result of comparing a table with its backup."""
+
+    table: str
+    rows: int  # number of rows in the backup
+    found: int  # number of rows in the cluster
+    same: bool  # whether all values are equal, and the cluster has no additional rows
+    whole: bool  # whether the cluster has every row of the backup with the same values
+    differences: str  # for messages: `shop.items has 1 row that the backup does not have`
+
+
+class TablePart(t.NamedTuple):
+    """A part of a backup, and the table that it belongs to."""
+
+    table: RestoredItem
+    part: Part
+    after: tuple[str, ...] | None  # the last key before its first row
+
+    @property
+    def without_secondary_tags(self) -> Item:
+        """The table with only the columns that the backup saves for each row."""
+        return tags.remove_secondary_tags(self.table.item)
+
+
+def list_table_parts(backup: Backup, tables: t.Iterable[RestoredItem]) -> list[TablePart]:
+    """Return the parts of the backup with the rows of these tables, but none with device tags or without files."""
+    parts = []
+    for table in tables:
+        after = None
+        for part in backup.parts[table.item.id]:
+            if part.devices is None:
+                if part.has_files:
+                    parts.append(TablePart(table, part, after))
+                after = part.last
+    return parts
+
+
+def has_same_rows_as_backup(session: RetryingSession, table_part: TablePart) -> bool:
+    """Return whether the cluster has exactly the rows of a part of the backup, by their checksums.
+
+    The result can be False for equal rows if two releases of the database format their values differently.
+    """
+    table, part, after = table_part
+    name = table.temporary_sql_name
+    if part.mark and table.item.series:
+        rows = series.read_rows_of_time_window(session, table_part.without_secondary_tags, name, after, part.last)
+        return rows.checksum == part.mark
+    if part.mark:
+        query = table_csv.build_group_checksums_query(table.item, name, after, part.last)
+        loaded = session.stream_query_result(query, changed_rows.parse_group_checksums)
+        return (loaded.rows, loaded.checksum_of_all_rows) == (part.rows, part.mark)
+    [row] = session.run_sql(table_csv.build_checksum_query(table.item, name, after, part.last))
+    return (row["rows"], int(row["sum"])) == (part.rows, part.sum)
+
+
+@dataclass(frozen=True)
+class TableLoader:
+    """A loader that inserts parts of a backup into the cluster, and compares them with it."""
+
+    open_session: OpenSession
+    destination: Destination
+    backup: Backup
+    session_count: int  # number of parallel sessions
+    say: t.Callable[[str], None]
+    refused: dict[int, str] = field(default_factory=dict)  # by table id: why the database first refused a row
+    required_tags: dict[int, Devices] = field(default_factory=dict)  # by table id: tags that are NOT NULL
+
+    def insert_device_tags(self, time_series: t.Sequence[RestoredItem]) -> None:
+        """Insert the tags of all devices. Do so before the rows, because a device keeps the tags of its first INSERT."""
+
+        def insert_tags_of_table(session: RetryingSession, table: RestoredItem) -> None:
+            devices = replace(table, item=tags.build_device_table(table.item))
+            self.insert_rows(session, devices, self._read_device_tags(table))
+            progress.add_to_done_count()
+
+        progress = Progress(self.say, len(time_series), "table", "with their devices")
+        self._process_in_parallel(time_series, insert_tags_of_table, progress)
+
+    def load_and_compare(
+        self, tables: t.Sequence[RestoredItem], partly_loaded_tables: t.Container[int]
+    ) -> dict[int, TableComparison]:
+        """Insert the rows of new tables, and compare them with the backup. Return the results by table id.
+
+        Args:
+            partly_loaded_tables: The ids of tables that may have some rows already, from an interrupted restore.
+        """
+        parts = list_table_parts(self.backup, tables)
+        progress = Progress(self.say, sum(part.rows for _table, part, _after in parts), "row", "loaded")
+
+        def insert_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
+            with ignore_failures(*REFUSAL_REASONS):  # the comparison reports it
+                if table_part.table.item.id in partly_loaded_tables and has_same_rows_as_backup(session, table_part):
+                    progress.add_to_done_count(table_part.part.rows)
+                    return
+            item, saved = self.read_rows_to_insert(table_part)
+            self.insert_rows(session, replace(table_part.table, item=item), saved, progress.add_to_done_count)
+
+        self._process_in_parallel(parts, insert_rows_of_part, progress)
+        return self._compare_tables(tables, parts)
+
+    def _process_in_parallel(
+        self, tasks: t.Iterable[T], process: t.Callable[[RetryingSession, T], None], progress: Progress
+    ) -> None:
+        run_in_parallel_sessions(
+            self.open_session, TaskQueue(tasks), self.session_count, process, progress.report_progress
+        )
+
+    def read_rows_to_insert(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
+        """Return the columns and the rows of a part. Those of a time series come by device, with its NOT NULL tags."""
+        item, rows = table_part.without_secondary_tags, self._read_saved_rows(table_part)
+        primary, _secondary, required = tags.parse_tag_columns(table_part.table.item)
+        if not item.series:
+            return item, rows
+        positions = [item.columns.index(column) for column in primary]
+        rows = _group_by_device(rows, positions, _MOST_GROUPED_VALUES // len(item.columns))
+        if not required:
+            return item, rows
+        if item.id not in self.required_tags:
+            self.required_tags[item.id] = self._read_required_tags(table_part.table)
+        devices = self.required_tags[item.id]
+        unknown: list[str | None] = [None] * len(required)
+        return replace(item, columns=item.columns + required), (
+            [*row, *devices.get(tuple(row[position] for position in positions), unknown)] for row in rows
+        )
+
+    def _read_required_tags(self, table: RestoredItem) -> Devices:
+        primary, secondary, required = tags.parse_tag_columns(table.item)
+        positions = [len(primary) + secondary.index(column) for column in required]
+        return {
+            tuple(row[: len(primary)]): [row[position] for position in positions]
+            for row in self._read_device_tags(table)
+        }
+
+    def insert_rows(
+        self,
+        session: RetryingSession,
+        table: RestoredItem,
+        rows: t.Iterable[Row],
+        count_rows: t.Callable[[int], None] = lambda _count: None,
+    ) -> None:
+        """Insert rows. If the database refuses some of them, insert the others, and record the reason in refused."""
+        for statement, batch in table_csv.build_insert_statements(table.item, table.temporary_sql_name, rows):
+            error_message = _insert_or_return_error(session, table, statement)
+            if error_message and len(batch) == 1:
+                self.refused.setdefault(table.item.id, error_message)
+            elif error_message:
+                self.insert_rows(session, table, batch[: len(batch) // 2])
+                self.insert_rows(session, table, batch[len(batch) // 2 :])
+            count_rows(len(batch))
+
+    def _compare_tables(self, tables: t.Sequence[RestoredItem], parts: list[TablePart]) -> dict[int, TableComparison]:
+        progress = Progress(self.say, len(parts), "part", "compared")
+        differences: dict[int, list[Differences]] = {}
+
+        def compare_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
+            table, part, after = table_part
+            part_differences = Differences(missing=part.rows)
+            with catch_and_record_refusal(self.refused, table.item.id):
+                # Equal rows may have different checksums, because these depend on the text format of values, which
+                # differs between releases. So compare the rows before reporting a difference.
+                if has_same_rows_as_backup(session, table_part):
+                    part_differences = Differences()
+                else:
+                    item, saved = table_part.without_secondary_tags, partial(self._read_saved_rows, table_part)
+                    part_differences = self._compare_rows_in_key_range(session, table, item, after, part.last, saved)
+            differences.setdefault(table.item.id, []).append(part_differences)
+            progress.add_to_done_count()
+
+        def compare_device_tags(session: RetryingSession, table: RestoredItem) -> None:
+            devices = self._compare_rows_in_key_range(
+                session, table, tags.build_device_table(table.item), None, None, lambda: self._read_device_tags(table)
+            )
+            tag_differences = Differences(tags=devices.missing + devices.changed + devices.added, keys=devices.keys)
+            differences.setdefault(table.item.id, []).append(tag_differences)
+
+        self._process_in_parallel(parts, compare_rows_of_part, progress)
+        self._process_in_parallel([table for table in tables if table.item.series], compare_device_tags, progress)
+        return {
+            table.item.id: self._build_table_comparison(table, sum(differences.get(table.item.id, ()), Differences()))
+            for table in tables
+        }
+
+    def _build_table_comparison(self, table: RestoredItem, differences: Differences) -> TableComparison:
+        rows, description = sum(part.rows for part in self.backup.parts[table.item.id]), differences.description
+        if description and (refused := self.refused.get(table.item.id)):
+            description += f": the database refuses them ({refused})"
+        rows_in_cluster = rows - differences.missing + differences.added
+        sentence = f"{table.display_name} {description}" if description else ""
+        return TableComparison(
+            table.display_name, rows, rows_in_cluster, not description, differences.has_all_saved_rows, sentence
+        )
+
+    def _compare_rows_in_key_range(
+        self,
+        session: RetryingSession,
+        table: RestoredItem,
+        item: Item,
+        after: tuple[str, ...] | None,
+        last: tuple[str, ...] | None,
+        read_saved_rows: t.Callable[[], t.Iterable[Row]],
+    ) -> Differences:
+        """Compare the rows of the backup in a range of keys with those in the cluster, in the columns of `item`."""
+        item = replace(item, database=table.database, name=table.temporary_name)
+        [now] = session.run_sql("SELECT cluster_logical_timestamp()::STRING AS moment")
+        return session.stream_query_result(
+            table_csv.build_slice_query(item, now["moment"], after, last),
+            lambda rows: comparison.compare_rows(item, read_saved_rows(), convert_rows_to_backup_format(item, rows)),
+        )
+
+    def _read_saved_rows(self, table_part: TablePart) -> t.Iterator[Row]:
+        return saved_rows.read_rows_of_part(
+            self.destination, self.backup, table_part.without_secondary_tags, table_part.part
+        )
+
+    def _read_device_tags(self, table: RestoredItem) -> t.Iterator[Row]:
+        return saved_rows.read_device_tags(self.destination, self.backup, table.item)
+
+
+def _group_by_device(rows: t.Iterator[Row], tag_positions: t.Sequence[int], most_rows: int) -> t.Iterator[Row]:
+    """Yield the rows so that those of a device are adjacent, and in their order, among `most_rows` at a time.
+
+    A cluster with `durability=sync` syncs its disks for each device in a statement.
+    """
+    while chunk := list(itertools.islice(rows, most_rows)):
+        yield from sorted(chunk, key=lambda row: [row[position] or "" for position in tag_positions])
+
+
+def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, explanation: str) -> TableComparison:
+    rows = sum(part.rows for part in backup.parts[table.item.id])
+    return TableComparison(
+        table.display_name, rows, 0, False, False, f"{table.display_name} cannot be created ({explanation})"
+    )
+
+
+def build_comparison_of_damaged_table(backup: Backup, table: RestoredItem, damage: str) -> TableComparison:
+    parts = backup.parts[table.item.id]
+    rows, lost = sum(part.rows for part in parts), sum(part.rows for part in parts if not part.has_files)
+    lack = f"{lost:,} of {pluralize(rows, 'row')}" if lost else "the tags of its devices"
+    sentence = f"{table.display_name} lacks {lack} ({damage})"
+    return TableComparison(table.display_name, rows, rows - lost, False, False, sentence)
+
+
+def _insert_or_return_error(session: RetryingSession, table: RestoredItem, statement: str) -> str:
+    """Insert rows. Return the reason if the database refuses them, otherwise an empty text.
+
+    This may drop the table's CHECK constraints, which `check_constraints.restore_check_constraints` adds again.
+    """
+    # Some rows may exist already: an earlier run was interrupted here, a response was lost, or somebody inserted them.
+    tolerant_insert = f"{statement} ON CONFLICT DO NOTHING"
+    for text, drops_checks in ((statement, False), (tolerant_insert, False), (tolerant_insert, True)):
+        try:
+            if drops_checks:  # some rows may be older than a CHECK constraint that they violate
+                check_constraints.drop_check_constraints(session, table)
+            session.run_sql(text)
+            return ""
+        except TaskError as error:
+            if error.reason not in REFUSAL_REASONS:
+                raise
+            error_message = error.msg
+            if error.reason != Reason.CONSTRAINT:
+                break
+    return error_message
+
+
+def convert_rows_to_backup_format(item: Item, values: TextRows) -> t.Iterator[Row]:
+    while rows := list(itertools.islice(values, _ROWS_AT_A_TIME)):
+        yield from zip(*table_csv.convert_rows_to_text(item, rows), strict=True)

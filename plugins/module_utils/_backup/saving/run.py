@@ -1,0 +1,164 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Makes one backup, for an Ansible task or for a CronJob."""
+
+from __future__ import annotations
+
+import re
+import time
+import typing as t
+from functools import partial
+
+from ..._common.errors import InputError, Reason, Refusal, TaskError
+from ..._common.identity_secrets import Secrets
+from ..._common.times import parse_duration
+from ..format import identity, retention
+from ..format.backup_files import Backup, mark_as_begun
+from ..reconnecting_session import OpenSession, RetryingSession
+from ..restoring.restore_plan import REBUILD_COMMENT
+from ..schema.items import join_first_few, normalize_table_name
+from ..storage.destination import Destination
+from . import readable_period, take
+from .as_of import parse_past_moment
+from .blocking_transactions import report_blocking_transactions
+from .moving_ranges import wait_for_settled_ranges
+
+# Values of options that are not set.
+DEFAULTS: t.Mapping[str, t.Any] = {
+    "databases": None,
+    "tables": None,
+    "as_of": None,
+    "passwords": False,
+    "key": None,
+    "reread": False,
+    "keep": None,
+    "keep_for": None,
+    "parallel": 2,
+}
+
+
+class BackupResult(t.NamedTuple):
+    """The result of making a backup."""
+
+    backup: Backup  # in check mode the one that would be made
+    continued: bool  # whether it completes the backup of an interrupted run
+    removed: list[str]  # names of removed older backups
+    warnings: list[str]  # about damaged older backups, and ranges that moved
+
+
+def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
+    """Check the options, and return what to back up. Raise InputError if an option is invalid."""
+    for table in params["tables"] or ():
+        if not re.fullmatch(r"[^.]+(\.[^.]+){1,2}", table):
+            raise InputError(
+                "tables", f"{table!r} is not a full table name. Write DATABASE.TABLE, such as shop.orders."
+            )
+    if params["keep"] is not None and params["keep"] < 1:
+        raise InputError("keep", f"{params['keep']} is not allowed. Keep at least 1 backup.")
+    identity.refuse_short_key("key", params["key"])
+    return take.BackupRequest(
+        {"name": params["name"], "namespace": params["namespace"]},
+        tuple(params["databases"]) if params["databases"] else None,
+        tuple(map(normalize_table_name, params["tables"])) if params["tables"] else None,
+        parse_past_moment("as_of", params["as_of"], time.time()),
+        params["passwords"],
+        params["reread"],
+    )
+
+
+def parse_duration_option(option: str, value: t.Any) -> float | None:
+    """Convert a duration such as `7d` to seconds; None if it is not set. Raise InputError if it is invalid."""
+    if value in (None, ""):
+        return None
+    duration = parse_duration(value)
+    if duration is None:
+        raise InputError(option, f"{value!r} is not a duration. Write a number with m, h, d or w, such as 26h or 30d.")
+    return duration
+
+
+def make_backup(
+    destination: Destination,
+    open_session: OpenSession,
+    params: t.Mapping[str, t.Any],
+    say: t.Callable[[str], None],
+    *,
+    secrets: Secrets | None = None,
+    check_mode: bool = False,
+) -> BackupResult:
+    """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
+
+    The cluster's secrets are saved only if the options have a key. If a table changes too much meanwhile, begin again
+    once.
+    """
+    attempt = partial(_make_one_backup, destination, open_session, params, say, secrets or {}, check_mode)
+    with report_blocking_transactions(open_session, say):
+        try:
+            return attempt()
+        except TaskError as error:
+            if error.reason != Reason.SCHEMA_CHANGE:
+                raise
+            say(f"beginning again: {error.why}")
+            return attempt()
+
+
+def _make_one_backup(
+    destination: Destination,
+    open_session: OpenSession,
+    params: t.Mapping[str, t.Any],
+    say: t.Callable[[str], None],
+    secrets: Secrets,
+    check_mode: bool,
+) -> BackupResult:
+    request, keep_seconds = parse_backup_request(params), parse_duration_option("keep_for", params["keep_for"])
+    with RetryingSession(open_session) as session:
+        try:
+            backup, is_begun = take.plan_backup(session, request, destination)
+        except TaskError as error:
+            if not request.as_of:
+                raise
+            tables, gc_seconds = request.tables or (), take.read_gc_ttl_seconds(session.run_sql)
+            raise readable_period.add_readable_period_to_error(
+                error, session, tables, request.as_of, params["as_of"], time.time(), gc_seconds
+            ) from error
+    _refuse_half_rebuilt_databases(backup)
+    if check_mode:
+        return BackupResult(backup, is_begun, [], [])
+    if is_begun:
+        say(f"continuing the interrupted backup of {backup.formatted_time}")
+    else:
+        mark_as_begun(destination, backup)
+    if params["key"]:
+        with RetryingSession(open_session) as session:
+            own_identity = identity.query_identity(session.run_sql, secrets)
+        identity.write_identity(destination, backup.folder, own_identity, params["key"])
+    warnings: list[str] = []
+    with wait_for_settled_ranges(open_session, backup, say, warnings.append):
+        backup = take.save_planned_backup(open_session, destination, backup, params["parallel"], say, warnings.append)
+    _raise_if_tables_are_unreadable(backup)
+    removed = retention.remove_old_backups(destination, backup, params["keep"], keep_seconds, warnings.append)
+    return BackupResult(backup, is_begun, removed, warnings)
+
+
+def _raise_if_tables_are_unreadable(backup: Backup) -> None:
+    """Raise TaskError, so that nobody overlooks a missing table, and older backups of it stay."""
+    unreadable = [
+        f"{name}: {why}" for name, why in backup.catalogue.left_out.items() if why.startswith(take.UNREADABLE)
+    ]
+    if unreadable:
+        raise TaskError(
+            f"backup {backup.name} has everything but {join_first_few(unreadable, 3, '; ')}",
+            Reason.SQL,
+            "Create the missing function again, or drop the broken CHECK or computed column. Older backups stay until then.",
+        )
+
+
+def _refuse_half_rebuilt_databases(backup: Backup) -> None:
+    """Raise Refusal while a rebuild is unfinished. Single tables may be saved, because they count as no full backup."""
+    if backup.asked.get("tables"):
+        return
+    for database in backup.catalogue.databases:
+        if database.comment.endswith(REBUILD_COMMENT):
+            problem = f"database {database.name} is being rebuilt, so a backup would lack a part of the history"
+            raise Refusal(
+                problem, Reason.REBUILDING, "Wait for playbook rebuild, or run it again if it was interrupted."
+            )

@@ -1,0 +1,245 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Reads time series for a backup, one window of time after another. Unchanged windows are reused from the previous backup.
+
+Time series cannot be read as of one moment. A backup has all rows that existed when it began, and perhaps some that
+were inserted or changed meanwhile.
+
+The database stores aggregates of each column beside its blocks of rows, and returns them at once. A backup queries them
+before and after it reads a window: if they are equal, the rows have not changed meanwhile. The next backup queries them
+again, and reads only windows whose aggregates have changed.
+"""
+
+from __future__ import annotations
+
+import gzip
+import itertools
+import math
+import typing as t
+import zlib
+from decimal import Decimal
+from hashlib import sha256
+
+from ..._common.times import format_utc, parse_time
+from ..format import backup_files, table_csv
+from ..format.parts import Part
+from ..format.slices import RowEstimate, Slice
+from ..reconnecting_session import RetryingSession, TextRows
+from ..schema.items import Item
+
+# Devices send most values within this time. So the newest rows get a separate window, which the next backup reads again.
+LATE_ROWS_SECONDS = 300
+_ATTEMPTS = 5  # to read as many rows as the database counts
+_ROWS_AT_A_TIME = 1000  # rows that are converted to text at a time
+_MOST_COMPARED_SLICES = 32  # most windows per comparison; the sum of too many would hide a small change
+# A sum with a larger value no longer shows changes of ordinary ones. Many instruments send 9.9e37 for an overload.
+_LARGEST_SUMMED_FLOAT = 1e15
+Key = tuple[str, ...]
+AggregateValue = t.Any  # of an aggregate: a number, a decimal number or a time as text, or None
+
+
+class SeriesRows(t.NamedTuple):
+    """The number of rows that were read, and the rows as CSV: either measurements or the tags of the devices."""
+
+    number: int
+    text: bytes  # CSV, sorted because the engine returns rows in any order, and equal rows must result in equal texts
+
+    @property
+    def checksum(self) -> str:
+        return sha256(self.text).hexdigest()
+
+    @property
+    def compressed_csv(self) -> bytes:
+        return gzip.compress(self.text, 1, mtime=0)
+
+
+class WindowAggregates(t.NamedTuple):
+    """The aggregates of a time window, which the database returns without reading its rows."""
+
+    rows: int
+    first: float  # its first and last timestamp, as Unix times
+    last: float
+    values: tuple[AggregateValue, ...]  # in the order of `table_csv.list_aggregates_to_compare`
+
+
+def query_aggregates(session: RetryingSession, table: Item, after: Key | None, until: Key | None) -> WindowAggregates:
+    """Query the row count, and sum, minimum and maximum of the columns, in a time window of a time series."""
+    [row] = session.run_sql(table_csv.build_aggregates_query(table, after, until))
+    values = tuple(row.values())
+    first, last = (parse_time(value).timestamp() if value else math.inf for value in values[1:3])
+    return WindowAggregates(values[0], first, last, values)
+
+
+def find_unchanged_slices(session: RetryingSession, adjacent_slices: t.Sequence[Slice]) -> t.Iterator[Slice]:
+    """Yield the slices of a time series whose aggregates are still the same as in the older backup.
+
+    Compare all slices together. If something has changed, compare each half.
+    """
+    table = adjacent_slices[0].table
+    current = query_aggregates(session, table, adjacent_slices[0].after, adjacent_slices[-1].until).values
+    saved = [slice.older.seen for slice in adjacent_slices if slice.older]
+    functions = [function for function, _column in table_csv.list_aggregates_to_compare(table)]
+    if all(map(_matches_saved_aggregates, functions, current, zip(*saved, strict=True))):
+        yield from adjacent_slices
+    elif adjacent_slices[1:]:
+        for half in (adjacent_slices[: len(adjacent_slices) // 2], adjacent_slices[len(adjacent_slices) // 2 :]):
+            yield from find_unchanged_slices(session, half)
+
+
+def _matches_saved_aggregates(function: str, current: AggregateValue, saved_values: t.Sequence[AggregateValue]) -> bool:
+    """Return whether the current aggregate of several slices equals the combination of their saved aggregates.
+
+    Allow a small difference between sums: their last digits depend on the order of the rows, and the engine rearranges
+    its files.
+    """
+    known: list[t.Any] = [value for value in saved_values if value is not None]
+    if current is None or not known:
+        return current is None and not known
+    if function in ("min", "max"):
+        return bool(current == (min if function == "min" else max)(known))
+    if not isinstance(current, float):
+        return Decimal(current) == sum(map(Decimal, known))
+    return abs(current - math.fsum(known)) <= 1e-12 * math.fsum(map(abs, known))
+
+
+def group_adjacent_series_slices(slices: t.Iterable[Slice], backup_start: float) -> list[list[Slice]]:
+    """Group adjacent slices of time series, so that one query can compare each group with the older backup.
+
+    Omit the newest rows, because others have certainly been inserted since, slices that are due to be read again, and
+    those whose aggregates prove nothing.
+    """
+    groups: list[list[Slice]] = []
+    for slice in slices:
+        if not slice.table.series or not slice.until or not slice.older or not slice.older.seen:
+            continue
+        if _is_due_for_rereading(slice.older, backup_start):
+            continue
+        if table_csv.is_too_wide_for_aggregates(slice.table) or _has_huge_float(slice.table, slice.older):
+            continue
+        group = groups[-1] if groups else []
+        if 0 < len(group) < _MOST_COMPARED_SLICES and (group[-1].table, group[-1].until) == (slice.table, slice.after):
+            group.append(slice)
+        else:
+            groups.append([slice])
+    return groups
+
+
+def _has_huge_float(table: Item, part: Part) -> bool:
+    aggregates = zip(table_csv.list_aggregates_to_compare(table), part.seen, strict=False)
+    extremes = [value for (function, _column), value in aggregates if function in ("min", "max")]
+    return any(isinstance(value, float) and abs(value) > _LARGEST_SUMMED_FLOAT for value in extremes)
+
+
+def _is_due_for_rereading(part: Part, backup_start: float) -> bool:
+    """Return whether to read a time window again although its aggregates are the same.
+
+    Aggregates do not show every change, for example from one text to another. So each window is read again every 7 to
+    14 days, but not all windows in the same backup.
+    """
+    days = 7 + zlib.crc32(repr(part.last).encode()) % 7
+    return backup_start - backup_files.parse_backup_time(part.read) > days * 86400
+
+
+class WindowEnd(t.NamedTuple):
+    """The end of a time window."""
+
+    key: Key | None  # None: the window has all rows that follow
+    aggregates: WindowAggregates | None = None  # aggregates of the window, if they were queried
+    remaining_rows: RowEstimate | None = None  # estimate of the rows after the window, if there is one
+
+
+def choose_time_window_end(
+    session: RetryingSession,
+    table: Item,
+    after: Key | None,
+    until: Key | None,
+    backup_start: float,
+    remaining_rows: RowEstimate | None = None,
+) -> WindowEnd:
+    """Choose where the time window that begins with `after` ends, so that it has about as many rows as a slice.
+
+    Args:
+        until: The end of the window in the previous backup.
+        remaining_rows: The estimate that this function returned for the window before.
+    """
+    slice_rows = table_csv.count_rows_per_slice(table)
+    aggregates, max_rows, previous_end = None, (2 if until else 1) * slice_rows, until
+    if remaining_rows is None or remaining_rows.rows <= 2 * max_rows:
+        aggregates = query_aggregates(session, table, after, until)
+        seconds = (aggregates.last - aggregates.first) * slice_rows / max(1, aggregates.rows)
+        remaining_rows = RowEstimate(aggregates.rows, aggregates.first, aggregates.last, seconds)
+    if until is None and remaining_rows.rows:
+        # All windows end at a whole second. Otherwise one could end where it begins.
+        settled = math.floor(min(remaining_rows.last, backup_start)) - LATE_ROWS_SECONDS
+        until = (format_utc(settled),) if remaining_rows.first < settled else None
+    if remaining_rows.rows <= max_rows:
+        return WindowEnd(until, aggregates if until == previous_end else None)
+    seconds = remaining_rows.seconds
+    while True:  # rows may be distributed unevenly
+        end_time = math.floor(remaining_rows.first) + max(1, math.ceil(seconds))
+        if until and (format_utc(end_time),) >= until:
+            return WindowEnd(until)
+        window = query_aggregates(session, table, after, (format_utc(end_time),))
+        if not window.rows and aggregates is None:  # a gap in the data: the estimate is not usable
+            return choose_time_window_end(session, table, after, previous_end, backup_start)
+        if seconds <= 1 or window.rows <= 2 * slice_rows:
+            seconds *= min(4, slice_rows / max(1, window.rows))
+            return WindowEnd(
+                (format_utc(end_time),),
+                window,
+                RowEstimate(remaining_rows.rows - window.rows, end_time, remaining_rows.last, seconds),
+            )
+        seconds /= 2
+
+
+def read_rows_of_time_window(
+    session: RetryingSession,
+    table: Item,
+    table_name: str,
+    after: Key | None,
+    last: Key | None,
+    on_progress: t.Callable[[int, int], None] = lambda _rows, _size: None,
+) -> SeriesRows:
+    """Read the rows of a time window as CSV. Call `on_progress` with the rows and bytes of each batch."""
+
+    def read_csv_lines(result_rows: TextRows) -> list[str]:
+        lines: list[str] = []
+        while rows := list(itertools.islice(result_rows, _ROWS_AT_A_TIME)):
+            lines += table_csv.format_csv_lines(table, table_csv.convert_rows_to_text(table, rows))
+            on_progress(len(rows), len(rows) * len(lines[-1]))
+        return lines
+
+    query = table_csv.build_slice_query(table, "", after, last, table_name=table_name)
+    lines = sorted(session.stream_query_result(query, read_csv_lines))
+    return SeriesRows(len(lines), "\n".join((table_csv.format_csv_header(table), *lines, "")).encode())
+
+
+class WindowContent(t.NamedTuple):
+    """All rows of a time window."""
+
+    rows: SeriesRows
+    aggregates: tuple[AggregateValue, ...]  # its aggregates; empty if they changed while it was read
+    missing: int  # number of rows that the database counts but does not return
+
+
+def read_time_window_with_retries(
+    session: RetryingSession,
+    table: Item,
+    after: Key | None,
+    last: Key | None,
+    aggregates: WindowAggregates | None,
+    on_progress: t.Callable[[int, int], None],
+) -> WindowContent:
+    """Read a time window, and retry a few times if it returns fewer rows than the database counts.
+
+    `aggregates` are those of the window if they were just queried.
+    """
+    before = aggregates or query_aggregates(session, table, after, last)
+    for attempt in itertools.count(1):
+        rows = read_rows_of_time_window(session, table, table.sql_name, after, last, on_progress)
+        current = query_aggregates(session, table, after, last)
+        missing = max(0, min(before.rows, current.rows) - rows.number)
+        if not missing or attempt == _ATTEMPTS:
+            break
+        before = current
+    return WindowContent(rows, current.values if current == before and current.rows == rows.number else (), missing)

@@ -1,0 +1,112 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Finds definitions that the engine keeps, but would not create again.
+
+The engine lets users drop or rename a function, table or column that a default, view, trigger, procedure or schedule
+still names, and change the type of a column that an expression or a foreign key uses. EXPLAIN tells whether such a definition works, and changes nothing.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+from dataclasses import replace
+from functools import cache, partial
+
+from ..._common.errors import Reason, TaskError
+from ..._sql.objects.change import quote_identifier
+from ..._sql.table_names import list_table_names
+from ..reconnecting_session import REFUSAL_REASONS, RetryingSession
+from .altered_tables import make_creatable
+from .catalogue import Catalogue
+from .items import FOREIGN_KEY, IDENTIFIER, Item, remove_quotes, split_identifiers
+
+# A default with a function or a cast. A constant fits each type to which its column can be altered.
+_DEFAULT = re.compile(rf"^(\t({IDENTIFIER}) (\S+) (?:NOT )?NULL) DEFAULT (.*?(?:\(|::).*?)(?=,?$)", re.MULTILINE)
+_EXPRESSION = re.compile(r" CHECK \(|\) STORED")
+_PROCEDURE_NAME = re.compile(r'(?<=^CREATE PROCEDURE )(?:"[^"]*"|[^"(])+')
+
+
+def find_broken_definitions(session: RetryingSession, catalogue: Catalogue) -> dict[str, str]:
+    """Return the names of the definitions that no longer work, with the reasons."""
+    tables = list(map(make_creatable, catalogue.tables))
+    problems = remove_broken_defaults(session, tables)[1] | _find_broken_foreign_keys(session, tables)
+    for view in (item for item in catalogue.items if item.kind == "view"):
+        problems[f"view {view.display_name}"] = _find_problem(session, view.database, view.schema, view.create)
+    for program in catalogue.programs:
+        if program.kind == "schedule":  # EXPLAIN does not take every statement that a schedule can run
+            problems[program.display_name] = _find_problem(
+                session, "system", "public", program.create, (Reason.NOT_FOUND,)
+            )
+        elif program.kind in ("trigger", "procedure"):
+            # EXPLAIN refuses the name of an existing procedure before it looks at the statements.
+            create = _PROCEDURE_NAME.sub(quote_identifier("kaiwudb.kubernetes trial"), program.create)
+            problems[program.display_name] = _find_problem(session, program.databases[0], program.schema, create)
+    return {name: problem for name, problem in problems.items() if problem}
+
+
+def remove_broken_defaults(session: RetryingSession, items: t.Iterable[Item]) -> tuple[list[Item], dict[str, str]]:
+    """Return the items without the defaults that the engine refuses, and the names of these with the reasons."""
+    find_problem = cache(partial(_find_problem, session, "system", "public"))
+    broken = {}
+
+    def remove_if_broken(table: Item, match: re.Match[str]) -> str:
+        definition, column, column_type, default = match.groups()
+        if problem := find_problem(f"SELECT ({default}):::{column_type}"):
+            broken[f"default of column {remove_quotes(column)} of {table.display_name}"] = problem
+        return definition if problem else match[0]
+
+    mended = [
+        replace(item, create=_DEFAULT.sub(partial(remove_if_broken, item), item.create))
+        if item.kind == "table" and not item.series
+        else item
+        for item in items
+    ]
+    return mended, broken
+
+
+def find_unreadable_tables(session: RetryingSession, catalogue: Catalogue) -> dict[Item, str]:
+    """Return the tables that no query can read, because a CHECK or a computed column is broken, with the reasons."""
+    problems = {
+        table: _find_problem(session, table.database, table.schema, f"SELECT * FROM {table.sql_name}")
+        for table in catalogue.tables
+        if _EXPRESSION.search(table.create)
+    }
+    # A table that was dropped or renamed just now can still be read as of the backup's moment.
+    return {table: problem for table, problem in problems.items() if problem and "does not exist" not in problem}
+
+
+def _find_broken_foreign_keys(session: RetryingSession, tables: t.Sequence[Item]) -> dict[str, str]:
+    """Return the foreign keys whose columns have other types than those that they reference, with the reasons."""
+    find_problem = cache(partial(_find_problem, session, "system", "public"))
+    by_name = {(table.database, table.schema, table.name): table for table in tables}
+    problems = {}
+
+    def list_types(table: Item, columns: str) -> list[str]:
+        types = {column.name: column.type for column in table.columns}
+        return [types[name] for name in split_identifiers(columns) if name in types]
+
+    for table in tables:
+        for statement in table.alter:
+            key = FOREIGN_KEY.search(statement)
+            if key and (other := by_name.get(t.cast("tuple[str, str, str]", list_table_names(statement)[-1]))):
+                for own, referenced in zip(list_types(table, key[1]), list_types(other, key[2]), strict=False):
+                    if own != referenced and find_problem(f"SELECT (NULL::{own}):::{referenced}"):
+                        problem = f"its column has the type {own}, and the referenced one {referenced}"
+                        problems[f"foreign key of {table.display_name}: {statement}"] = problem
+    return problems
+
+
+def _find_problem(
+    session: RetryingSession, database: str, schema: str, statement: str, reasons: t.Container[str] = REFUSAL_REASONS
+) -> str:
+    """Return why the engine would refuse a statement; an empty text if it would not, or if it cannot tell."""
+    try:
+        session.run_in_database(database, (schema, "public"), f"EXPLAIN {statement}")
+    except TaskError as error:
+        if error.reason not in (*REFUSAL_REASONS, Reason.EXISTS):
+            raise
+        cannot_explain = error.reason == Reason.UNSUPPORTED or "syntax error" in error.msg
+        if error.reason in reasons and not cannot_explain:
+            return f"it no longer works: {error.msg}"
+    return ""
