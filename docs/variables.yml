@@ -438,6 +438,9 @@ sections:
       kaiwudb_restore_tables:
         option: kaiwudb_restore.tables
         zh: 只把这些表恢复到已有的库中，可用字典改名，不含外键。
+      kaiwudb_restore_workers:
+        option: kaiwudb_restore.workers
+        zh: 在 Kubernetes 内加载时序数据的 Pod 数，执行中断后它们继续工作；`0` 表示由本次执行自己加载。默认：5000 万个值以上为 4，否则为 0。
       kaiwudb_restore_include:
         option: kaiwudb_restore.include
         zh: 除数据库外还要恢复的内容。已有的用户保持不变。

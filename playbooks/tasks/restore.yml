@@ -12,6 +12,7 @@
     include: "{{ kaiwudb_restore_include | default(omit, true) }}"
     accept_differences: "{{ kaiwudb_restore_accept_differences | default(omit, true) }}"
     key: "{{ kaiwudb_backup_key | default(omit, true) }}"
+    workers: "{{ omit if kaiwudb_restore_workers | default('') in ('', none) else kaiwudb_restore_workers }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]

@@ -154,6 +154,10 @@ backup:
       description: Databases or tables that it was limited to; empty if it has everything.
       type: list
       elements: str
+    reaches:
+      description: The time before which it lacks values of time series, because the next backups save them. V(null) if it has all.
+      type: str
+      version_added: 1.4.0
     verified:
       description: Result of the last restore of the whole backup, with C(good), C(at), C(cluster) and C(tables). V(null) if there was none.
       type: dict

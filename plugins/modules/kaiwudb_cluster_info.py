@@ -348,8 +348,8 @@ backup:
   description: >-
     The backups that the cluster knows of. C(schedule) is the schedule. C(last) is the last backup, with its time C(at), C(where) it is stored, C(rows) and
     C(size), and the number of its C(databases) or C(tables) if it has only some. C(proved) is the time of the last verification, C(failed) that of the last
-    failure, with C(why). C(running) is the start of a backup that is running, C(waits) what it waits for. C(overdue) is the number of seconds by which the
-    next backup is late.
+    failure, with C(why). C(running) is the start of a backup that is running, C(waits) what it waits for, C(progress) its last message. C(overdue) is the
+    number of seconds by which the next backup is late.
   returned: success
   type: dict
 plan:

@@ -30,6 +30,13 @@ options:
       - Name of the cluster that was backed up. By default O(name).
       - If several clusters had this name, add the beginning of the cluster's id, as in V(orders-1c2d3e4f).
     type: str
+  workers:
+    description:
+      - Number of pods that load the time series inside Kubernetes, and go on if the run ends. With V(0) the run loads them itself.
+      - They need a bucket, or the claim of the cluster's scheduled backups. If they cannot work, the run warns and does it.
+      - "Default: 4 for 50 million values or more, else 0."
+    type: int
+    version_added: 1.4.0
   accept_differences:
     description:
       - Whether to complete the rebuild although some rows or tables could not be restored.

@@ -49,6 +49,13 @@ options:
     elements: str
     choices: [users, grants, zones, settings]
     default: []
+  workers:
+    description:
+      - Number of pods that load the time series inside Kubernetes, and go on if the run ends. With V(0) the run loads them itself.
+      - They need a bucket, or the claim of the cluster's scheduled backups. If they cannot work, the run warns and does it.
+      - "Default: 4 for 50 million values or more, else 0."
+    type: int
+    version_added: 1.4.0
   accept_differences:
     description:
       - What to do if a restored table differs from the backup.

@@ -58,6 +58,8 @@ def _format_restrictions(backup: BackupFacts) -> str:
     """Return a note that the backup is incomplete or has only some databases or tables; else an empty text."""
     if not backup["finished"]:
         return "incomplete: cannot be restored"
+    if backup["reaches"]:
+        return f"only values since {backup['reaches']}"
     return f"only {join_first_few(backup['only'], 3)}" if backup["only"] else ""
 
 

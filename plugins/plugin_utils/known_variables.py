@@ -165,6 +165,7 @@ KNOWN = frozenset(
         "kaiwudb_restore_databases",
         "kaiwudb_restore_include",
         "kaiwudb_restore_tables",
+        "kaiwudb_restore_workers",
         "kaiwudb_result",
         "kaiwudb_run_as",
         "kaiwudb_s3_access_key",

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
+import json
 import os
 import shutil
 import subprocess
@@ -252,6 +253,48 @@ def series(bench: Bench) -> list[Figure]:
     ]
 
 
+def history(bench: Bench) -> list[Figure]:
+    """Compare the bookkeeping of hourly backups after 9, 90 and 900 days of the reference plant."""
+    ws.sync_tree()
+
+    def run(days: int, action: str) -> dict[str, float]:
+        command = [
+            sys.executable,
+            Path(__file__).with_name("generated_plant.py"),
+            bench.home / f"{days}.db",
+            str(days),
+            action,
+        ]
+        return json.loads(subprocess.check_output(command, env=os.environ | {"PYTHONPATH": str(ws.TREE)}))
+
+    costs = {}
+    for days in (9, 90, 900):
+        run(days, "generate")
+        costs[days] = run(days, "back_up")
+    what = "hourly backup with pruning after 90 days"
+    return [
+        *(
+            Figure("history", f"{what}: {name}, × after 9", costs[90][name] / costs[9][name], "≤", 1.5, raw=costs)
+            for name in ("CPU", "requests", "bytes")
+        ),
+        *(
+            Figure("history", f"backup after {days} days: memory without rows", costs[days]["MiB"], "≤", 256, "MiB")
+            for days in (90, 900)
+        ),
+        *(
+            Figure(
+                "history",
+                f"restore after {days} days: memory without rows",
+                run(days, "restore")["MiB"],
+                "≤",
+                256,
+                "MiB",
+            )
+            for days in (90, 900)
+        ),
+    ]
+
+
 def back_up_in_subprocess(address: str, folder: str) -> None:
     """Make one backup. The benchmark starts this file as a program to call it."""
     cluster = Cluster(Path("/bin/true"), Path(folder))
@@ -259,7 +302,7 @@ def back_up_in_subprocess(address: str, folder: str) -> None:
     back_up(connect(cluster), Path(folder))
 
 
-ROWS = {"backup": backup, "hourly": hourly, "series": series}
+ROWS = {"backup": backup, "hourly": hourly, "series": series, "history": history}
 
 if __name__ == "__main__":
     back_up_in_subprocess(*sys.argv[1:])

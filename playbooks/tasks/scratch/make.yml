@@ -8,6 +8,7 @@
     image: "{{ __kaiwudb_live.image | default(omit, true) }}"
     image_pull_policy: "{{ __kaiwudb_live.image_pull_policy | default(omit, true) }}"
     image_pull_secrets: "{{ __kaiwudb_live.image_pull_secrets | default(omit, true) }}"
+    backup_image: "{{ __kaiwudb_live.backup_image | default(omit, true) }}"
     binary: "{{ __kaiwudb_live.binary | default(omit, true) }}"
     storage: "{{ __kaiwudb_live.storage | default(omit, true) }}"
     storage_class: "{{ __kaiwudb_live.storage_class | default(omit, true) }}"

@@ -9,6 +9,7 @@
     accept_differences: true
     backup: "{{ kaiwudb_restore_backup | default(omit, true) }}"
     key: "{{ kaiwudb_backup_key | default(omit, true) }}"
+    workers: "{{ omit if kaiwudb_restore_workers | default('') in ('', none) else kaiwudb_restore_workers }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]

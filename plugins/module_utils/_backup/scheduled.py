@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The program in the pods of scheduled backups, which works without Ansible and without the Kubernetes API.
+"""The program in the pods of scheduled backups and of workers, which works without Ansible and without the Kubernetes API.
 
 It connects to the database through the cluster's Service, and to a single node by the name of its pod. It writes the
 result to the pod's termination message, where playbook `status` and `kubectl` show it.
@@ -28,11 +28,15 @@ from .._common.wording import OPTION_VARIABLES
 from .._kube.client import Client
 from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
-from .._sql.psycopg_session import WireSession
+from .._sql.psycopg_session import WireSession, import_psycopg
 from .._sql.session import Login
+from .format import backup_files
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
+from .restoring import worker
+from .restoring.loading import TableLoader
+from .restoring.shares import WorkOrder
 from .saving import run
-from .storage.destination import open_destination
+from .storage.destination import Destination, open_destination
 
 SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 VARIABLES_FILE = "variables.json"  # in the program's archive: the name of the Ansible variable for each option
@@ -41,6 +45,7 @@ IDENTITY = Path(identity_secrets.MOUNT_PATH)
 CLAIM = Path("/backups")
 TERMINATION_LOG = Path("/dev/termination-log")
 _MAX_AGE_OF_CONTINUED = 3600  # seconds; after completing an interrupted backup of an older moment, make another one
+_SLOW_SECONDS = 900  # for a longer backup, the compiled psycopg is worth an image
 _MAX_MESSAGE_BYTES = 4000  # Kubernetes truncates longer termination messages
 # Ports and paths that stop the proxies of Istio and Linkerd, which would keep the pod running after the backup.
 MESHES = ((15020, "/quitquitquit"), (4191, "/shutdown"))
@@ -103,20 +108,8 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
 
     If this completes an interrupted backup of more than an hour ago, make another one.
     """
-    params = {**run.DEFAULTS, **settings["options"], "name": settings["name"], "namespace": settings["namespace"]}
-    if CLAIM.is_dir():
-        params["location"] = str(CLAIM)
-        if not os.access(CLAIM, os.W_OK):
-            user_id = os.geteuid()
-            raise TaskError(
-                f"the backup pods run as user {user_id}, who cannot write to PersistentVolumeClaim "
-                f"{settings['claim']}. Make this user the owner of the volume's directory (chown).",
-                Reason.DESTINATION,
-            )
-    if CA_FILE.exists():
-        params["s3_ca_cert"] = str(CA_FILE)
-    params["s3_endpoint"] = os.environ.get("AWS_ENDPOINT_URL_S3") or params.get("s3_endpoint")
-    destination = open_destination(params)
+    began = time.monotonic()
+    params, destination = _open_location(settings)
     secrets = _read_mounted_secrets() if params["key"] else {}
     result = run.make_backup(destination, build_session_opener(settings), params, say, secrets=secrets)
     if result.continued and time.time() - result.backup.seconds > _MAX_AGE_OF_CONTINUED:
@@ -135,7 +128,37 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
         "where": f"{settings.get('claim') or destination.url}/{backup.folder}",
         "removed": len(result.removed),
         "identity": identity_secrets.fingerprint(secrets),
+        "slow": time.monotonic() - began > _SLOW_SECONDS and import_psycopg().pq.__impl__ == "python",
     }
+
+
+def load_share(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> dict[str, t.Any]:
+    """Load this worker's share of a restore. Return the result for the pod's termination message."""
+    order, share = WorkOrder.from_json(settings["order"]), int(os.environ["JOB_COMPLETION_INDEX"])
+    params, destination = _open_location(settings)
+    backup = backup_files.read_backup(destination, order.backup)
+    if backup is None:
+        raise TaskError(f"the workers find no backup {order.backup} in {destination.url}", Reason.DESTINATION)
+    loader = TableLoader(build_session_opener(settings), destination, backup, params["parallel"], say)
+    return {"whole": worker.load_share(loader, order, share)}
+
+
+def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], Destination]:
+    """Return the options of the backup module for this pod, and the bucket or the mounted claim."""
+    params = {**run.DEFAULTS, **settings["options"], "name": settings["name"], "namespace": settings["namespace"]}
+    if CLAIM.is_dir():
+        params["location"] = str(CLAIM)
+        if "order" not in settings and not os.access(CLAIM, os.W_OK):
+            user_id = os.geteuid()
+            raise TaskError(
+                f"the backup pods run as user {user_id}, who cannot write to PersistentVolumeClaim "
+                f"{settings['claim']}. Make this user the owner of the volume's directory (chown).",
+                Reason.DESTINATION,
+            )
+    if CA_FILE.exists():
+        params["s3_ca_cert"] = str(CA_FILE)
+    params["s3_endpoint"] = os.environ.get("AWS_ENDPOINT_URL_S3") or params.get("s3_endpoint")
+    return params, open_destination(params)
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:
@@ -164,7 +187,7 @@ def format_termination_message(result: t.Mapping[str, t.Any]) -> str:
 
 
 def main() -> int:
-    """Make a backup with the pod's settings, and write the result to the termination message. Return the exit code."""
+    """Make a backup or load a share, and write the result to the termination message. Return the exit code."""
     with suppress(OSError):  # so that messages name the Ansible variables that set the options
         os.environ[OPTION_VARIABLES] = (Path(__file__).parents[1] / VARIABLES_FILE).read_text(encoding="utf-8")
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
@@ -174,7 +197,8 @@ def main() -> int:
     # pylint: disable-next=ansible-bad-function
     signal.signal(signal.SIGTERM, lambda *_signal: sys.exit(143))  # the next pod continues this backup
     try:
-        result = make_scheduled_backup(settings, lambda line: print(line, flush=True))  # pylint: disable=ansible-bad-function
+        work = load_share if "order" in settings else make_scheduled_backup
+        result = work(settings, lambda line: print(line, flush=True))  # pylint: disable=ansible-bad-function
     except TaskError as error:
         result = {"failed": error.msg, "reason": error.reason}
     print(json.dumps(result, ensure_ascii=False), flush=True)  # pylint: disable=ansible-bad-function

@@ -8,6 +8,7 @@ import threading
 import typing as t
 from collections import deque
 from contextlib import AbstractContextManager, nullcontext
+from itertools import islice
 
 T = t.TypeVar("T")
 V = t.TypeVar("V")
@@ -31,12 +32,14 @@ def run_parallel(function: t.Callable[[T], V], items: t.Iterable[T]) -> dict[T, 
 class TaskQueue(t.Generic[T]):
     """A queue of tasks for several threads. A task may add further tasks.
 
+    The tasks are taken from their iterable one by one, so that a generator may have millions.
     The event `ended` is set when the work has ended, also by a failure.
     """
 
     def __init__(self, tasks: t.Iterable[T]) -> None:
         self.ended = threading.Event()
-        self._tasks = deque(tasks)
+        self._later_tasks = iter(tasks)
+        self._tasks = deque(islice(self._later_tasks, 1))
         self._running = 0  # number of tasks that a thread is working on
         self._error: BaseException | None = None
         self._changed = threading.Condition()
@@ -97,4 +100,7 @@ class TaskQueue(t.Generic[T]):
                 self._changed.notify_all()
                 return None
             self._running += 1
-            return self._tasks.popleft()
+            task = self._tasks.popleft()
+            if not self._tasks:
+                self._tasks.extend(islice(self._later_tasks, 1))
+            return task

@@ -4,19 +4,21 @@
 
 from __future__ import annotations
 
-import os
 import typing as t
 from contextlib import AbstractContextManager, suppress
+
+from ansible.module_utils.basic import AnsibleModule
 
 from .._backup.format import backup_files
 from .._backup.format.backup_files import Backup
 from .._backup.format.identity import refuse_short_key
 from .._backup.format.summary import Summary
 from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
+from .._backup.restoring.restore_plan import RestorePlan
+from .._backup.restoring.shares import RunWorkers
 from .._backup.saving.run import parse_duration_option
-from .._backup.schema.items import join_first_few
 from .._backup.storage.bucket import S3_ARGS
-from .._backup.storage.destination import Destination, open_destination
+from .._backup.storage.destination import open_destination
 from .._cluster.spec import backup_schedule
 from .._cluster.spec.names import PROVED, Names
 from .._cluster.state.journal import Journal
@@ -26,6 +28,7 @@ from .._common.times import format_utc
 from .._common.wording import user_option_name
 from .._kube.client import Client
 from .._kube.errors import KubeError
+from .._rebuild import workers
 from .._sql.login import open_logged_in_session
 from .._sql.psycopg_session import WireSession, import_psycopg
 from . import sql_objects
@@ -96,6 +99,12 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
     if not claim:
         # Check the bucket's name, and that boto3 is installed here, because the pods get a copy of it.
         open_destination(options)
+    return {**requested, "backup_options": _read_ca_file(options)}
+
+
+def _read_ca_file(given: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Return the options of a location with the content of its CA file, which pods cannot read."""
+    options = dict(given)
     if certificate := options.pop("s3_ca_cert", None):
         try:
             options["s3_ca"] = text_files.read_text_file(certificate, 10**7)
@@ -105,36 +114,29 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
             ) from error
         except ValueError as error:
             raise InputError("s3_ca_cert", f"{certificate} {error}") from error
-    return {**requested, "backup_options": options}
+    return options
 
 
-def find_backup_by_name_prefix(backups: t.Sequence[Summary], name: str) -> Summary | None:
-    """Return the backup whose name begins with `name`; None if there is none. Raise InputError if several match.
-
-    `name` may also be a path that ends with the name.
-    """
-    typed_name = name.rstrip("/").rpartition("/")[2]
-    matches = [backup for backup in backups if typed_name and backup.name.startswith(typed_name)]
-    exact_matches = [backup for backup in matches if backup.name == typed_name]
-    if len(matches) > 1 and not exact_matches:
-        matching_names = join_first_few([backup.name for backup in matches], 5)
-        raise InputError("backup", f"{name!r} matches several backups: {matching_names}. Give the full name.")
-    return next(iter(exact_matches or matches), None)
-
-
-def explain_missing_backups(location: Destination, cluster: str) -> str:
-    """Return the message that a location has no backups of this cluster, with the clusters that it has backups of."""
-    if "://" not in location.url and not os.path.isdir(location.url):
-        return f"there is no directory {location.url} on this machine"
-    names = {
-        # Show the folder of another cluster with the same name, because it contains that cluster's id.
-        backup.cluster_folder if cluster.startswith(f"{backup.cluster['name']}-") else backup.cluster["name"]
-        for backup in backup_files.list_backups(location).backups
-    }
-    explanation = f"{location.url} has no backups of {cluster}"
-    if other_clusters := join_first_few(sorted(names - {cluster}), 10):
-        return f"{explanation}, only of {other_clusters}. To use those, set {user_option_name('cluster')} to that name."
-    return explanation
+def prepare_workers(
+    module: AnsibleModule, client: Client, plan: RestorePlan, say: t.Callable[[str], None]
+) -> RunWorkers | None:
+    """Return the function that lets workers load the time series of a plan; None if the run does it."""
+    params = module.params
+    count = workers.choose_worker_count(params["workers"], plan)
+    if not count:
+        return None
+    options = _read_ca_file({name: params[name] for name in (*LOCATION, "parallel") if params[name] is not None})
+    if variables := (params.get("backup_options") or {}).get("env"):  # a rebuilt cluster has no schedule yet
+        options |= backup_schedule.parse_backup_options({"env": variables}, ())
+    names = Names(params["name"], params["namespace"])
+    job = workers.WorkerJob(client=client, names=names, options=options, count=count, say=say, warn=module.warn)
+    if plan.history_later:  # the cluster may not exist yet
+        obstacle = "" if "://" in params["location"] or params["backup_claim"] else workers.LOCAL_DIRECTORY
+    else:
+        obstacle = job.find_obstacle()
+    if obstacle and params["workers"]:
+        module.warn(workers.explain_work_without_workers(obstacle))
+    return None if obstacle else job.run
 
 
 def read_cluster_id(client: Client, names: Names) -> str:
@@ -176,5 +178,6 @@ def backup_to_dict(backup: Summary) -> dict[str, t.Any]:
         "added": backup.added,
         "left_out": backup.left_out,
         "only": backup.selected_databases_or_tables,
+        "reaches": backup.reaches or None,
         "verified": backup.verified,
     }

@@ -10,8 +10,9 @@ from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.format import backup_files, lost_files
+from .._backup.format import backup_files, budget, lost_files
 from .._backup.format.summary import Summary
+from .._backup.restoring.choice import explain_missing_backups
 from .._backup.saving.run import parse_duration_option
 from .._backup.storage.destination import open_destination
 from .._cluster.spec.names import Names, has_cluster_labels
@@ -23,7 +24,7 @@ from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError
-from .backups import LOCATION, backup_to_dict, explain_missing_backups, read_cluster_id
+from .backups import LOCATION, backup_to_dict, read_cluster_id
 from .module import ArgumentSpec, Module, Result
 
 _ANSWER_TIMEOUT = 4.0  # seconds; for a cluster that does not respond
@@ -63,6 +64,8 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     }
     ages = [_format_backup_age("newest", newest), _format_backup_age("newest verified", verified)]
     msg = f"{pluralize(len(finished), 'backup')} in {location.url}; {', '.join(ages)}"
+    if newest and (full_round := budget.describe_round(newest)):
+        msg += f"; {full_round}"
     if namesakes:
         msg += f"; other clusters with this name: {', '.join(namesakes)}"
     if not (all_backups or unreadable):

@@ -14,7 +14,7 @@ from ansible.module_utils.basic import AnsibleModule
 from .._backup.format import backup_files, identity, retention
 from .._backup.format.backup_files import Backup
 from .._backup.format.identity import Identity
-from .._backup.restoring import restore, restore_plan, users_and_settings
+from .._backup.restoring import choice, restore, restore_plan, users_and_settings
 from .._backup.storage.destination import Destination, open_destination
 from .._cluster.run.run import run_task
 from .._cluster.spec import manifests
@@ -43,7 +43,7 @@ from .module import ArgumentSpec, Module, Result
 ARGUMENTS: ArgumentSpec = {
     **backups.LOCATION,
     **backups.KEY,
-    **{name: kaiwudb_restore.ARGUMENTS[name] for name in ("backup", "cluster", "accept_differences")},
+    **{name: kaiwudb_restore.ARGUMENTS[name] for name in ("backup", "cluster", "accept_differences", "workers")},
     "parallel": backups.CLUSTER["parallel"],
 }
 _OPERATIONS = ("create", "initialize", "reconfigure")
@@ -69,13 +69,15 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if saved_identity:
         backup = saved_identity.add_to(backup)
     kept_passwords = {} if state else observed.decoded_secret_data(names.users)
+    plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
     run = RebuildRun(
         client=client,
         names=names,
         call=call,
         state=state or Rebuild(backup.folder),
         location=location,
-        plan=replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True),
+        plan=plan,
+        run_workers=backups.prepare_workers(module, client, plan, call.show),
         logins=plan_logins(names, requested, backup, saved_identity or Identity(), kept_passwords),
         root_hash=saved_identity.hashes.get("root") if saved_identity else None,
         deploy=partial(_deploy, client, requested, call),
@@ -181,14 +183,14 @@ def _find_rebuild_to_continue(observed: Observed) -> Rebuild | None:
 
 def _choose_backup(module: AnsibleModule, location: Destination, state: Rebuild | None) -> Backup:
     """Return the backup that the user has chosen. An interrupted rebuild keeps its own."""
-    cluster, name = kaiwudb_restore.choose_cluster_and_backup(module.params)
+    cluster, name = choice.choose_cluster_and_backup(module.params)
     if state:
         cluster, _slash, begun = state.backup.partition("/")
-        if name != kaiwudb_restore.LATEST and not begun.startswith(name.rstrip("/").rpartition("/")[2]):
+        if name != choice.LATEST and not begun.startswith(name.rstrip("/").rpartition("/")[2]):
             problem = f"the unfinished rebuild uses backup {begun}, not {name}"
             raise InputError("backup", f"{problem}. Leave it out to continue, or remove the cluster to begin again.")
         name = begun
-    return kaiwudb_restore.read_chosen_backup(location, cluster, name, module.warn, "")
+    return choice.read_chosen_backup(location, cluster, name, module.warn, "")
 
 
 def _open_identity(location: Destination, backup: Backup, params: t.Mapping[str, t.Any]) -> Identity | None:

@@ -13,10 +13,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._backup.format import backup_files, identity, retention
 from .._backup.format.backup_files import Backup
-from .._backup.format.summary import Summary
 from .._backup.reconnecting_session import OpenSession, RetryingSession
 from .._backup.restoring import damaged_files, restore, restore_obstacles, restore_plan, users_and_settings
-from .._backup.storage.destination import Destination, open_destination, split_off_backup_folder
+from .._backup.restoring.choice import LATEST, choose_cluster_and_backup, plan_restore, read_chosen_backup
+from .._backup.storage.destination import Destination, open_destination
 from .._cluster.run.lock import Lock, wrap_show_with_lock_check
 from .._cluster.spec.names import Names
 from .._common import values
@@ -24,7 +24,7 @@ from .._common.call import ModuleCall
 from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.times import format_duration, format_utc
 from .._common.unquoted_texts import parse_text, refuse_unquoted_number
-from .._common.wording import pluralize, user_option_name
+from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .backups import (
@@ -33,14 +33,12 @@ from .backups import (
     LOCATION,
     backup_to_dict,
     build_session_opener,
-    explain_missing_backups,
-    find_backup_by_name_prefix,
+    prepare_workers,
     read_cluster_id,
     record_verification_in_lease,
 )
-from .module import ArgumentSpec, Module, Result, Show
+from .module import ArgumentSpec, Module, Result
 
-LATEST = "latest"
 ARGUMENTS: ArgumentSpec = {
     "backup": {"type": "str", "default": LATEST},
     "cluster": {"type": "str"},
@@ -48,6 +46,7 @@ ARGUMENTS: ArgumentSpec = {
     "tables": {"type": "dict"},
     "include": {"type": "list", "elements": "str", "choices": list(users_and_settings.INCLUDE), "default": []},
     "accept_differences": {"type": "bool", "default": False},
+    "workers": {"type": "int"},
 }
 
 
@@ -75,112 +74,6 @@ def parse_old_and_new_names(option: str, value: t.Any) -> dict[str, str] | None:
     if len(set(names.values())) < len(names):
         raise InputError(option, "two entries have the same new name. Give each a different one.")
     return names
-
-
-def choose_cluster_and_backup(params: t.Mapping[str, t.Any]) -> tuple[str, str]:
-    """Return the names of the cluster and of the backup to restore.
-
-    If the location is that of a single backup, return this one unless the user has named another.
-    """
-    folder, _slash, name = (split_off_backup_folder(params["location"])[1] or "").partition("/")
-    requested = params["backup"] or LATEST
-    return params["cluster"] or folder or params["name"], name if name and requested == LATEST else requested
-
-
-def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id: str, warn: Show) -> list[Summary]:
-    """Choose between the backups of several clusters with the same name, and return those of one cluster.
-
-    Prefer those of the cluster to restore into (`own_id`). If none of them has a table, that cluster probably replaces
-    a lost one: then return those of the only other cluster. `backups` must be finished, the newest first.
-    """
-    by_folder: dict[str, list[Summary]] = {}
-    for backup in backups:
-        by_folder.setdefault(backup.cluster_folder, []).append(backup)
-    own_backups = [backup for backup in backups if backup.cluster["id"] == own_id]
-    others = [folder for folder, summaries in by_folder.items() if summaries[0].cluster["id"] != own_id]
-    other_clusters = ", ".join(f"{folder} (newest: {by_folder[folder][0].formatted_time})" for folder in others)
-    if any(backup.tables for backup in own_backups) or not others:
-        if others:
-            warn(
-                f"there are also backups of other clusters called {cluster}: {other_clusters}. To restore one of them, "
-                f"set {user_option_name('cluster')} to the name in this list."
-            )
-        return own_backups
-    if len(others) > 1:
-        raise InputError("cluster", f"several clusters called {cluster} have backups. Choose one of: {other_clusters}.")
-    if own_backups:
-        warn(f"the backups of this cluster contain no table, so a backup of {other_clusters} is restored.")
-    return by_folder[others[0]]
-
-
-def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Show, own_id: str) -> Backup:
-    """Read a cluster's backup by its name or `latest`. Raise Refusal if it is missing, unfinished or damaged.
-
-    `own_id` is the id of the cluster to restore into.
-    """
-    backups, unreadable = backup_files.list_backups(location, cluster)
-    finished = [backup for backup in backups if backup.finished]
-    if name == LATEST:
-        finished = select_backups_of_cluster(finished, cluster, own_id, warn)
-        candidate = _choose_latest_backup(finished, unreadable, warn)
-    else:
-        candidate = find_backup_by_name_prefix(backups, name)
-    if candidate and candidate.finished and (backup := backup_files.read_backup(location, candidate.folder)):
-        return replace(backup, verified=candidate.verified)
-    for folder, explanation in unreadable.items():
-        if name != LATEST and name in folder:
-            raise Refusal(explanation, Reason.DAMAGED, resumable=False)
-    if candidate and not candidate.finished:
-        raise Refusal(
-            f"backup {candidate.name} is incomplete", Reason.UNFINISHED, "Choose another backup.", resumable=False
-        )
-    if not finished:
-        raise Refusal(explain_missing_backups(location, cluster), Reason.NOT_FOUND, resumable=False)
-    newest_names = ", ".join(backup.name for backup in finished[:5])
-    remedy = f"Choose another one, such as {newest_names}."
-    raise Refusal(f"{location.url} has no backup {name} of {cluster}", Reason.NOT_FOUND, remedy, resumable=False)
-
-
-def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[str, str], warn: Show) -> Summary | None:
-    """Return the backup that `latest` means. Warn if a newer one is unreadable, or if it has only some databases."""
-    if not finished:
-        return None
-    latest = backup_files.find_newest_backup_of_whole_databases(finished) or finished[0]
-    for folder, explanation in unreadable.items():
-        if folder > latest.folder:
-            warn(f"{explanation} Until this is corrected, {LATEST} means {latest.name}.")
-    full_backup = next((backup for backup in finished if not backup.selected_databases_or_tables), None)
-    if latest.selected_databases_or_tables and full_backup:
-        warn(
-            f"the latest backup has only {', '.join(latest.selected_databases_or_tables)}. To restore the latest full "
-            f"backup ({full_backup.formatted_time}), run again with {user_option_name('backup')}={full_backup.name}."
-        )
-    return latest
-
-
-def plan_restore(
-    location: Destination,
-    backup: Backup,
-    databases: dict[str, str] | None,
-    tables: dict[str, str] | None,
-    include: t.Sequence[str],
-) -> restore_plan.RestorePlan:
-    """Plan the restore of a backup, or of some of its databases or tables.
-
-    If the backup does not contain a database, the TaskError (not_found) also names another backup that does.
-    """
-    try:
-        return restore_plan.plan_restore(backup, databases, tables, include)
-    except TaskError as error:
-        needed = {name.partition(".")[0] for name in databases or tables or ()}
-        missing = needed - {database.name for database in backup.catalogue.databases}
-        others = backup_files.list_backups(location, backup.cluster_folder).backups if missing else []
-        for other in others:
-            if other.finished and needed <= {*other.databases}:
-                option = f"{user_option_name('backup')}={other.name}"
-                error.add_remedy(f"The backup of {other.formatted_time} has it: run again with {option}.")
-                break
-        raise
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
@@ -233,7 +126,12 @@ def _check_files_and_restore(
     `leftover_tables` are those that interrupted restores of other backups have left.
     """
     params, backup, began = module.params, plan.backup, time.monotonic()
-    damaged_files.refuse_damaged_files(location, plan, params["parallel"], call.show)
+    run_workers = prepare_workers(module, client, plan, call.show)
+    if run_workers and not module.check_mode:  # they check the files of time series
+        damaged_files.refuse_lost_files(location, plan)
+        damaged_files.refuse_damaged_files(location, replace(plan, history_later=True), params["parallel"], call.show)
+    else:
+        damaged_files.refuse_damaged_files(location, plan, params["parallel"], call.show)
     check_seconds = time.monotonic() - began
     result: Result = {
         "changed": True,
@@ -256,7 +154,7 @@ def _check_files_and_restore(
     try:
         show = wrap_show_with_lock_check(lock, params["name"], call.show)
         restored = restore.restore_backup(
-            open_session, location, plan, params["parallel"], show, params["accept_differences"]
+            open_session, location, plan, params["parallel"], show, params["accept_differences"], run_workers
         )
     except TaskError as error:
         if error.reason == Reason.DIFFERS:
@@ -298,7 +196,11 @@ def _save_comparison_in_backup(
 
     Do this only if the whole backup was restored. Ignore failures to write, because the backup is verified anyway.
     """
-    if len(tables) != len(plan.tables) or {target.item.id for target in plan.tables} != set(plan.backup.parts):
+    if (
+        plan.backup.reaches
+        or len(tables) != len(plan.tables)
+        or {target.item.id for target in plan.tables} != set(plan.backup.parts)
+    ):
         return False
     is_same = all(table["same"] for table in tables)
     verification = {

@@ -14,6 +14,7 @@ import time
 import typing as t
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
+from functools import partial
 
 from .._backup.pace import MESSAGE_INTERVAL
 from .._backup.reconnecting_session import OpenSession, RetryingSession
@@ -21,6 +22,7 @@ from .._backup.restoring import damaged_files, restore
 from .._backup.restoring.history import History
 from .._backup.restoring.loading import TableLoader
 from .._backup.restoring.restore_plan import RestorePlan
+from .._backup.restoring.shares import RunWorkers
 from .._backup.restoring.users_and_settings import format_password_update
 from .._backup.schema.items import join_first_few
 from .._backup.storage.destination import Destination
@@ -60,6 +62,7 @@ class RebuildRun:
     connect: t.Callable[[], OpenSession]
     session_count: int
     accept_differences: bool
+    run_workers: RunWorkers | None = None
 
     def __post_init__(self) -> None:
         self.left_out = dict(self.plan.left_out)  # what could not be restored, and why
@@ -98,8 +101,7 @@ class RebuildRun:
         if self.state.phase is Phase.HISTORY:
             self.deploy()
             self.call.show(f"open for clients after {format_duration(time.time() - self.call.handover.began)}")
-            with self._hold_lock() as say:
-                self._load_history(say)
+            self._load_history()
         result = self.deploy()
         self._record(phase=Phase.DONE)
         return result
@@ -110,12 +112,15 @@ class RebuildRun:
         lock = Lock(self.client, self.names, self.call.lock_holder)
         lock.take(lambda: "", self.call.show)
         try:
-            current = read_rebuild(self.client, self.names) or self.state
-            if (current.backup, current.phase) != (self.state.backup, self.state.phase):
-                raise Refusal("another run has continued this rebuild meanwhile", Reason.LOCKED)
+            self._raise_if_superseded()
             yield wrap_show_with_lock_check(lock, self.names.name, self.call.show)
         finally:
             lock.release()
+
+    def _raise_if_superseded(self) -> None:
+        current = read_rebuild(self.client, self.names) or self.state
+        if (current.backup, current.phase) != (self.state.backup, self.state.phase):
+            raise Refusal("another run has continued this rebuild meanwhile", Reason.LOCKED)
 
     def _record(self, **changes: t.Any) -> None:
         self.state = replace(self.state, **{"recorded": time.time(), **changes})
@@ -148,8 +153,9 @@ class RebuildRun:
             say(line)  # at once, because the end of the run may be days away
         return {str(table_id): why[:_MOST_RECORDED_CHARACTERS] for table_id, why in restored.unfinished.items()}
 
-    def _load_history(self, say: Say) -> None:
-        loader = TableLoader(self.connect(), self.location, self.plan.backup, self.session_count, say)
+    def _load_history(self) -> None:
+        """Load the history. While workers do so, the lock is free, so that a node can be added or replaced."""
+        loader = TableLoader(self.connect(), self.location, self.plan.backup, self.session_count, self.call.show)
         history = History(loader, self.plan, self.state.parts, map(int, self.state.failed))
         began = time.monotonic()
         rows_at_start = history.position.rows
@@ -165,21 +171,35 @@ class RebuildRun:
                 seconds_left=round((history.rows - position.rows) / rows_per_second) if rows_per_second else None,
             )
 
-        def report_progress() -> None:
+        def report_progress(say: Say) -> None:
             if abs(time.time() - self.state.recorded) >= MESSAGE_INTERVAL:
                 with suppress(KubeError):  # without this record, a later run only repeats some parts
                     record_position()
                 say(self.state.describe(time.time()))
 
-        say(f"loading {pluralize(history.rows - rows_at_start, 'row')} of time series, the newest first")
-        history.load(report_progress)
-        record_position()
+        def report_workers() -> None:
+            if read_rebuild(self.client, self.names) is None:
+                raise TaskError(
+                    "somebody has removed the cluster during its rebuild.", Reason.NO_CLUSTER, resumable=False
+                )
+            self._raise_if_superseded()
+            report_progress(self.call.show)
+
+        self.call.show(f"loading {pluralize(history.rows - rows_at_start, 'row')} of time series, the newest first")
+        if self.run_workers:
+            history.let_workers_load(self.run_workers, report_workers)
+        with self._hold_lock() as say:
+            history.load(partial(report_progress, say))
+            record_position()
+            self._finish_history(loader.open_session)
+
+    def _finish_history(self, open_session: OpenSession) -> None:
         if self.state.tables:
             self._record(recorded=0)
             raise self._build_unfinished_tables_error()
         if self.state.failed:
             self._raise_or_accept_gaps()
-        with RetryingSession(loader.open_session) as session:
+        with RetryingSession(open_session) as session:
             self.left_out |= restore.finish_after_last_row(session, self.plan)
         self._record(phase=Phase.DEPLOY)
 

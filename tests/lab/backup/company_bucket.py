@@ -63,8 +63,8 @@ class CompanyBucket:
         return 200, f"<ListBucketResult><IsTruncated>{truncated}</IsTruncated>{entries}</ListBucketResult>".encode()
 
     @contextmanager
-    def served(self):
-        """Serve the bucket on this machine, and yield its options."""
+    def served(self, address="127.0.0.1"):
+        """Serve the bucket at an address of this machine, and yield its options."""
         bucket, lock = self, threading.Lock()
 
         class Handler(BaseHTTPRequestHandler):
@@ -85,10 +85,10 @@ class CompanyBucket:
 
             do_GET = do_PUT = do_DELETE = answer
 
-        with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        with ThreadingHTTPServer((address, 0), Handler) as server:
             threading.Thread(target=server.serve_forever, args=(0.01,)).start()
             try:
-                yield {"location": "s3://lab/backups", "s3_endpoint": f"http://127.0.0.1:{server.server_port}", **KEYS}
+                yield {"location": "s3://lab/backups", "s3_endpoint": f"http://{address}:{server.server_port}", **KEYS}
             finally:
                 server.shutdown()
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import changed_rows, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import changed_rows, periods, table_csv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import (
     Backup,
     mark_as_begun,
@@ -192,6 +192,7 @@ def place(tmp_path: Path) -> Directory:
 @pytest.fixture(autouse=True)
 def use_small_slices(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 50)
+    monkeypatch.setattr(periods, "PARTS_PER_INDEX", 2)
 
 
 @pytest.fixture

@@ -15,7 +15,11 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import loading, restore_plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
+    loading,
+    restore_plan,
+    table_parts,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.as_of import parse_past_moment
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
@@ -176,7 +180,7 @@ def test_damaged_backup_file_is_found_before_the_restore_begins(live, other, pla
     databases = bank(live, name)
     backup = live.back_up(place, databases=databases)
     part = next(iter(backup.parts.values()))[0]
-    path = Path(place.url, backup.folder, part.file)
+    path = Path(place.url, backup.path_of_data_file(part))
     data = bytearray(path.read_bytes())
     data[len(data) // 2] ^= 1
     path.write_bytes(data)
@@ -231,7 +235,7 @@ def test_values_of_every_type_are_restored_unchanged(live, other, place, name):
             live.run(f'INSERT INTO {name}."odd ""name" ({column}) VALUES ({value})')
     backup = live.back_up(place, databases=(name,))
     [item] = backup.catalogue.items
-    parts = loading.list_table_parts(backup, [restore_plan.RestoredItem(item, name, item.name, item.name)])
+    parts = table_parts.list_table_parts(backup, [restore_plan.RestoredItem(item, name, item.name, item.name)])
     with live.open_retrying_session() as retrying_session:
         assert all(loading.has_same_rows_as_backup(retrying_session, one) for one in parts)
     assert [item.same for item in other.restore(place, backup)] == [True]
@@ -354,5 +358,5 @@ def test_backup_can_be_read_without_the_collection(live, place, name):
     live.run(f"INSERT INTO {name}.things VALUES (1, 'a,b'), (2, 'say \"hi\"')")
     backup = live.back_up(place, databases=(name,))
     part = next(iter(backup.parts.values()))[0]
-    text = gzip.decompress(Path(place.url, backup.folder, part.file).read_bytes()).decode()
+    text = gzip.decompress(Path(place.url, backup.path_of_data_file(part)).read_bytes()).decode()
     assert list(csv.reader(io.StringIO(text))) == [["id", "text"], ["1", "a,b"], ["2", 'say "hi"']]

@@ -5,7 +5,14 @@
 from pathlib import Path
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import history, restore
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import periods
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
+    history,
+    loading,
+    restore,
+    restore_plan,
+    worker,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
@@ -48,7 +55,7 @@ def test_old_values_and_tags_replace_no_newer_ones(other, place, name, plan):
 
 
 def test_damaged_part_stops_no_other_and_is_tried_again(other, place, name, plan):
-    damaged = history.list_newest_parts_first(plan)[1].part
+    damaged = dict(history.list_newest_parts_first(place, plan).walk())[1].part
     file = Path(place.url, plan.backup.path_of_data_file(damaged))
     content = file.read_bytes()
     file.unlink()
@@ -92,5 +99,57 @@ def test_backup_of_an_earlier_release_gives_the_same_rows_as_a_restore(other, tm
 def test_parts_have_the_order_in_which_the_rebuild_of_an_earlier_release_has_counted_them(other, tmp_path, name):
     place = unpack_backups("3316a73", tmp_path)
     plan = other.open_without_history(place, read_all_backups(place, "orders")[0], plant=name)
-    numbers = [int(Path(item.part.file).name[:6]) for item in history.list_newest_parts_first(plan)]
+    numbers = [
+        int(Path(item.part.file).name[:6]) for _number, item in history.list_newest_parts_first(place, plan).walk()
+    ]
     assert numbers == list(range(11, 0, -1))
+
+
+@pytest.mark.parametrize("is_history", [True, False])
+def test_run_loads_the_shares_that_workers_have_not(other, place, name, plan, is_history):
+    """One of three workers loads nothing, and each of the others runs twice."""
+    loader = loading.TableLoader(other.session, place, plan.backup, 2, print)
+
+    def run_workers(order, record_share, _report_progress):
+        order = order.divide(3)
+        for share in (2, 0):
+            assert all(worker.load_share(loader, order, share) for _attempt in range(2))
+            record_share(order.list_parts(share))
+
+    if is_history:
+        rows = history.History(loader, plan)
+        rows.let_workers_load(run_workers, print)
+        assert 0 < rows.position.rows < 240
+        rows.load(lambda: None)
+        assert (rows.position.rows, rows.position.failed, rows.position.reaches) == (240, {}, "")
+    else:
+        plan = restore_plan.plan_restore(plan.backup, {name: f"{name}_copy"}, None, ())
+        assert [
+            table.same
+            for table in restore.restore_backup(other.session, place, plan, 2, print, False, run_workers).tables
+        ] == [True]
+    assert read_rows(other, f"{plan.databases[name]}.meters") == read_rows(other, f"{name}.meters")
+
+
+def test_restore_does_not_believe_workers_whose_rows_are_gone(other, place, name, plan):
+    plan = restore_plan.plan_restore(plan.backup, {name: f"{name}_copy"}, None, ())
+    restore.restore_backup(
+        other.session, place, plan, 2, print, False, lambda order, record, _report: record(order.list_parts(0))
+    )
+    assert read_rows(other, f"{name}_copy.meters") == read_rows(other, f"{name}.meters")
+
+
+def test_new_columns_do_not_make_old_rows_be_read_again(other, place, name, plan):
+    other.require_product("ALTER of time series")
+    other.run(
+        *(
+            f"ALTER TABLE {name}.meters ADD {what}"
+            for what in ("COLUMN volt FLOAT8", "COLUMN ok BOOL", "COLUMN n INT4 DEFAULT 7", "TAG line INT4")
+        )
+    )
+    backup = other.back_up(place, databases=(name,))
+    [root] = backup.parts.values()
+    read_now = [part for part in periods.walk_parts(place, backup, root) if part.read == backup.name]
+    assert sum(part.rows for part in read_now) < 50
+    assert [table.same for table in other.restore(place, backup, databases={name: f"{name}_copy"})] == [True]
+    assert read_rows(other, f"{name}_copy.meters") == read_rows(other, f"{name}.meters")

@@ -31,6 +31,7 @@ FILES = {
     "fleets": ("awx", "rollout", "adopt", "update"),
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
     "rebuild-logins": ("rebuild", "rebuild_released", "rebuild_damaged"),
+    "workers": ("workers",),
 }
 ELSEWHERE = (
     *stages.ALONE,

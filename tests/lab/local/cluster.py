@@ -190,8 +190,15 @@ class Cluster:
 
     def await_http(self, number: int, path: str, seconds: float = 30) -> None:
         """Wait until a GET request to `path` succeeds. If that does not happen, the error shows the node's state."""
+        node = self.declare(number)
+
+        def answers() -> bool:
+            if node.process and not node.running:
+                raise ClusterError(f"node {number} has ended before {path} answered")
+            return self.get(number, path)[0] == 200
+
         try:
-            until(f"node {number} {path} answers 200", lambda: self.get(number, path)[0] == 200, seconds)
+            until(f"node {number} {path} answers 200", answers, seconds)
         except ClusterError as error:
             raise ClusterError(f"{error}; {self.told(number)}") from None
 

@@ -8,8 +8,8 @@ import typing as t
 
 from ..._common.errors import Reason, TaskError
 
-FORMAT = 3
-SUMMARY_FORMATS = (2, 3)  # formats with the current form of `summary.json`
+FORMAT = 4
+SUMMARY_FORMATS = (2, 3, 4)  # formats with the current form of `summary.json`
 
 
 def convert_to_current_format(manifest: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -30,4 +30,6 @@ def convert_to_current_format(manifest: dict[str, t.Any]) -> dict[str, t.Any]:
             **manifest,
             "before": {table_id: parts for table_id, parts in manifest["before"].items() if table_id not in series_ids},
         }
+    if format_number < 4:  # every backup had all rows, and listed all parts in its manifest
+        manifest = {**manifest, "reaches": "", "reread": False, "checked": None}
     return manifest

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Decides which backups of a cluster to keep, and removes the others.
 
-A backup may need files in the folder of an older one. So a backup is removed in two steps:
+A backup may need files of an older one. So a backup is removed in two steps:
 
 1. The file `removed.json` is written to its folder.
 2. All files that no other backup needs are deleted.
@@ -25,6 +25,7 @@ from ..storage.destination import Destination
 from . import backup_files
 from .backup_files import Backup
 from .summary import AnyBackup, Summary
+from .unneeded_files import delete_unneeded_files
 
 _MOST_EXPLAINED_BACKUPS = 3
 _SECONDS_TO_CONTINUE = 7 * 86400  # for how long an interrupted backup or restore can be continued
@@ -74,7 +75,11 @@ def _find_outdated_backups(
     outdated = [
         backup for backup in comparable if not backup.finished and time.time() - backup.seconds > _SECONDS_TO_CONTINUE
     ]
-    finished = [backup for backup in comparable if backup.finished]
+    # One that lacks old values is a step to the next one, and replaces no other.
+    outdated += [
+        backup for backup in comparable if backup.finished and backup.reaches and backup.seconds < new_backup.seconds
+    ]
+    finished = [backup for backup in comparable if backup.finished and not backup.reaches]
     verified = [backup for backup in finished if (backup.verified or {}).get("good")]
     # Another run may have finished a newer backup meanwhile.
     protected = {backup.folder for backup in (new_backup, *finished[:1], *verified[:1])}
@@ -109,52 +114,3 @@ def _is_being_restored(destination: Destination, backup: AnyBackup) -> bool:
         marker_file > folder + backup_files.format_backup_time(time.time() - _SECONDS_TO_CONTINUE)
         for marker_file in destination.list_files(folder)
     )
-
-
-def _find_backups_depending_on_removed(backups: list[Summary], removed: set[str]) -> list[Summary]:
-    """Return the backups whose manifests must be read to learn which files of removed backups are still needed.
-
-    A backup that follows a finished one is skipped: each older file that it reuses is needed by that one, too.
-    """
-    finished = {backup.folder for backup in backups if backup.finished}
-    return [
-        backup
-        for backup in backups
-        if (backup.finished or backup.window)
-        and backup.folder_of_other_backup(backup.follows) not in finished
-        and removed.intersection(map(backup.folder_of_other_backup, backup.lies_with))
-    ]
-
-
-def delete_unneeded_files(destination: Destination, cluster_folder: str) -> None:
-    """Delete all files of a cluster's removed backups that no other backup needs."""
-    names = destination.list_files(f"{cluster_folder}/")
-    removed = {
-        name.rpartition("/")[0]
-        for name in names
-        if name.endswith(f"/{backup_files.REMOVAL_MARKER}") and name.count("/") == 2
-    }
-    if not removed:
-        return
-    backups, damaged = backup_files.list_backups(destination, cluster_folder)
-    unreadable, needed = set(damaged), set[str]()
-    for summary in _find_backups_depending_on_removed(backups, removed):
-        try:
-            backup = backup_files.read_backup(destination, summary.folder)
-        except TaskError as error:
-            if error.reason not in (Reason.DAMAGED, Reason.FORMAT):
-                raise
-            unreadable.add(summary.folder)
-            continue
-        if backup is None:  # another run has removed it meanwhile: start again
-            delete_unneeded_files(destination, cluster_folder)
-            return
-        needed |= backup.paths_of_needed_files
-    # Nobody knows which files a damaged backup needs. They can only be in older folders, so keep all of these.
-    removed = {folder for folder in removed if not any(folder < other for other in unreadable)}
-    for folder in sorted(removed):
-        files = [name for name in names if name.startswith(f"{folder}/")]
-        marker_file = f"{folder}/{backup_files.REMOVAL_MARKER}"
-        destination.delete_files([name for name in files if name not in needed and name != marker_file])
-        if not needed.intersection(files):
-            destination.delete_files([marker_file])

@@ -27,6 +27,8 @@ def read_rows_of_part(
 
     Rows that changed later are in files of their own, each of which replaces whole groups of rows.
     """
+    if part.period:
+        raise TaskError(f"the index {backup.path_of_data_file(part)} was damaged during the restore.", Reason.DAMAGED)
     groups_of_changes = [set(changed_rows.decode_group_numbers(change.groups)) for change in part.changes]
     for position, file in enumerate(part.files):
         replaced = set[int]().union(*groups_of_changes[position:])
@@ -67,6 +69,9 @@ def _read_rows_of_file(
     with content, gzip.open(content) as packed, io.TextIOWrapper(packed, "utf-8", newline="\n") as lines:
         rows = table_csv.parse_csv_rows(lines)
         header, names = next(rows, []), [column.name for column in table.columns]
+        if table.series and header == names[: len(header)] != names:  # the other columns were added later
+            yield from ([*row, *[None] * (len(names) - len(header))] for row in rows)
+            return
         if header == names or not set(names) <= set(header):
             yield from rows
             return

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from ..schema import tags
 from ..schema.items import Item
 from . import table_csv
-from .parts import Part
+from .parts import Part, format_time_key
 
 TAGS = (0, 0)  # number of the slice with a time series' tags, which comes before all rows
 _FEWEST_COMBINED = 10  # combine small adjacent slices only if there are at least so many
@@ -49,6 +49,8 @@ class Slice:
         slot, piece = self.number
         if self.number == TAGS:
             return "tags"
+        if self.table.series:
+            return format_time_key(self.after)
         return f"{slot:06d}-{piece}" if piece else f"{slot:06d}"
 
     def build_slice_after_key(self, last_saved_key: tuple[str, ...], node_address: str | None) -> Slice:
@@ -67,7 +69,7 @@ def divide_into_slices(table: Item, previous_parts: t.Sequence[Part]) -> list[Sl
     after = None
     for group in _combine_small_parts(previous_parts, table_csv.count_rows_per_slice(table)) or [[]]:
         until = group[-1].last if group else None
-        part = group[0] if len(group) == 1 and group[0].has_files else None
+        part = group[0] if len(group) == 1 and (group[0].has_files or group[0].gap) else None
         slices.append(Slice(table, (len(slices) + 1, 0), after, until, part))
         after = until
     return slices
@@ -82,7 +84,8 @@ def _combine_small_parts(parts: t.Sequence[Part], most_rows: int) -> list[list[P
     """Return lists of parts that become one slice each: many small adjacent parts together, all others alone."""
     groups: list[list[Part]] = []
     for part in (part for part in parts if part.devices is None):
-        if not groups or sum(other.rows for other in groups[-1]) + part.rows > most_rows:
+        is_alone = any(each.period or each.gap for each in (part, *groups[-1][:1])) if groups else True
+        if is_alone or sum(other.rows for other in groups[-1]) + part.rows > most_rows:
             groups.append([])
         groups[-1].append(part)
     combined: list[list[Part]] = []

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The summary of a backup, which lists show and which has a small file of its own. Pure.
 
-There may be hundreds of hourly backups, and the manifest of a large one has tens of MiB. So lists read only the
+There may be hundreds of hourly backups, and the manifest of one with many tables has some MiB. So lists read only the
 summaries.
 """
 
@@ -22,6 +22,7 @@ class AnyBackup:
     seconds: float
     window: int
     asked: dict[str, t.Any]
+    reaches: str
 
     @property
     def name(self) -> str:
@@ -64,7 +65,6 @@ class Summary(AnyBackup):
     asked: dict[str, t.Any]  # the options that select its content
     finished: str | None  # time when it was completed
     follows: str  # name of the older backup whose parts it may reuse
-    lies_with: list[str]  # names of all older backups whose files it reuses
     verified: dict[str, t.Any] | None  # time and result of the last complete restore
     databases: list[str]  # names
     tables: int  # number of tables
@@ -72,3 +72,6 @@ class Summary(AnyBackup):
     size: int  # bytes of all files that it needs
     added: int  # bytes of the files in its own folder
     left_out: dict[str, str]  # what it does not contain, and why
+    parts: int = 0  # number of parts of time series; earlier releases did not count them
+    reaches: str = ""  # see `Backup`, also for the next one
+    reread: bool = False

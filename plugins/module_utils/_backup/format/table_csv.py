@@ -230,6 +230,12 @@ def list_aggregates_to_compare(table: Item) -> list[tuple[str, str]]:
     return compared
 
 
+def build_count_query(
+    table: Item, table_name: str, after_key: Sequence[str] | None, last_key: Sequence[str] | None
+) -> str:
+    return f"SELECT count(*) AS rows FROM {table_name}{_build_where_clause(table, after_key, last_key)}"
+
+
 def build_aggregates_query(table: Item, after_key: Sequence[str] | None, last_key: Sequence[str] | None) -> str:
     """Return the query for the row count and the other aggregates of a time series between two timestamps.
 

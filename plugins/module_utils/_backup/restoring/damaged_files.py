@@ -4,13 +4,14 @@
 
 from __future__ import annotations
 
+import itertools
 import typing as t
 from contextlib import nullcontext
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
 from ..._common.parallel import TaskQueue
-from ..format import backup_files
+from ..format import lost_files, part_files, periods
 from ..format.parts import UNKNOWN, Part
 from ..pace import Progress
 from ..schema.items import join_first_few
@@ -18,14 +19,28 @@ from ..storage.destination import Destination
 from .restore_plan import RestoredItem, RestorePlan
 
 Say = t.Callable[[str], None]
+_LISTED_AT_A_TIME = 2000  # parts
+_REMEDY = "Restore another backup, or only other databases or tables."
 
 
 def refuse_damaged_files(destination: Destination, plan: RestorePlan, thread_count: int, say: Say) -> None:
     """Read all files that the restore needs, and raise Refusal (damaged) if one is missing or has changed."""
     if damaged := sorted(_describe_damaged_parts(destination, plan, plan.tables, thread_count, say).values()):
         explanation = f"backup {plan.backup.folder} is damaged: {join_first_few(damaged, 3, '; ')}"
-        remedy = "Restore another backup, or only other databases or tables."
-        raise Refusal(explanation, Reason.DAMAGED, remedy, damaged=damaged, resumable=False)
+        raise Refusal(explanation, Reason.DAMAGED, _REMEDY, damaged=damaged, resumable=False)
+
+
+def refuse_lost_files(destination: Destination, plan: RestorePlan) -> None:
+    """Raise Refusal (damaged) if a listing shows that a file is missing or archived. This reads no rows."""
+    backup = plan.backup
+    parts = periods.walk_parts(
+        destination, backup, (part for table in plan.tables for part in backup.parts[table.item.id])
+    )
+    while batch := list(itertools.islice(parts, _LISTED_AT_A_TIME)):
+        sizes = lost_files.read_sizes_of_parts(destination, backup, batch)
+        if lost := lost_files.list_lost_files(backup, batch, sizes):
+            problem = f"backup {backup.folder} is damaged. {lost_files.explain_lost_files(backup, lost, sizes)}"
+            raise Refusal(problem, Reason.DAMAGED, _REMEDY, resumable=False)
 
 
 def skip_damaged_files(
@@ -46,17 +61,19 @@ def skip_damaged_files(
 def _describe_damaged_parts(
     destination: Destination, plan: RestorePlan, tables: t.Sequence[RestoredItem], thread_count: int, say: Say
 ) -> dict[Part, str]:
-    parts = [
+    root = [
         part
         for table in tables
         for part in plan.backup.parts[table.item.id]
-        if not (plan.history_later and table.item.series and part.devices is None)  # checked when it is loaded
+        if part.has_files
+        and not (plan.history_later and table.item.series and part.devices is None)  # those come later
     ]
+    parts = periods.walk_parts(destination, plan.backup, root)
     damaged = {}
-    progress = Progress(say, len(parts), "part", "checked")
+    progress = Progress(say, sum(part.part_count for part in root), "part", "checked")
 
     def record_damage_of_part(part: Part) -> None:
-        if damage := backup_files.describe_damaged_files(destination, plan.backup, part):
+        if damage := part_files.describe_damaged_files(destination, plan.backup, part):
             damaged[part] = damage
         progress.add_to_done_count()
 

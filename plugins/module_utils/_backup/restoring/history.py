@@ -17,17 +17,20 @@ from operator import itemgetter
 
 from ..._common.errors import Reason, TaskError
 from ..._common.parallel import TaskQueue
-from ..._common.times import format_utc, parse_time
+from ..._common.times import format_utc
 from ..._common.wording import pluralize
 from ..._sql.objects.change import quote_identifier, quote_literal
-from ..format import backup_files, table_csv
+from ..format import part_files, table_csv
 from ..reconnecting_session import REFUSAL_REASONS, RetryingSession, run_in_parallel_sessions
 from ..schema import tags
 from ..schema.items import Item
+from ..storage.destination import Destination
 from . import comparison, loading
 from .comparison import Row
-from .loading import TableLoader, TablePart
+from .loading import TableLoader
 from .restore_plan import RestoredItem, RestorePlan
+from .shares import RunWorkers, WorkOrder, list_remaining_parts
+from .table_parts import NumberedParts, TablePart, list_table_parts
 
 _MOST_EXPLAINED_FAILURES = 10  # the record of a rebuild has to fit into a ConfigMap
 
@@ -41,16 +44,14 @@ class Position(t.NamedTuple):
     reaches: str  # the time from which all values are back; "" if there is none yet
 
 
-def list_newest_parts_first(plan: RestorePlan) -> list[TablePart]:
+def list_newest_parts_first(destination: Destination, plan: RestorePlan) -> NumberedParts:
     """Return the parts of all time series, for the tables' final names. Records of rebuilds rely on this order."""
-    tables = [replace(table, temporary_name=table.name) for table in plan.tables if table.item.series]
-    parts = [part for part in loading.list_table_parts(plan.backup, tables) if part.part.rows]
-    return sorted(parts, key=_end_of, reverse=True)
+    parts = [part for part in list_table_parts(plan.backup, _list_time_series(plan)) if part.part.rows]
+    return NumberedParts(destination, plan.backup, sorted(parts, key=lambda part: part.end, reverse=True))
 
 
-def _end_of(table_part: TablePart) -> float:
-    last = table_part.part.last
-    return parse_time(last[0]).timestamp() if last else math.inf
+def _list_time_series(plan: RestorePlan) -> list[RestoredItem]:
+    return [replace(table, temporary_name=table.name) for table in plan.tables if table.item.series]
 
 
 class History:
@@ -63,29 +64,59 @@ class History:
 
     def __init__(self, loader: TableLoader, plan: RestorePlan, tried: int = 0, failed: t.Iterable[int] = ()) -> None:
         self._loader = loader
-        self._parts = list_newest_parts_first(plan)
-        self._untried = set(range(tried, len(self._parts)))
+        self._parts = list_newest_parts_first(loader.destination, plan)
+        self._tables = _list_time_series(plan)
+        self._tried = tried
+        self._tried_ahead: dict[int, range] = {}  # by their first number; while an earlier part is still being loaded
         self._failed = dict.fromkeys(sorted(failed), "")
+        self._missing = dict(self._walk(self._failed))  # the parts that have failed
+        self._loaded_rows = self._parts.count_rows(range(tried)) - sum(
+            each.part.rows for each in self._missing.values()
+        )
         self._lock = threading.Lock()
-        self.rows = sum(part.part.rows for part in self._parts)
+        self.rows = self._parts.rows
 
     @property
     def position(self) -> Position:
         with self._lock:
-            tried = min(self._untried, default=len(self._parts))
+            tried, rows = self._tried, self._loaded_rows
             failed = {number: why for number, why in self._failed.items() if number < tried}
-            missing = [self._parts[number] for number in sorted({*self._untried, *self._failed})]
-        reaches = format_utc(_end_of(missing[0])) if missing and missing[0].part.last else ""
-        return Position(tried, failed, self.rows - sum(part.part.rows for part in missing), reaches)
+            ends = [each.end for each in self._missing.values()]
+        end = max([*ends, self._parts.find_newest_end(range(tried, self._parts.count))])
+        return Position(tried, failed, rows, format_utc(end) if math.isfinite(end) else "")
 
-    def load(self, report_progress: t.Callable[[], None]) -> None:
-        """Try every missing part. A damaged or refused one does not stop the others."""
-        queue = TaskQueue(sorted({*self._failed, *self._untried}))
+    def let_workers_load(self, run_workers: RunWorkers, report_progress: t.Callable[[], None]) -> None:
+        def record_share(share: range) -> None:
+            if numbers := range(max(share.start, self._tried), share.stop):
+                self._loaded_rows += self._parts.count_rows(numbers)
+                self._mark_as_tried(numbers)
+
+        if untried := range(self._tried, self._parts.count):
+            order = WorkOrder.for_tables(self._loader.backup, self._tables, untried, is_history=True)
+            run_workers(order, record_share, report_progress)
+
+    def _mark_as_tried(self, numbers: range) -> None:
+        if numbers.start >= self._tried:
+            self._tried_ahead[numbers.start] = numbers
+        while self._tried in self._tried_ahead:
+            self._tried = self._tried_ahead.pop(self._tried).stop
+
+    def load(self, report_progress: t.Callable[[], None], end: int | None = None) -> None:
+        """Try every missing part, or those before number `end`. A damaged or refused one does not stop the others."""
+        ranges = list_remaining_parts(range(self._tried, end or self._parts.count), self._tried_ahead.values())
+        untried = itertools.chain.from_iterable(map(self._parts.walk, ranges))
+        queue = TaskQueue(itertools.chain(list(self._missing.items()), untried))
         loader = self._loader
         run_in_parallel_sessions(loader.open_session, queue, loader.session_count, self._try_part, report_progress)
 
-    def _try_part(self, session: RetryingSession, number: int) -> None:
-        table_part = self._parts[number]
+    def _walk(self, numbers: t.Iterable[int]) -> t.Iterator[tuple[int, TablePart]]:
+        """Yield the parts with these sorted numbers. Adjacent ones are walked together, because they share indexes."""
+        for _distance, adjacent in itertools.groupby(enumerate(numbers), lambda pair: pair[1] - pair[0]):
+            run = [number for _position, number in adjacent]
+            yield from self._parts.walk(range(run[0], run[-1] + 1))
+
+    def _try_part(self, session: RetryingSession, numbered_part: tuple[int, TablePart]) -> None:
+        number, table_part = numbered_part
         try:
             problem = self._load_part(session, table_part)
         except TaskError as error:
@@ -93,16 +124,22 @@ class History:
                 raise
             problem = error.msg  # for example, a user has dropped the table
         with self._lock:
-            self._untried.discard(number)
+            self._mark_as_tried(range(number, number + 1))
             self._failed.pop(number, None)
-            if problem:
+            self._missing.pop(number, None)
+            if not problem:
+                self._loaded_rows += table_part.part.rows
+            else:
+                self._missing[number] = table_part
                 has_room = sum(map(bool, self._failed.values())) < _MOST_EXPLAINED_FAILURES
                 self._failed[number] = f"{table_part.table.display_name}: {problem}" if has_room else ""
 
     def _load_part(self, session: RetryingSession, table_part: TablePart) -> str:
         """Insert the rows of a part, and read them again. Return why some are not back; "" if all are."""
         loader = self._loader
-        if damage := backup_files.describe_damaged_files(loader.destination, loader.backup, table_part.part):
+        if table_part.part.period:
+            return f"the index {loader.backup.path_of_data_file(table_part.part)} is missing, archived or changed"
+        if damage := part_files.describe_damaged_files(loader.destination, loader.backup, table_part.part):
             return damage
         item, saved = loader.read_rows_to_insert(table_part)
         table = replace(table_part.table, item=item)

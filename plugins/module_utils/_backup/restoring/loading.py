@@ -5,26 +5,28 @@
 from __future__ import annotations
 
 import itertools
+import threading
 import typing as t
+from collections import defaultdict
 from dataclasses import dataclass, field, replace
 from functools import partial
 
 from ..._common.errors import Reason, TaskError
 from ..._common.parallel import TaskQueue
 from ..._common.wording import pluralize
-from ..format import changed_rows, saved_rows, table_csv
+from ..format import changed_rows, part_files, saved_rows, series_rows, table_csv
 from ..format.backup_files import Backup
-from ..format.parts import Part
 from ..pace import Progress
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
 from ..refusals import catch_and_record_refusal, ignore_failures
-from ..saving import series
 from ..schema import tags
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import check_constraints, comparison
 from .comparison import Differences, Row
 from .restore_plan import RestoredItem
+from .shares import RunWorkers, WorkOrder, list_remaining_parts
+from .table_parts import NumberedParts, TablePart, list_table_parts
 
 T = t.TypeVar("T")
 Devices = dict[Row, Row]  # all tags of each device, by its primary tags
@@ -44,32 +46,6 @@ class TableComparison:
     differences: str  # for messages: `shop.items has 1 row that the backup does not have`
 
 
-class TablePart(t.NamedTuple):
-    """A part of a backup, and the table that it belongs to."""
-
-    table: RestoredItem
-    part: Part
-    after: tuple[str, ...] | None  # the last key before its first row
-
-    @property
-    def without_secondary_tags(self) -> Item:
-        """The table with only the columns that the backup saves for each row."""
-        return tags.remove_secondary_tags(self.table.item)
-
-
-def list_table_parts(backup: Backup, tables: t.Iterable[RestoredItem]) -> list[TablePart]:
-    """Return the parts of the backup with the rows of these tables, but none with device tags or without files."""
-    parts = []
-    for table in tables:
-        after = None
-        for part in backup.parts[table.item.id]:
-            if part.devices is None:
-                if part.has_files:
-                    parts.append(TablePart(table, part, after))
-                after = part.last
-    return parts
-
-
 def has_same_rows_as_backup(session: RetryingSession, table_part: TablePart) -> bool:
     """Return whether the cluster has exactly the rows of a part of the backup, by their checksums.
 
@@ -77,8 +53,10 @@ def has_same_rows_as_backup(session: RetryingSession, table_part: TablePart) -> 
     """
     table, part, after = table_part
     name = table.temporary_sql_name
+    if part.period:
+        return series_rows.count_rows(session, table.item, name, after, part.last) == part.rows
     if part.mark and table.item.series:
-        rows = series.read_rows_of_time_window(session, table_part.without_secondary_tags, name, after, part.last)
+        rows = series_rows.read_rows_of_time_window(session, table_part.without_secondary_tags, name, after, part.last)
         return rows.checksum == part.mark
     if part.mark:
         query = table_csv.build_group_checksums_query(table.item, name, after, part.last)
@@ -112,26 +90,89 @@ class TableLoader:
         self._process_in_parallel(time_series, insert_tags_of_table, progress)
 
     def load_and_compare(
-        self, tables: t.Sequence[RestoredItem], partly_loaded_tables: t.Container[int]
+        self,
+        tables: t.Sequence[RestoredItem],
+        partly_loaded_tables: t.Container[int],
+        run_workers: RunWorkers | None = None,
     ) -> dict[int, TableComparison]:
         """Insert the rows of new tables, and compare them with the backup. Return the results by table id.
 
         Args:
             partly_loaded_tables: The ids of tables that may have some rows already, from an interrupted restore.
+            run_workers: For time series, whose files need not be checked before.
         """
-        parts = list_table_parts(self.backup, tables)
-        progress = Progress(self.say, sum(part.rows for _table, part, _after in parts), "row", "loaded")
+        parts = NumberedParts(self.destination, self.backup, list_table_parts(self.backup, tables))
+        if run_workers and parts.count:
+            differences = self._load_with_workers(tables, parts, run_workers)
+        else:
+            differences = self.load_parts(parts, [range(parts.count)], partly_loaded_tables)
+
+        def compare_device_tags(session: RetryingSession, table: RestoredItem) -> None:
+            devices = self._compare_rows_in_key_range(
+                session, table, tags.build_device_table(table.item), None, None, lambda: self._read_device_tags(table)
+            )
+            tag_differences = Differences(tags=devices.missing + devices.changed + devices.added, keys=devices.keys)
+            differences[table.item.id] += tag_differences
+            progress.add_to_done_count()
+
+        time_series = [table for table in tables if table.item.series]
+        progress = Progress(self.say, len(time_series), "table", "compared with their devices")
+        self._process_in_parallel(time_series, compare_device_tags, progress)
+        return {table.item.id: self._build_table_comparison(table, differences[table.item.id]) for table in tables}
+
+    def _load_with_workers(
+        self, tables: t.Sequence[RestoredItem], parts: NumberedParts, run_workers: RunWorkers
+    ) -> dict[int, Differences]:
+        progress, loaded = Progress(self.say, parts.rows, "row", "loaded by workers"), []
+
+        def record_share(numbers: range) -> None:
+            loaded.append(numbers)
+            progress.add_to_done_count(parts.count_rows(numbers))
+
+        everything, ids = range(parts.count), {table.item.id for table in tables}
+        order = WorkOrder.for_tables(self.backup, tables, everything, is_history=False)
+        run_workers(order, record_share, progress.report_progress)
+        differences = self.load_parts(parts, list_remaining_parts(everything, loaded), ids, are_files_checked=False)
+        with RetryingSession(self.open_session) as session:  # somebody may have emptied a table that no run has watched
+            if all(differences[table.item.id].description or self._has_all_rows(session, table) for table in tables):
+                return differences
+        return self.load_parts(parts, [everything], ids, are_files_checked=False)
+
+    def _has_all_rows(self, session: RetryingSession, table: RestoredItem) -> bool:
+        rows = series_rows.count_rows(session, table.item, table.temporary_sql_name, None, None)
+        return rows == sum(part.rows for part in self.backup.parts[table.item.id])
+
+    def load_parts(
+        self,
+        parts: NumberedParts,
+        ranges: t.Sequence[range],
+        partly_loaded_tables: t.Container[int],
+        *,
+        are_files_checked: bool = True,
+    ) -> dict[int, Differences]:
+        """Insert the parts with these numbers, then compare them. Return the differences by table id."""
+        progress = Progress(self.say, sum(map(parts.count_rows, ranges)), "row", "loaded")
+
+        def walk_parts() -> t.Iterator[TablePart]:
+            return (part for numbers in ranges for _number, part in parts.walk(numbers))
 
         def insert_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
             with ignore_failures(*REFUSAL_REASONS):  # the comparison reports it
                 if table_part.table.item.id in partly_loaded_tables and has_same_rows_as_backup(session, table_part):
                     progress.add_to_done_count(table_part.part.rows)
                     return
+            if not are_files_checked:
+                self._raise_if_damaged(table_part)
             item, saved = self.read_rows_to_insert(table_part)
             self.insert_rows(session, replace(table_part.table, item=item), saved, progress.add_to_done_count)
 
-        self._process_in_parallel(parts, insert_rows_of_part, progress)
-        return self._compare_tables(tables, parts)
+        self._process_in_parallel(walk_parts(), insert_rows_of_part, progress)
+        return self._compare_parts(walk_parts(), sum(map(len, ranges)))
+
+    def _raise_if_damaged(self, table_part: TablePart) -> None:
+        if damage := part_files.describe_damaged_files(self.destination, self.backup, table_part.part):
+            remedy = "Mend this file and run again, or drop what is loaded and restore another backup."
+            raise TaskError(f"backup {self.backup.folder} is damaged: {damage}", Reason.DAMAGED, remedy)
 
     def _process_in_parallel(
         self, tasks: t.Iterable[T], process: t.Callable[[RetryingSession, T], None], progress: Progress
@@ -183,9 +224,10 @@ class TableLoader:
                 self.insert_rows(session, table, batch[len(batch) // 2 :])
             count_rows(len(batch))
 
-    def _compare_tables(self, tables: t.Sequence[RestoredItem], parts: list[TablePart]) -> dict[int, TableComparison]:
-        progress = Progress(self.say, len(parts), "part", "compared")
-        differences: dict[int, list[Differences]] = {}
+    def _compare_parts(self, parts: t.Iterable[TablePart], count: int) -> dict[int, Differences]:
+        progress = Progress(self.say, count, "part", "compared")
+        differences = defaultdict[int, Differences](Differences)
+        lock = threading.Lock()
 
         def compare_rows_of_part(session: RetryingSession, table_part: TablePart) -> None:
             table, part, after = table_part
@@ -198,22 +240,12 @@ class TableLoader:
                 else:
                     item, saved = table_part.without_secondary_tags, partial(self._read_saved_rows, table_part)
                     part_differences = self._compare_rows_in_key_range(session, table, item, after, part.last, saved)
-            differences.setdefault(table.item.id, []).append(part_differences)
+            with lock:
+                differences[table.item.id] += part_differences
             progress.add_to_done_count()
 
-        def compare_device_tags(session: RetryingSession, table: RestoredItem) -> None:
-            devices = self._compare_rows_in_key_range(
-                session, table, tags.build_device_table(table.item), None, None, lambda: self._read_device_tags(table)
-            )
-            tag_differences = Differences(tags=devices.missing + devices.changed + devices.added, keys=devices.keys)
-            differences.setdefault(table.item.id, []).append(tag_differences)
-
         self._process_in_parallel(parts, compare_rows_of_part, progress)
-        self._process_in_parallel([table for table in tables if table.item.series], compare_device_tags, progress)
-        return {
-            table.item.id: self._build_table_comparison(table, sum(differences.get(table.item.id, ()), Differences()))
-            for table in tables
-        }
+        return differences
 
     def _build_table_comparison(self, table: RestoredItem, differences: Differences) -> TableComparison:
         rows, description = sum(part.rows for part in self.backup.parts[table.item.id]), differences.description

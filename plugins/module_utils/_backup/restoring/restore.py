@@ -27,6 +27,7 @@ from . import check_constraints, creation, loading, restore_obstacles, users_and
 from .loading import TableComparison, TableLoader
 from .restore_obstacles import Leftovers
 from .restore_plan import RestoredItem, RestorePlan, SavedName, replace_database_names
+from .shares import RunWorkers
 
 Say = t.Callable[[str], None]
 
@@ -48,6 +49,7 @@ def restore_backup(
     session_count: int,
     say: Say,
     accept_differences: bool = False,
+    run_workers: RunWorkers | None = None,
 ) -> RestoreResult:
     """Restore the tables of a plan, and everything else that it includes.
 
@@ -74,7 +76,7 @@ def restore_backup(
         loader.insert_device_tags(series)
         history_began = time.monotonic()
         if not plan.history_later:
-            compared |= loader.load_and_compare(series, leftovers.partly_loaded)
+            compared |= loader.load_and_compare(series, leftovers.partly_loaded, run_workers)
         history_seconds = time.monotonic() - history_began
         for table in plan.tables:
             if error_message := refused.get(table.item.id):

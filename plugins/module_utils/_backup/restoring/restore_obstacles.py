@@ -17,8 +17,9 @@ from ..._common.wording import user_option_name
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..reconnecting_session import RetryingSession
 from ..schema.catalogue import SYSTEM_NAMES
-from .loading import has_same_rows_as_backup, list_table_parts
+from .loading import has_same_rows_as_backup
 from .restore_plan import LOADING_COMMENT, REBUILD_COMMENT, RENAMING_COMMENT, RestoredItem, RestorePlan
+from .table_parts import list_table_parts
 
 _TEMPORARY_NAME = re.compile(r"(.+) \d{8}T\d{6}Z-[0-9a-f]{4}")
 

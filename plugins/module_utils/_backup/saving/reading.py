@@ -19,10 +19,11 @@ from tempfile import SpooledTemporaryFile
 
 from ..._common.errors import TaskError
 from ..._common.parallel import TaskQueue
-from ..format import backup_files, changed_rows, table_csv
+from ..format import changed_rows, part_files, table_csv
 from ..format.backup_files import Backup
 from ..format.changed_rows import SliceChecksums
 from ..format.parts import UNKNOWN, ChangedRows, Part
+from ..format.series_rows import SeriesRows, read_rows_of_time_window
 from ..format.slices import Slice
 from ..reconnecting_session import REFUSAL_REASONS, RetryingSession, TextRows
 from ..schema.items import Item
@@ -81,7 +82,7 @@ class SliceReader:
 
     def _save_slice(self, session: RetryingSession, slice: Slice) -> None:
         session.switch_to_node(slice.near)
-        part = backup_files.read_part_of_interrupted_run(self.destination, self.backup, slice)
+        part = part_files.read_part_of_interrupted_run(self.destination, self.backup, slice)
         if part and part.last != slice.until:
             self._queue_remaining_rows(session, slice, part.last)
         current_checksums = None
@@ -122,7 +123,7 @@ class SliceReader:
         max_files = _MOST_CHANGE_FILES + zlib.crc32(repr(slice.after).encode()) % _MOST_CHANGE_FILES
         if older.bits is None or len(older.changes) >= max_files:
             return None
-        older_checksums = backup_files.read_group_checksums(self.destination, self.backup, older)
+        older_checksums = part_files.read_group_checksums(self.destination, self.backup, older)
         if older_checksums is None:
             return None
         groups = current_checksums.find_changed_groups(older_checksums)
@@ -131,7 +132,7 @@ class SliceReader:
         condition = table_csv.build_condition_for_row_groups(slice.table, groups, older.bits)
         lines = self._read_rows(session, slice, slice.until, condition)
         with lines.content:
-            saved = backup_files.save_data_file(self.destination, self.backup, slice, lines.content)
+            saved = part_files.save_data_file(self.destination, self.backup, slice, lines.content)
         change = ChangedRows(*saved, changed_rows.encode_group_numbers(groups))
         part = replace(
             older,
@@ -140,7 +141,7 @@ class SliceReader:
             mark=current_checksums.checksum_of_all_rows,
             changes=(*older.changes, change),
         )
-        return backup_files.write_part_metadata(self.destination, self.backup, slice, part, current_checksums.groups)
+        return part_files.write_part_metadata(self.destination, self.backup, slice, part, current_checksums.groups)
 
     def _save_all_rows(self, session: RetryingSession, slice: Slice, current_checksums: SliceChecksums | None) -> Part:
         """Save all rows of a slice, unless the older backup has the same ones.
@@ -155,11 +156,11 @@ class SliceReader:
         with lines.content:
             if older and (last, lines.rows, checksum) == (older.last, older.rows, older.mark):
                 return replace(older, busy=False)
-            saved = backup_files.save_data_file(self.destination, self.backup, slice, lines.content)
+            saved = part_files.save_data_file(self.destination, self.backup, slice, lines.content)
         is_busy = older is not None and self._have_too_many_rows_changed(older, lines)
         part = Part(saved.file, lines.rows, lines.sum, saved.size, saved.sha256, last)
         part = replace(part, mark=checksum, bits=lines.bits, busy=is_busy)
-        return backup_files.write_part_metadata(self.destination, self.backup, slice, part, lines.checksums.groups)
+        return part_files.write_part_metadata(self.destination, self.backup, slice, part, lines.checksums.groups)
 
     def _save_all_series_rows(self, session: RetryingSession, slice: Slice) -> Part:
         """Save all rows of a slice of a time series. If it is too long, save only its beginning, and queue the rest."""
@@ -177,7 +178,7 @@ class SliceReader:
         part = replace(
             self._save_series_rows(slice, window.rows), last=last, seen=window.aggregates, read=self.backup.name
         )
-        return backup_files.write_part_metadata(self.destination, self.backup, slice, part, {})
+        return part_files.write_part_metadata(self.destination, self.backup, slice, part, {})
 
     def reuse_unchanged_series_parts(self, session: RetryingSession, adjacent_slices: list[Slice]) -> None:
         """Reuse the older backup's files for those slices of a time series that have not changed since."""
@@ -187,15 +188,15 @@ class SliceReader:
 
     def save_device_tags(self, session: RetryingSession, slice: Slice) -> None:
         """Save the tags of each device of a time series. Call it last, so that no saved row lacks its device's tags."""
-        rows = series.read_rows_of_time_window(session, slice.table, slice.table.sql_name, None, None)
+        rows = read_rows_of_time_window(session, slice.table, slice.table.sql_name, None, None)
         self._record_finished_part(slice, replace(self._save_series_rows(slice, rows), rows=0, devices=rows.number))
 
-    def _save_series_rows(self, slice: Slice, rows: series.SeriesRows) -> Part:
+    def _save_series_rows(self, slice: Slice, rows: SeriesRows) -> Part:
         """Write rows of a time series to a file, unless the older backup has the same rows. Return their part."""
         checksum, older = rows.checksum, slice.older
         if older and older.has_files and older.mark == checksum:
             return older
-        saved = backup_files.save_data_file(self.destination, self.backup, slice, io.BytesIO(rows.compressed_csv))
+        saved = part_files.save_data_file(self.destination, self.backup, slice, io.BytesIO(rows.compressed_csv))
         return Part(saved.file, rows.number, UNKNOWN, saved.size, saved.sha256, mark=checksum)
 
     def _add_series_rows_to_progress(self, row_count: int, byte_count: int) -> None:
@@ -216,7 +217,7 @@ class SliceReader:
             return bool(older.mark)
         if older.bits != current_rows.bits:
             return False
-        older_checksums = backup_files.read_group_checksums(self.destination, self.backup, older)
+        older_checksums = part_files.read_group_checksums(self.destination, self.backup, older)
         return older_checksums is not None and _have_too_many_groups_changed(
             current_rows.checksums.find_changed_groups(older_checksums), older_checksums
         )

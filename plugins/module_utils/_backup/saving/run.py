@@ -12,8 +12,10 @@ from functools import partial
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets
 from ..._common.times import parse_duration
+from ..._common.wording import user_option_name
 from ..format import identity, retention
 from ..format.backup_files import Backup, mark_as_begun
+from ..format.summary import Summary
 from ..reconnecting_session import OpenSession, RetryingSession
 from ..restoring.restore_plan import REBUILD_COMMENT
 from ..schema.items import join_first_few, normalize_table_name
@@ -23,6 +25,7 @@ from .as_of import parse_past_moment
 from .blocking_transactions import report_blocking_transactions
 from .moving_ranges import wait_for_settled_ranges
 
+_MOST_STEPS_WITHOUT_PROGRESS = 5  # backups in a row that reach no further back
 # Values of options that are not set.
 DEFAULTS: t.Mapping[str, t.Any] = {
     "databases": None,
@@ -87,11 +90,12 @@ def make_backup(
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
-    The cluster's secrets are saved only if the options have a key. If a table changes too much meanwhile, begin again
-    once.
+    The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
+    that one too. If a table changes too much meanwhile, begin again once.
     """
     attempt = partial(_make_one_backup, destination, open_session, params, say, secrets or {}, check_mode)
-    with report_blocking_transactions(open_session, say):
+
+    def attempt_twice() -> BackupResult:
         try:
             return attempt()
         except TaskError as error:
@@ -99,6 +103,30 @@ def make_backup(
                 raise
             say(f"beginning again: {error.why}")
             return attempt()
+
+    with report_blocking_transactions(open_session, say):
+        result = attempt_twice()
+        steps: list[Summary] = []
+        while result.backup.reaches:
+            steps = [*steps[-_MOST_STEPS_WITHOUT_PROGRESS:], result.backup.summary]
+            _raise_if_steps_do_not_catch_up(steps)
+            say(f"backup {steps[-1].name} has all values back to {steps[-1].reaches}; older values follow")
+            following = attempt_twice()
+            removed = [name for name in result.removed + following.removed if name != steps[-1].name]
+            warnings = list(dict.fromkeys(result.warnings + following.warnings))
+            result = BackupResult(following.backup, False, removed, warnings)
+    _raise_if_tables_are_unreadable(result.backup)
+    return result
+
+
+def _raise_if_steps_do_not_catch_up(steps: t.Sequence[Summary]) -> None:
+    if len(steps) > _MOST_STEPS_WITHOUT_PROGRESS and all(step.reaches >= steps[0].reaches for step in steps):
+        raise TaskError(
+            f"backup {steps[-1].name} has only the values since {steps[-1].reaches}, because rows are written or "
+            "changed faster than backups read them",
+            Reason.UNFINISHED,
+            f"Raise {user_option_name('parallel')}, and run again to continue.",
+        )
 
 
 def _make_one_backup(
@@ -134,17 +162,20 @@ def _make_one_backup(
     warnings: list[str] = []
     with wait_for_settled_ranges(open_session, backup, say, warnings.append):
         backup = take.save_planned_backup(open_session, destination, backup, params["parallel"], say, warnings.append)
-    _raise_if_tables_are_unreadable(backup)
-    removed = retention.remove_old_backups(destination, backup, params["keep"], keep_seconds, warnings.append)
+    keep_count = params["keep"]
+    if backup.reaches or _list_unreadable_tables(backup):  # it replaces no older backup
+        keep_count = keep_seconds = None
+    removed = retention.remove_old_backups(destination, backup, keep_count, keep_seconds, warnings.append)
     return BackupResult(backup, is_begun, removed, warnings)
 
 
+def _list_unreadable_tables(backup: Backup) -> list[str]:
+    return [f"{name}: {why}" for name, why in backup.catalogue.left_out.items() if why.startswith(take.UNREADABLE)]
+
+
 def _raise_if_tables_are_unreadable(backup: Backup) -> None:
-    """Raise TaskError, so that nobody overlooks a missing table, and older backups of it stay."""
-    unreadable = [
-        f"{name}: {why}" for name, why in backup.catalogue.left_out.items() if why.startswith(take.UNREADABLE)
-    ]
-    if unreadable:
+    """Raise TaskError, so that nobody overlooks a missing table."""
+    if backup.finished and (unreadable := _list_unreadable_tables(backup)):
         raise TaskError(
             f"backup {backup.name} has everything but {join_first_few(unreadable, 3, '; ')}",
             Reason.SQL,

@@ -12,45 +12,28 @@ again, and reads only windows whose aggregates have changed.
 
 from __future__ import annotations
 
-import gzip
 import itertools
 import math
 import typing as t
 import zlib
 from decimal import Decimal
-from hashlib import sha256
 
 from ..._common.times import format_utc, parse_time
 from ..format import backup_files, table_csv
 from ..format.parts import Part
+from ..format.series_rows import SeriesRows, read_rows_of_time_window
 from ..format.slices import RowEstimate, Slice
-from ..reconnecting_session import RetryingSession, TextRows
+from ..reconnecting_session import RetryingSession
 from ..schema.items import Item
 
 # Devices send most values within this time. So the newest rows get a separate window, which the next backup reads again.
 LATE_ROWS_SECONDS = 300
 _ATTEMPTS = 5  # to read as many rows as the database counts
-_ROWS_AT_A_TIME = 1000  # rows that are converted to text at a time
 _MOST_COMPARED_SLICES = 32  # most windows per comparison; the sum of too many would hide a small change
 # A sum with a larger value no longer shows changes of ordinary ones. Many instruments send 9.9e37 for an overload.
 _LARGEST_SUMMED_FLOAT = 1e15
 Key = tuple[str, ...]
 AggregateValue = t.Any  # of an aggregate: a number, a decimal number or a time as text, or None
-
-
-class SeriesRows(t.NamedTuple):
-    """The number of rows that were read, and the rows as CSV: either measurements or the tags of the devices."""
-
-    number: int
-    text: bytes  # CSV, sorted because the engine returns rows in any order, and equal rows must result in equal texts
-
-    @property
-    def checksum(self) -> str:
-        return sha256(self.text).hexdigest()
-
-    @property
-    def compressed_csv(self) -> bytes:
-        return gzip.compress(self.text, 1, mtime=0)
 
 
 class WindowAggregates(t.NamedTuple):
@@ -77,8 +60,10 @@ def find_unchanged_slices(session: RetryingSession, adjacent_slices: t.Sequence[
     """
     table = adjacent_slices[0].table
     current = query_aggregates(session, table, adjacent_slices[0].after, adjacent_slices[-1].until).values
-    saved = [slice.older.seen for slice in adjacent_slices if slice.older]
     functions = [function for function, _column in table_csv.list_aggregates_to_compare(table)]
+    of_new_columns = [0 if function == "count" else None for function in functions]  # they are NULL in older rows
+    seen = (slice.older.seen for slice in adjacent_slices if slice.older)
+    saved = [(*values, *of_new_columns[len(values) :])[: len(functions)] for values in seen]
     if all(map(_matches_saved_aggregates, functions, current, zip(*saved, strict=True))):
         yield from adjacent_slices
     elif adjacent_slices[1:]:
@@ -102,19 +87,22 @@ def _matches_saved_aggregates(function: str, current: AggregateValue, saved_valu
     return abs(current - math.fsum(known)) <= 1e-12 * math.fsum(map(abs, known))
 
 
-def group_adjacent_series_slices(slices: t.Iterable[Slice], backup_start: float) -> list[list[Slice]]:
+def group_adjacent_series_slices(slices: t.Iterable[Slice], backup_start: float, most_reread: int) -> list[list[Slice]]:
     """Group adjacent slices of time series, so that one query can compare each group with the older backup.
 
-    Omit the newest rows, because others have certainly been inserted since, slices that are due to be read again, and
-    those whose aggregates prove nothing.
+    Omit the newest rows, because others have certainly been inserted since, slices whose aggregates prove nothing, and
+    up to `most_reread` of those that are due to be read again.
     """
+    comparable = [(each, each.older) for each in slices if each.until and each.older and each.older.seen]
+    due = sorted(
+        (part.read, number)
+        for number, (_slice, part) in enumerate(comparable)
+        if _is_due_for_rereading(part, backup_start)
+    )
+    reread = {number for _read, number in due[:most_reread]}
     groups: list[list[Slice]] = []
-    for slice in slices:
-        if not slice.table.series or not slice.until or not slice.older or not slice.older.seen:
-            continue
-        if _is_due_for_rereading(slice.older, backup_start):
-            continue
-        if table_csv.is_too_wide_for_aggregates(slice.table) or _has_huge_float(slice.table, slice.older):
+    for number, (slice, older) in enumerate(comparable):
+        if number in reread or table_csv.is_too_wide_for_aggregates(slice.table) or _has_huge_float(slice.table, older):
             continue
         group = groups[-1] if groups else []
         if 0 < len(group) < _MOST_COMPARED_SLICES and (group[-1].table, group[-1].until) == (slice.table, slice.after):
@@ -133,7 +121,7 @@ def _has_huge_float(table: Item, part: Part) -> bool:
 def _is_due_for_rereading(part: Part, backup_start: float) -> bool:
     """Return whether to read a time window again although its aggregates are the same.
 
-    Aggregates do not show every change, for example from one text to another. So each window is read again every 7 to
+    Aggregates do not show every change, for example from one text to another. So each window is due again after 7 to
     14 days, but not all windows in the same backup.
     """
     days = 7 + zlib.crc32(repr(part.last).encode()) % 7
@@ -190,28 +178,6 @@ def choose_time_window_end(
                 RowEstimate(remaining_rows.rows - window.rows, end_time, remaining_rows.last, seconds),
             )
         seconds /= 2
-
-
-def read_rows_of_time_window(
-    session: RetryingSession,
-    table: Item,
-    table_name: str,
-    after: Key | None,
-    last: Key | None,
-    on_progress: t.Callable[[int, int], None] = lambda _rows, _size: None,
-) -> SeriesRows:
-    """Read the rows of a time window as CSV. Call `on_progress` with the rows and bytes of each batch."""
-
-    def read_csv_lines(result_rows: TextRows) -> list[str]:
-        lines: list[str] = []
-        while rows := list(itertools.islice(result_rows, _ROWS_AT_A_TIME)):
-            lines += table_csv.format_csv_lines(table, table_csv.convert_rows_to_text(table, rows))
-            on_progress(len(rows), len(rows) * len(lines[-1]))
-        return lines
-
-    query = table_csv.build_slice_query(table, "", after, last, table_name=table_name)
-    lines = sorted(session.stream_query_result(query, read_csv_lines))
-    return SeriesRows(len(lines), "\n".join((table_csv.format_csv_header(table), *lines, "")).encode())
 
 
 class WindowContent(t.NamedTuple):

@@ -18,20 +18,23 @@ from ..._common.quantities import format_bytes
 from ..._common.wording import pluralize, user_option_name
 from ..._sql.objects.change import quote_literal
 from ..._sql.psycopg_session import WireSession
-from ..format import backup_files, lost_files, slices
+from ..format import backup_files, budget, lost_files, periods, slices
 from ..format.backup_files import Backup
-from ..format.parts import UNKNOWN, ChangedRows, Part
+from ..format.parts import Part
+from ..format.series_rows import count_rows
 from ..format.slices import Slice
 from ..format.summary import AnyBackup
 from ..pace import ProgressReporter
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, execute_sql, run_in_parallel_sessions
 from ..schema import tags
-from ..schema.broken_definitions import find_broken_definitions, find_unreadable_tables
+from ..schema.broken_definitions import find_broken_definitions, find_stale_computed_columns, find_unreadable_tables
 from ..schema.catalogue import Catalogue, read_catalogue
 from ..schema.functions_and_triggers import read_unsaved_pipes_and_publications
+from ..schema.items import Item
 from ..storage.destination import Destination
-from . import changed_series, series, unchanged_slices
+from . import changed_series, gaps, series, unchanged_slices
 from .nearest_node import read_node_addresses
+from .old_periods import OldParts
 from .reading import SliceReader
 
 _DAY = 86400
@@ -66,14 +69,16 @@ def plan_backup(session: RetryingSession, request: BackupRequest, destination: D
     cluster = {**request.cluster, **identity}
     backups = backup_files.list_backups(destination, f"{cluster['name']}-{cluster['id'][:8]}").backups
     for summary in itertools.takewhile(lambda summary: not summary.finished, backups):
-        is_same_request = summary.asked == request.stored_options and not (request.reread and summary.follows)
+        is_same_request = summary.asked == request.stored_options and (summary.reread or not request.reread)
         if (
             is_same_request
             and summary.can_be_continued
             and (begun := backup_files.read_backup(destination, summary.folder))
         ):
             return begun, True
-    older = [] if request.reread else [summary for summary in backups if summary.finished]
+    older = [summary for summary in backups if summary.finished]
+    if request.reread:  # it goes on from the last backup only if that one has begun to read everything again
+        older = [summary for summary in older[:1] if summary.reread and summary.reaches]
     return _plan_new_backup(session, destination, request, cluster, older), False
 
 
@@ -86,7 +91,7 @@ def _plan_new_backup(
 ) -> Backup:
     """Plan a new backup: choose its moment, and read the definitions of all tables."""
 
-    def plan_in_one_transaction(session: WireSession) -> Backup:
+    def plan_in_one_transaction(session: WireSession) -> tuple[Backup, Catalogue]:
         def run_query(statement: str) -> list[dict[str, t.Any]]:
             return execute_sql(session, statement).rows or []
 
@@ -101,7 +106,9 @@ def _plan_new_backup(
             moment = query_current_timestamp()
             seconds = int(moment.partition(".")[0]) / 1e9
             folder = backup_files.choose_new_folder(destination, cluster, seconds, request.stored_options)
-            backup = Backup(folder, cluster, moment, seconds, _DAY, request.stored_options, Catalogue())
+            backup = Backup(
+                folder, cluster, moment, seconds, _DAY, request.stored_options, Catalogue(), reread=request.reread
+            )
             previous = _find_backup_to_reuse(destination, backup, finished_backups)
             previous_catalogue = (
                 previous.catalogue if previous and previous.cluster["version"] == cluster["version"] else Catalogue()
@@ -117,17 +124,19 @@ def _plan_new_backup(
         finally:
             session.rollback()
         catalogue.left_out.update(unsaved)
-        return _add_reusable_parts(
-            replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue), previous
-        )
+        backup = replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue)
+        return _add_reusable_parts(backup, previous), previous_catalogue
 
-    backup = retrying_session.run_with_retries(plan_in_one_transaction)
+    backup, previous_catalogue = retrying_session.run_with_retries(plan_in_one_transaction)
     if request.as_of:  # the engine tells only what works now
         return backup
     unreadable = find_unreadable_tables(retrying_session, backup.catalogue)
     catalogue = backup.catalogue.leave_out({table: f"{UNREADABLE}; {why}" for table, why in unreadable.items()})
     catalogue.left_out.update(find_broken_definitions(retrying_session, catalogue))
-    return replace(backup, catalogue=catalogue)
+    # A mark of another format is of an earlier release, which has not searched.
+    searched = previous_catalogue if previous_catalogue.mark[:2] == catalogue.mark[:2] else Catalogue()
+    catalogue.left_out.update(find_stale_computed_columns(retrying_session, catalogue, searched))
+    return gaps.choose_rows_to_read(retrying_session, replace(backup, catalogue=catalogue))
 
 
 def _find_backup_to_reuse(
@@ -150,15 +159,23 @@ def _add_reusable_parts(backup: Backup, previous_backup: Backup | None) -> Backu
     """Return the backup with a list of the previous backup's files that it may reuse."""
     if previous_backup is None:
         return backup
-    layouts = {item.id: (item.columns, item.key) for item in previous_backup.catalogue.items}
+    previous_tables = {item.id: item for item in previous_backup.catalogue.items}
     reusable = {}
     for item in backup.catalogue.items:
         parts = previous_backup.parts.get(item.id, ())
         # An earlier release saved all tags of a time series with each row.
         has_old_format = item.series and all(part.devices is None for part in parts)
-        if parts and layouts.get(item.id) == (item.columns, item.key) and not has_old_format:
+        if parts and not has_old_format and _do_saved_rows_fit(previous_tables[item.id], item):
             reusable[item.id] = tuple(part.copy_for_reuse(previous_backup.name) for part in parts)
-    return replace(backup, follows=previous_backup.name, before=reusable)
+    return replace(backup, follows=previous_backup.name, before=reusable, checked=previous_backup.checked)
+
+
+def _do_saved_rows_fit(saved: Item, table: Item) -> bool:
+    """Return whether the files of a table still have its columns. Those that a time series has got since are NULL."""
+    old, new = (tags.remove_secondary_tags(item).columns for item in (saved, table))
+    kept = new[: len(old)] if table.series else new
+    is_replaced = any(one.id and one.id != other.id for one, other in zip(old, kept, strict=False))
+    return (old, saved.key) == (kept, table.key) and not is_replaced
 
 
 def read_gc_ttl_seconds(run_query: t.Callable[[str], list[dict[str, t.Any]]]) -> int:
@@ -191,10 +208,14 @@ def save_planned_backup(
     A backup that can never be finished is abandoned, so that the next run begins a new one. Then raise TaskError, with
     reason schema_change if a new one will probably succeed.
     """
-    older = _find_intact_reusable_parts(destination, backup, warn)
     while True:
         try:
-            saved = _save_rows(open_session, destination, backup, older, session_count, say)
+            older = OldParts(destination, backup)
+            with RetryingSession(open_session) as session:
+                older.open_and_check(session)
+            if older.warning:
+                warn(older.warning)
+            saved = _save_rows(open_session, destination, backup, older.by_table, session_count, say)
         except TaskError as error:
             if error.reason == Reason.TOO_OLD:
                 raise _abandon_too_old_backup(destination, backup, error) from error
@@ -207,11 +228,28 @@ def save_planned_backup(
             gone = changed_series.find_replaced_series(open_session, backup.catalogue)
             if not gone:
                 _raise_if_files_are_lost(destination, saved)
-                return backup_files.finish_backup(destination, saved, saved.parts)
+                return _close_periods_and_finish(destination, saved, older)
             if gone != changed_series.find_dropped_series(open_session, backup.catalogue):
                 problem = f"another table has taken the name {gone[0].display_name}"
                 raise _abandon_backup_of_changed_table(destination, backup, problem)
         backup = replace(backup, catalogue=backup.catalogue.leave_out(dict.fromkeys(gone, "dropped during the backup")))
+
+
+def _close_periods_and_finish(destination: Destination, backup: Backup, older: OldParts) -> Backup:
+    parts = dict(backup.parts)
+    reaches = {}
+    for table in backup.catalogue.tables:
+        if table.series:
+            parts[table.id] = periods.close_periods(
+                destination, backup, table.id, parts[table.id], older.opened[table.id]
+            )
+            ends = [older.outdated.get(table.id), *(part.last for part in parts[table.id] if part.gap)]
+            if end := max(filter(None, ends), default=None):
+                reaches[table.display_name] = end[0]
+    for name, time in reaches.items():
+        backup.catalogue.left_out[f"rows of {name} before {time}"] = "the next backups save them, the newest first"
+    backup = replace(backup, reaches=max(reaches.values(), default=""), checked=older.checked)
+    return backup_files.finish_backup(destination, backup, parts)
 
 
 def _abandon_too_old_backup(destination: Destination, backup: Backup, error: TaskError) -> TaskError:
@@ -237,7 +275,7 @@ def _save_rows(
     open_session: OpenSession,
     destination: Destination,
     backup: Backup,
-    older: t.Mapping[int, tuple[Part, ...]],
+    older: t.Mapping[int, t.Sequence[Part]],
     session_count: int,
     say: t.Callable[[str], None],
 ) -> Backup:
@@ -249,7 +287,7 @@ def _save_rows(
     parts: dict[int, dict[tuple[int, int], Part]] = {item.id: {} for item in tables}
     changed: list[Slice] = []
     for slice in (slice for item in tables for slice in slices.divide_into_slices(item, older.get(item.id, ()))):
-        if slice.older and written_ranges.is_unchanged(slice):
+        if slice.older and (slice.older.period or slice.older.gap or written_ranges.is_unchanged(slice)):
             parts[slice.table.id][slice.number] = slice.older
         else:
             changed.append(slice)
@@ -258,18 +296,21 @@ def _save_rows(
     with RetryingSession(open_session) as session:
         if not older:  # otherwise nobody knows how much must be read
             relational_size = _estimate_size_of_tables(session, {item.id for item in tables if not item.series})
-            series_rows = sum(series.query_aggregates(session, item, None, None).rows for item in tables if item.series)
+            series_rows = sum(count_rows(session, item, item.sql_name, None, None) for item in tables if item.series)
         reader = SliceReader(destination, backup, queue, read_node_addresses(session), parts)
     reporter = ProgressReporter(say)
+    gap_ends = [part.last[0] for each in older.values() for part in each if part.gap and part.last]
+    limit = f", back to {max(gap_ends)}; older values follow" if gap_ends else ""
 
     def report_progress() -> None:
         total = relational_size + reader.estimate_series_size(series_rows)
         of_total = f" of about {format_bytes(total)}" if total > reader.size else ""  # the total is only an estimate
         reporter.report_if_due(
-            f"{pluralize(reader.rows, 'row')}, {format_bytes(reader.size)}{of_total}", reader.size, total
+            f"{pluralize(reader.rows, 'row')}, {format_bytes(reader.size)}{of_total}{limit}", reader.size, total
         )
 
-    groups = TaskQueue(series.group_adjacent_series_slices(changed, backup.seconds))
+    most_reread = budget.calculate_budget(backup.seconds, backup.follows).reread
+    groups = TaskQueue(series.group_adjacent_series_slices(changed, backup.seconds, most_reread))
     run_in_parallel_sessions(open_session, groups, session_count, reader.reuse_unchanged_series_parts, report_progress)
     for slice in reversed(changed):
         if slice.number not in parts[slice.table.id]:
@@ -308,44 +349,15 @@ def _raise_if_files_are_lost(destination: Destination, backup: Backup) -> None:
 
     The next run reads the rows of an older backup's file again. If it is one of this backup, that run begins anew.
     """
-    sizes = destination.list_file_sizes(f"{backup.cluster_folder}/")
-    if lost := lost_files.list_lost_files(backup, backup.data_files, sizes):
+    parts = [part for parts in backup.parts.values() for part in parts]
+    sizes = lost_files.read_sizes_of_parts(destination, backup, parts)
+    if lost := lost_files.list_lost_files(backup, (file for part in parts for file in part.files), sizes):
         explanation = lost_files.explain_lost_files(backup, lost, sizes)
         if not all(file.backup for file in lost):
             backup_files.mark_as_abandoned(destination, backup, explanation)
         raise TaskError(
             f"files in {destination.url} were lost during this backup. {explanation} Then run again.", Reason.DAMAGED
         )
-
-
-def _find_intact_reusable_parts(
-    destination: Destination, backup: Backup, warn: t.Callable[[str], None]
-) -> dict[int, tuple[Part, ...]]:
-    """Return the parts of the older backup that this one can reuse.
-
-    If a file is missing, archived or has the wrong size, keep only the bounds of its slice, and its rows are read again.
-
-    `begun.json` already names these parts, so no other run deletes them any more. If one did so just before,
-    `removed.json` exists.
-    """
-    if not backup.before:
-        return {}
-    sizes = destination.list_file_sizes(f"{backup.cluster_folder}/")
-    is_removed = f"{backup.folder_of_other_backup(backup.follows)}/{backup_files.REMOVAL_MARKER}" in sizes
-    lost: list[Part | ChangedRows] = []
-
-    def invalidate_part_if_damaged(part: Part) -> Part:
-        damaged = lost_files.list_lost_files(backup, part.files, sizes)
-        lost.extend(damaged)
-        return replace(part, size=UNKNOWN) if damaged or is_removed else part
-
-    checked_parts = {
-        table_id: tuple(map(invalidate_part_if_damaged, parts)) for table_id, parts in backup.before.items()
-    }
-    if lost and not is_removed:
-        problem = "older backups can no longer be restored completely, so this run reads some rows again."
-        warn(f"{problem} {lost_files.explain_lost_files(backup, lost, sizes)}")
-    return checked_parts
 
 
 def _estimate_size_of_tables(session: RetryingSession, table_ids: set[int]) -> int:

@@ -17,6 +17,7 @@ from ..._common.errors import Reason, TaskError
 from ..._sql.objects.change import quote_identifier
 from ..._sql.table_names import list_table_names
 from ..reconnecting_session import REFUSAL_REASONS, RetryingSession
+from ..refusals import ignore_failures
 from .altered_tables import make_creatable
 from .catalogue import Catalogue
 from .items import FOREIGN_KEY, IDENTIFIER, Item, remove_quotes, split_identifiers
@@ -24,6 +25,9 @@ from .items import FOREIGN_KEY, IDENTIFIER, Item, remove_quotes, split_identifie
 # A default with a function or a cast. A constant fits each type to which its column can be altered.
 _DEFAULT = re.compile(rf"^(\t({IDENTIFIER}) (\S+) (?:NOT )?NULL) DEFAULT (.*?(?:\(|::).*?)(?=,?$)", re.MULTILINE)
 _EXPRESSION = re.compile(r" CHECK \(|\) STORED")
+_COMPUTED = re.compile(rf"^\t({IDENTIFIER}) .*? NULL.*? AS (\(.*\)) STORED,?$", re.MULTILINE)
+_CHANGING_TYPE = re.compile(r"DECIMAL\(|TIME|BYTES|VARBYTES")  # a default may not fit it, or a column is altered to it
+_TYPES_OF_INSERT = {"TIMESTAMP": "TIMESTAMP(6)", "TIMESTAMPTZ": "TIMESTAMPTZ(6)"}
 _PROCEDURE_NAME = re.compile(r'(?<=^CREATE PROCEDURE )(?:"[^"]*"|[^"(])+')
 
 
@@ -74,6 +78,31 @@ def find_unreadable_tables(session: RetryingSession, catalogue: Catalogue) -> di
     }
     # A table that was dropped or renamed just now can still be read as of the backup's moment.
     return {table: problem for table, problem in problems.items() if problem and "does not exist" not in problem}
+
+
+def find_stale_computed_columns(session: RetryingSession, catalogue: Catalogue, previous: Catalogue) -> dict[str, str]:
+    """Return the computed columns whose values a restore changes, because it computes them anew, with the reason.
+
+    Only ALTER makes values stale. So a table is searched only if its definition is new, or it had such values before.
+    """
+    known = {table.id: table.create for table in previous.tables}
+    stale = {}
+    for table in catalogue.tables:
+        for column, expression in _COMPUTED.findall(table.create):
+            title = f"values of computed column {remove_quotes(column)} of {table.display_name}"
+            used = [each for each in table.columns if each.name in expression and _CHANGING_TYPE.match(each.type)]
+            if not used or (known.get(table.id) == table.create and title not in previous.left_out):
+                continue
+            restored = ", ".join(
+                f"{name}::STRING::{_TYPES_OF_INSERT.get(each.type, each.type)} AS {name}" if each in used else name
+                for each in table.columns
+                for name in [quote_identifier(each.name)]
+            )
+            query = f"SELECT 1 FROM (SELECT {restored} FROM {table.sql_name}) WHERE {column} IS DISTINCT FROM {expression} LIMIT 1"
+            with ignore_failures(*REFUSAL_REASONS):
+                if session.run_sql(query):
+                    stale[title] = "ALTER has changed what they were computed from; a restore computes them anew"
+    return stale
 
 
 def _find_broken_foreign_keys(session: RetryingSession, tables: t.Sequence[Item]) -> dict[str, str]:

@@ -27,7 +27,7 @@ _DEFAULT = re.compile(
 )
 _MATERIALIZED = re.compile(rf"^(CREATE MATERIALIZED VIEW {IDENTIFIER} )\({IDENTIFIER}(?:, {IDENTIFIER})*\) AS ")
 # Increase this when the result of `_read_tables_views_and_sequences` changes, so that no backup reuses older results.
-_DEFINITIONS_FORMAT = "2"
+_DEFINITIONS_FORMAT = "3"
 # Settings that belong to a single cluster or release, and are not saved.
 _SETTINGS_OF_ONE_CLUSTER = (
     "version",
@@ -259,6 +259,8 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
         create = correct_create_statement(row, columns, text_defaults)
         if is_series and row["descriptor_type"] == "table":
             create = complete_series_create_statement(create, series[row["descriptor_id"]])
+            ids = {column["name"]: column.get("id", 0) for column in series[row["descriptor_id"]].get("columns", ())}
+            columns = tuple(replace(column, id=ids.get(column.name, 0)) for column in columns)
         item = Item(
             database,
             row["schema_name"],

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from operator import itemgetter
 from typing import Any
 
@@ -58,6 +58,7 @@ class Column:
     type: str  # as in CREATE TABLE
     hidden: bool = False
     computed: bool = False  # the database computes its value
+    id: int = field(default=0, compare=False)  # of a time series; tells a column from a dropped one of its name
 
 
 @dataclass(frozen=True)

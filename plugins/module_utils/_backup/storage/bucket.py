@@ -11,6 +11,7 @@ import os
 import re
 import tempfile
 import typing as t
+from bisect import bisect_right
 from contextlib import contextmanager
 from urllib.parse import urlsplit
 
@@ -192,32 +193,55 @@ class Bucket:
                     raise
 
     def list_files(self, prefix: str = "") -> list[str]:
+        return sorted(self.list_file_sizes(prefix))
+
+    def list_file_sizes(self, prefix: str = "", skipped_folder: str = "") -> dict[str, int]:
+        sizes: dict[str, int] = {}
+        skipped = f"/{skipped_folder}/"
+        after: str | None = ""
         with self._raise_failures_as_task_error("read"):
-            return sorted(item["Key"][len(self._prefix) :] for item in self._list_objects(prefix))
+            while after is not None:
+                page, after = self._list_page(prefix, after)
+                wanted = (name for name in page if not (skipped_folder and skipped in name))
+                sizes |= {name: self._find_size(page[name]) for name in wanted}
+                if after and skipped_folder and skipped in after:
+                    after = f"{after.partition(skipped)[0]}/{skipped_folder}0"  # 0 is the character after the slash
+        return sizes
 
-    def list_file_sizes(self, prefix: str = "") -> dict[str, int]:
+    def read_file_sizes(self, names: t.Collection[str]) -> dict[str, int]:
+        """List one page from the first name that is not known yet, because neighbours are often asked together."""
+        sizes: dict[str, int] = {}
+        pending = sorted(names)
+        after: str | None = ""
         with self._raise_failures_as_task_error("read"):
-            return {
-                item["Key"][len(self._prefix) :]: ARCHIVED if self._is_archived(item) else item["Size"]
-                for item in self._list_objects(prefix)
-            }
+            while pending and after is not None:
+                prefix = os.path.commonprefix([pending[0], pending[-1]])  # noqa: RUF071 - it need not be a folder
+                page, after = self._list_page(prefix, max(after, pending[0][:-1]))
+                known = len(pending) if after is None else bisect_right(pending, after)
+                sizes |= {name: self._find_size(page[name]) for name in pending[:known] if name in page}
+                pending = pending[known:]
+        return sizes
 
-    def _list_objects(self, prefix: str) -> t.Iterator[dict[str, t.Any]]:
-        """Yield all objects that begin with the prefix.
+    def _list_page(self, prefix: str, after: str) -> tuple[dict[str, t.Any], str | None]:
+        """Return the first objects after a name, by name, and the last of these names if more objects follow.
 
-        Some stores cut a listing of version 2 without a token for the next page, and boto3 then stops silently. So list
-        the rest with version 1.
+        It does not rely on the tokens of version 2, because some stores omit them. If a store ignores where to begin, it
+        asks again with version 1.
         """
-        request, last_key = {"Bucket": self._bucket, "Prefix": self._prefix + prefix}, ""
-        for operation in ("list_objects_v2", "list_objects"):
-            position = {"Marker": last_key} if last_key else {}
-            for page in self._client.get_paginator(operation).paginate(**request, **position):
-                if objects := page.get("Contents"):
-                    yield from objects
-                    last_key = objects[-1]["Key"]
-            if not page.get("IsTruncated"):
-                return
+        request = {"Bucket": self._bucket, "Prefix": self._prefix + prefix}
+        for operation, start in ((self._client.list_objects_v2, "StartAfter"), (self._client.list_objects, "Marker")):
+            answer = operation(**request, **({start: self._prefix + after} if after else {}))
+            while not answer.get("Contents") and (token := answer.get("NextContinuationToken")):
+                answer = operation(**request, ContinuationToken=token)  # the page had only deleted versions
+            page = {item["Key"][len(self._prefix) :]: item for item in answer.get("Contents") or ()}
+            if not answer.get("IsTruncated"):
+                return page, None
+            if page and min(page) > after:
+                return page, max(page)
         raise TaskError(f"{self.url} cannot be read: the store cuts its list of files short.", Reason.DESTINATION)
+
+    def _find_size(self, listed: t.Mapping[str, t.Any]) -> int:
+        return ARCHIVED if self._is_archived(listed) else int(listed["Size"])
 
     def _is_archived(self, listed: t.Mapping[str, t.Any]) -> bool:
         """Return whether an object is in an archive class. Try to read the first object of each unknown class."""

@@ -31,8 +31,14 @@ class Destination(t.Protocol):
     def list_files(self, prefix: str = "") -> list[str]:
         """Return the names of all files that begin with the prefix, sorted."""
 
-    def list_file_sizes(self, prefix: str = "") -> dict[str, int]:
-        """Return the sizes in bytes of all files that begin with the prefix, by name; `ARCHIVED` for archived ones."""
+    def list_file_sizes(self, prefix: str = "", skipped_folder: str = "") -> dict[str, int]:
+        """Return the sizes in bytes of all files that begin with the prefix, by name; `ARCHIVED` for archived ones.
+
+        Folders with the name `skipped_folder` are not listed, however many files they have.
+        """
+
+    def read_file_sizes(self, names: t.Collection[str]) -> dict[str, int]:
+        """Return the sizes of those of these files that exist, as `list_file_sizes` does."""
 
     def delete_files(self, names: t.Sequence[str]) -> None:
         """Delete files. Ignore those that do not exist."""
@@ -104,18 +110,23 @@ class Directory:
             except FileNotFoundError:
                 return None
 
-    def list_file_sizes(self, prefix: str = "") -> dict[str, int]:
+    def list_file_sizes(self, prefix: str = "", skipped_folder: str = "") -> dict[str, int]:
+        return self.read_file_sizes(self.list_files(prefix, skipped_folder))
+
+    def read_file_sizes(self, names: t.Collection[str]) -> dict[str, int]:
         sizes = {}
         with self._raise_failures_as_task_error("read"):
-            for name in self.list_files(prefix):
-                with suppress(FileNotFoundError):  # it was deleted meanwhile
+            for name in names:
+                with suppress(FileNotFoundError):
                     sizes[name] = os.path.getsize(os.path.join(self.url, name))
         return sizes
 
-    def list_files(self, prefix: str = "") -> list[str]:
+    def list_files(self, prefix: str = "", skipped_folder: str = "") -> list[str]:
         names = []
         with self._raise_failures_as_task_error("read"):
-            for folder, _folders, files in os.walk(os.path.join(self.url, os.path.dirname(prefix))):
+            for folder, folders, files in os.walk(os.path.join(self.url, os.path.dirname(prefix))):
+                if skipped_folder in folders:
+                    folders.remove(skipped_folder)
                 subfolder = os.path.relpath(folder, self.url)
                 names += [
                     file if subfolder == "." else f"{subfolder}/{file}" for file in files if not file.startswith(".")

@@ -15,7 +15,7 @@ from ..context.context import Context
 from ..plan import single_replica
 from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_certificates
 from ..plan.volumes import claims
-from ..state import backups, sleep, zone_loss
+from ..state import backups, sleep, workers, zone_loss
 from ..state.damaged_stores import describe_cure
 from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
@@ -71,12 +71,22 @@ def format_status_lines(
         *_format_ca_replacement(ctx),
         *backups.format_backup_state(backup, observed.at.timestamp()),
         *backups.format_cost_of_loss(backup, observed.identity_fingerprint),
-        *([f"  rebuild  {observed.rebuild.describe(observed.at.timestamp())}"] if observed.rebuild else []),
+        *_format_loading(ctx),
         *(f"  volume   {line}" for line in claims.list_terminating_volume_warnings(observed)),
         *(f"  warning  {line}" for line in list_standing_warnings(ctx)),
         *data_lines,
         *(() if observed.stopped_since else connection_commands.format_connection_commands(ctx)),
     ]
+
+
+def _format_loading(ctx: Context) -> list[str]:
+    """Return the lines about a rebuild, and about workers that load time series."""
+    rebuild, now = ctx.observed.rebuild, ctx.observed.at.timestamp()
+    state = workers.read_state_if_ordered(ctx.client, ctx.names, ctx.observed.objects["ConfigMap"])
+    lines = [f"  rebuild  {rebuild.describe(now)}"] if rebuild else []
+    if state and rebuild and state.order.is_history and not rebuild.is_loading(now):
+        lines = []  # no run keeps its record up to date
+    return [*lines, f"  workers  {state.describe()}"] if state else lines
 
 
 def _format_headline(ctx: Context, health: EngineHealth | None) -> str:

@@ -8,6 +8,7 @@ bucket. Their result is in the pod's status, where `status` reads it.
 
 from __future__ import annotations
 
+import base64
 import json
 import typing as t
 
@@ -17,7 +18,7 @@ from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._kube import secrets
 from . import certificates, cron, helper_pods
 from .allowed_values import parse_option
-from .names import EXCERPT, IDENTITY, PROGRAM, Manifest, drop_empty_fields
+from .names import COMPONENT, EXCERPT, IDENTITY, MANAGED_BY, MANAGER, PROGRAM, Manifest, Names, drop_empty_fields
 from .options import Option, Options
 from .spec import Spec
 
@@ -87,7 +88,7 @@ def build_backup_objects(spec: Spec) -> list[Manifest]:
     name, cloud_role = spec.names.scheduled_backups, spec.backup_account_annotations
     return [
         spec.names.build_manifest("ServiceAccount", name, annotations=cloud_role, automountServiceAccountToken=False),
-        *([_build_settings_secret(spec, spec.backup_options)] if spec.backup_options is not None else []),
+        *([build_settings_secret(spec, name, spec.backup_options)] if spec.backup_options is not None else []),
         _build_cronjob(spec),
     ]
 
@@ -115,8 +116,26 @@ def mount_identity(cronjob: Manifest, cluster_name: str) -> None:
         pod["containers"][0]["volumeMounts"].append(mount)
 
 
-def _build_settings_secret(spec: Spec, given: Options) -> Manifest:
-    """Return the Secret with the options of scheduled backups, because some of them are secret."""
+def build_program_configmap(names: Names, name: str, piece: bytes, owner: t.Mapping[str, t.Any]) -> Manifest:
+    """Return the ConfigMap with one part of the backup program. It is deleted together with its owner.
+
+    It is large, so it lacks the labels by which every run lists the cluster's ConfigMaps.
+    """
+    return {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "metadata": {
+            "name": name,
+            "namespace": names.namespace,
+            "labels": {MANAGED_BY: MANAGER, COMPONENT: "backup"},
+            "ownerReferences": [owner],
+        },
+        "binaryData": {f"{name.removeprefix(owner['name'] + '-')}.tar.xz": base64.b64encode(piece).decode()},
+    }
+
+
+def build_settings_secret(spec: Spec, name: str, given: Options, **more_settings: str) -> Manifest:
+    """Return the Secret with the options of backup pods or workers, because some of them are secret."""
     cluster_facts = {
         "name": spec.name,
         "namespace": spec.namespace,
@@ -125,10 +144,10 @@ def _build_settings_secret(spec: Spec, given: Options) -> Manifest:
         "secure": spec.is_secure,
         "claim": spec.backup_claim,
     }
-    options_without_ca = {name: value for name, value in given.items() if name != "s3_ca"}
-    settings = json.dumps(cluster_facts | {"options": options_without_ca}, sort_keys=True)
+    options_without_ca = {option: value for option, value in given.items() if option != "s3_ca"}
+    settings = json.dumps(cluster_facts | more_settings | {"options": options_without_ca}, sort_keys=True)
     texts = drop_empty_fields(**{SETTINGS: settings, CA_FILE: str(given.get("s3_ca") or "")})
-    return spec.names.build_manifest("Secret", spec.names.scheduled_backups, data=secrets.encode_secret(texts))
+    return spec.names.build_manifest("Secret", name, data=secrets.encode_secret(texts))
 
 
 def _build_cronjob(spec: Spec) -> Manifest:
@@ -157,14 +176,15 @@ def _build_backup_resources(spec: Spec) -> Manifest:
     return {**resources, "requests": {**_MAX_RESOURCES["requests"], **resources.get("requests", {})}}
 
 
-def _build_backup_pod_template(spec: Spec) -> Manifest:
+def build_program_pod_template(spec: Spec, owner_name: str, container_name: str) -> Manifest:
+    """Return the template of a pod that runs the program, with the Secret and the ConfigMaps of its owner."""
     names = spec.names
     volumes: dict[str, tuple[str, Manifest]] = {
-        "settings": ("/settings", {"secret": {"secretName": names.scheduled_backups, "defaultMode": 0o400}}),
+        "settings": ("/settings", {"secret": {"secretName": owner_name, "defaultMode": 0o400}}),
         "temporary": ("/tmp", {"emptyDir": {}}),  # noqa: S108 - inside the pod
     }
     for name in list_required_program_archives(spec):
-        first, *others = names.program_configmap_names(name)
+        first, *others = names.program_configmap_names(name, owner_name)
         sources = [
             {"configMap": {"name": first}},
             *({"configMap": {"name": other, "optional": True}} for other in others),
@@ -178,7 +198,7 @@ def _build_backup_pod_template(spec: Spec) -> Manifest:
     if spec.backup_claim:
         volumes["backups"] = "/backups", {"persistentVolumeClaim": {"claimName": spec.backup_claim}}
     container = {
-        "name": CONTAINER,
+        "name": container_name,
         "image": spec.backup_image or IMAGE,
         "command": ["python3", "-c", START_SCRIPT],
         "env": [*helper_pods.list_proxy_env_variables(spec), {"name": "HOME", "value": "/tmp"}],  # noqa: S108
@@ -187,15 +207,19 @@ def _build_backup_pod_template(spec: Spec) -> Manifest:
     }
     pod_volumes = [{"name": name, **volume} for name, (_path, volume) in volumes.items()]
     template = helper_pods.build_helper_pod_template(spec, container, volumes=pod_volumes, foreign_image=True)
-    placement = helper_pods.build_node_placement_fields(spec)
+    return {**template, "spec": {**template["spec"], **helper_pods.build_node_placement_fields(spec)}}
+
+
+def _build_backup_pod_template(spec: Spec) -> Manifest:
+    names = spec.names
+    template = build_program_pod_template(spec, names.scheduled_backups, CONTAINER)
     # This topology key makes all Linux nodes one place. So two backups never run at the same time, even if the user has
     # started one.
     affinity_term = {"labelSelector": {"matchLabels": names.backup_selector}, "topologyKey": "kubernetes.io/os"}
     anti_affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [affinity_term]}}
     pod = {
         **template["spec"],
-        **placement,
         "serviceAccountName": names.scheduled_backups,
-        "affinity": {**placement["affinity"], **anti_affinity},
+        "affinity": {**template["spec"]["affinity"], **anti_affinity},
     }
     return {**template, "spec": pod}

@@ -100,6 +100,7 @@ class Names:
     root = _ObjectName("-root")  # the Certificate of root, if cert-manager issues it
     backup = _ObjectName("-kaiwudb-backup")  # the Lease that records the last backup, and when the next one is due
     scheduled_backups = _ObjectName("-backups")  # the CronJob for backups, its ServiceAccount, and its pods' Secret
+    workers = _ObjectName("-workers")  # the Job that loads time series, and the ConfigMap that owns all its objects
 
     @property
     def labels(self) -> dict[str, str]:
@@ -122,6 +123,11 @@ class Names:
         return {**self.selector, COMPONENT: "backup"}
 
     @property
+    def worker_selector(self) -> dict[str, str]:
+        """The selector for the pods that load time series from a backup."""
+        return {**self.selector, COMPONENT: "worker"}
+
+    @property
     def volume_selector(self) -> dict[str, str]:
         """The selector for the cluster's local PersistentVolumes, which belong to no namespace."""
         return {**self.selector, NAMESPACE: self.namespace}
@@ -134,9 +140,9 @@ class Names:
         metadata = {"name": name, "namespace": self.namespace, "labels": self.labels, "annotations": all_annotations}
         return {"apiVersion": KINDS[kind].api_version, "kind": kind, "metadata": metadata, **body}
 
-    def program_configmap_names(self, archive_name: str) -> list[str]:
-        """Return the names of the eight ConfigMaps that can hold pieces of an archive for scheduled backups."""
-        first = f"{self.scheduled_backups}-{archive_name}"
+    def program_configmap_names(self, archive_name: str, user: str = "") -> list[str]:
+        """Return the names of the eight ConfigMaps that can hold pieces of an archive; by default for backups."""
+        first = f"{user or self.scheduled_backups}-{archive_name}"
         return [first, *(f"{first}-{number}" for number in range(2, 9))]
 
     def pod_name(self, ordinal: int) -> str:

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from ..._common import values
 from ..._common.errors import InputError
 from ..._common.quantities import format_bytes
-from ..._common.times import format_exact_duration
+from ..._common.times import format_exact_duration, format_rounded_duration
 from ..._common.wording import pluralize
 from ..._engine import partitions
 
@@ -26,6 +26,13 @@ BYTES_PER_VALUE = 5.0  # bytes on disk for a value with two decimals, including 
 # is of another device.
 ROWS_PER_CORE = {"fast": 8_000, "sync": 800}
 SYNCS_PER_ROW = 2  # with `sync`, for each copy of such a row
+# Of backups, for rows of ten values (docs/en/backup.md).
+BACKUP_BYTES_PER_VALUE = 3.2
+BACKUP_ROWS_PER_SECOND = {
+    "default": 25_000,
+    "binary": 68_000,
+}  # by psycopg; with the latter, two sessions set the limit
+RESTORE_ROWS_PER_CORE = 14_000
 # Assumptions.
 WRITE_SHARE = 0.25  # share of the cores for writes; the rest is for queries, and for the work of a node that is down
 DATA_SHARE = 2 / 3  # share of a disk for data; the rest is for the data of a node that leaves
@@ -136,6 +143,7 @@ def format_size_proposal(load: Load) -> list[str]:
         f"up to {format_bytes(load.disk_bytes_per_data_copy)} of disk for each of {REPLICAS} copies.",
         *_format_partition_advice(load),
         *_format_price_of_durability(load, cluster_size),
+        *_format_backup_costs(load, cluster_size),
         f"kaiwudb_durability: {load.durability}",
         f"kaiwudb_replicas: {cluster_size.nodes}",
         f"kaiwudb_storage_size: {cluster_size.disk}Gi",
@@ -152,6 +160,22 @@ def _format_price_of_durability(load: Load, cluster_size: Size) -> list[str]:
     smaller = calculate_cluster_size(replace(load, durability="fast"))
     if smaller != cluster_size:
         lines.append(f"# With durability fast, {smaller.nodes} nodes with {smaller.cores} cores would do.")
+    return lines
+
+
+def _format_backup_costs(load: Load, cluster_size: Size) -> list[str]:
+    rows = load.rows_per_second * load.retention
+    work = rows * (load.columns + 2) / 12  # as rows of ten values; time and device count as values
+    bucket = format_bytes(work * 10 * BACKUP_BYTES_PER_VALUE)
+    default, binary = (work / rate for rate in BACKUP_ROWS_PER_SECOND.values())
+    restore = format_rounded_duration(work / RESTORE_ROWS_PER_CORE / (cluster_size.nodes * cluster_size.cores / 2))
+    lines = [
+        f"# Backups need about {bucket}. The first takes {format_rounded_duration(default)}, a restore {restore} (calculated)."
+    ]
+    if default > 3600:
+        lines.append(
+            f"# With the image of examples/backup-image, the first backup takes {format_rounded_duration(binary)}."
+        )
     return lines
 
 

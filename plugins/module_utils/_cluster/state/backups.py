@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The state of a cluster's backups, as far as Kubernetes knows it. Only `read_backup_state` sends requests.
+"""The state of a cluster's backups, as far as Kubernetes knows it. Only the functions `read_…` send requests.
 
 The backups themselves are not read. A backup by an Ansible task leaves a Lease. Scheduled backups leave the final
 messages of their pods, and times in their CronJob.
@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 from contextlib import suppress
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
 from ..._common import stored_format
 from ..._common.quantities import format_bytes
@@ -19,7 +19,7 @@ from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..spec import backup_schedule, cron
+from ..spec import backup_schedule, cron, workers
 from ..spec.backup_schedule import CONTAINER
 from ..spec.names import BACKUP, EXCERPT, IDENTITY, PROVED, Names, annotations_of
 from ..spec.spec import Spec
@@ -39,6 +39,7 @@ class NewestBackup:
     databases: int = 0
     tables: int = 0
     identity: str = ""  # fingerprint of the certificates and passwords that it contains
+    slow: bool = False  # whether its pod has worked long without the compiled psycopg
 
 
 @dataclass(frozen=True)
@@ -53,6 +54,7 @@ class BackupState:
     running: str = ""  # since when a backup has been running or waiting
     waits: str = ""  # why this backup is waiting
     overdue: float = 0  # by how many seconds a new backup is overdue
+    progress: str = ""  # the last message of the running backup
 
     def to_dict(self) -> dict[str, t.Any]:
         return asdict(self)
@@ -70,30 +72,33 @@ def find_schedule_cronjob(observed: Observed, spec: Spec) -> Object | None:
 
 def read_backup_state(client: Client, names: Names, cronjob: Object | None, now: float) -> BackupState:
     """Read the state of the backups from their Lease and from the pods of the CronJob. Ignore what cannot be read."""
-    lease, pods, refused_job = None, [], None
+    lease, pods, refused_job, log = None, [], None, ""
     with suppress(KubeError):  # without the right to read these, all else is still reported
         lease = client.get("Lease", names.backup, names.namespace)
         if cronjob:
             pods = client.list("Pod", names.namespace, labels=names.backup_selector)[0]
             if not any(map(_is_pending_or_running, pods)):
                 refused_job = _read_job_whose_pod_is_refused(client, names)
-    return build_backup_state(lease, cronjob, pods, now, refused_job)
+            if busy := next(filter(is_making_backup, pods), None):
+                log = client.logs(names.namespace, busy["metadata"]["name"], CONTAINER, tail=1)
+    return replace(build_backup_state(lease, cronjob, pods, now, refused_job), progress=log.strip())
 
 
 def _read_job_whose_pod_is_refused(client: Client, names: Names) -> tuple[str, str] | None:
-    """Return creation time and error of a backup Job whose pod the API server refuses; None if there is none.
-
-    The error, such as a quota or an admission policy, is only in the Job's events.
-    """
+    """Return creation time and error of a backup Job whose pod the API server refuses; None if there is none."""
     for job in client.list("Job", names.namespace, labels=names.backup_selector)[0]:
         status, meta = job.get("status") or {}, job["metadata"]
         ended = any(item["type"] in ("Complete", "Failed") for item in status.get("conditions") or ())
-        if not ended and not status.get("active"):
-            events = client.events(names.namespace, meta["name"])
-            messages = [str(event.get("message", "")) for event in events if event.get("reason") == "FailedCreate"]
-            if messages:
-                return str(meta.get("creationTimestamp") or ""), messages[-1].rpartition("Error creating: ")[2]
+        if not ended and not status.get("active") and (error := read_why_pods_are_refused(client, names, job)):
+            return str(meta.get("creationTimestamp") or ""), error
     return None
+
+
+def read_why_pods_are_refused(client: Client, names: Names, job: Object) -> str:
+    """Return the error of a quota or an admission policy, which is only in the Job's events; "" if there is none."""
+    events = client.events(names.namespace, job["metadata"]["name"])
+    messages = [str(event.get("message", "")) for event in events if event.get("reason") == "FailedCreate"]
+    return messages[-1].rpartition("Error creating: ")[2] if messages else ""
 
 
 def build_backup_state(
@@ -122,7 +127,7 @@ def build_backup_state(
     scheduled_extent = stored_format.parse_json_dict(annotations_of(cronjob).get(EXCERPT))
     facts = {"at": succeeded_at, "identity": annotations_of(cronjob).get(IDENTITY)}
     scheduled = _build_newest_backup(scheduled_extent | facts) if succeeded_at else None
-    ended = sorted(filter(None, map(_find_end_time_and_report, pods)), key=lambda item: item[0])
+    ended = sorted(filter(None, map(find_end_time_and_report, pods)), key=lambda item: item[0])
     if reports := [report for _when, report in ended if "at" in report]:
         scheduled = _build_newest_backup(reports[-1])  # the pods' messages say more than the CronJob
     if manual_extent and scheduled and not scheduled_extent:  # a full backup counts more than a newer partial one
@@ -135,7 +140,7 @@ def build_backup_state(
     running, waits = refused_job or ("", "")
     # A running pod counts more than a pending one.
     if pod := max(filter(_is_pending_or_running, pods), key=lambda item: item["status"]["phase"], default=None):
-        running, waits = str(pod["metadata"].get("creationTimestamp") or ""), _explain_why_pod_waits(pod)
+        running, waits = str(pod["metadata"].get("creationTimestamp") or ""), explain_why_pod_waits(pod)
     max_age = cron.longest_interval_seconds(spec["schedule"]) * 1.25 + 3600
     since = last.at if last else cronjob["metadata"].get("creationTimestamp") or format_utc(now)
     return BackupState(
@@ -189,8 +194,10 @@ def format_backup_state(backups: BackupState, now: float) -> list[str]:
     if backups.failed:
         lines.append(f"  backup   THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")
     if backups.running:
-        state, why = ("waiting", f": {backups.waits}") if backups.waits else ("running", "")
-        lines.append(f"  backup   one has been {state} for {format_age(backups.running)}{why}")
+        activity = f"one has been {'waiting' if backups.waits else 'running'} for {format_age(backups.running)}"
+        lines.append(": ".join(filter(None, (f"  backup   {activity}", backups.waits or backups.progress))))
+    if last and last.slow:
+        lines.append("  backup   the pods' image lacks psycopg[binary], which reads faster: see examples/backup-image")
     return lines
 
 
@@ -218,16 +225,16 @@ def _is_pending_or_running(pod: Object) -> bool:
 
 def is_making_backup(pod: Object) -> bool:
     """Return whether a pod is making a backup. Its other containers may still run after the backup has ended."""
-    return pod.get("status", {}).get("phase") == "Running" and _find_end_time_and_report(pod) is None
+    return pod.get("status", {}).get("phase") == "Running" and find_end_time_and_report(pod) is None
 
 
-def _find_end_time_and_report(pod: Object) -> tuple[str, dict[str, t.Any]] | None:
+def find_end_time_and_report(pod: Object) -> tuple[str, dict[str, t.Any]] | None:
     """Return when the pod's backup ended, and its report; None if it has not ended.
 
     The report of a failed backup has the key `failed`.
     """
     statuses = pod.get("status", {}).get("containerStatuses") or ()
-    own = [item for item in statuses if item.get("name") == CONTAINER] or statuses[:1]
+    own = [item for item in statuses if item.get("name") in (CONTAINER, workers.CONTAINER)] or statuses[:1]
     end = own[0].get("state", {}).get("terminated") if own else None
     if end is None:
         return None
@@ -238,10 +245,10 @@ def _find_end_time_and_report(pod: Object) -> tuple[str, dict[str, t.Any]] | Non
     return str(end.get("finishedAt") or ""), report
 
 
-def _explain_why_pod_waits(pod: Object) -> str:
+def explain_why_pod_waits(pod: Object) -> str:
     """Return why a backup pod has not started, or why it still runs after its backup; "" if no reason is known."""
     statuses = pod.get("status", {}).get("containerStatuses") or ()
-    if _find_end_time_and_report(pod):
+    if find_end_time_and_report(pod):
         others = ", ".join(item["name"] for item in statuses if "running" in item.get("state", {}))
         return (
             f"the backup has ended, but container {others or 'unknown'} of pod {pod['metadata']['name']} still runs "

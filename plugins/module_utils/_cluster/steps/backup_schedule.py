@@ -4,8 +4,6 @@
 
 from __future__ import annotations
 
-import base64
-import typing as t
 from itertools import zip_longest
 
 from ..._backup import packing
@@ -16,7 +14,6 @@ from ..plan.backup_schedule import fingerprint_identity_to_save
 from ..plan.step import ScheduleStep
 from ..plan.step_kinds import Kind
 from ..spec import backup_schedule
-from ..spec.names import COMPONENT, MANAGED_BY, MANAGER
 from . import pod_dry_run
 from .objects import wait_until_deleted
 from .part import Part
@@ -52,31 +49,11 @@ def _install_archive(ctx: Context, archive_name: str, owner: Object) -> None:
     pieces = packing.build_archive(archive_name, max_pieces=len(names))
     for name, piece in reversed(list(zip_longest(names, pieces))):
         if piece:
-            ctx.client.apply(_build_program_configmap(ctx, name, piece, owner))
+            ctx.client.apply(backup_schedule.build_program_configmap(ctx.names, name, piece, owner))
             continue
         leftover = ctx.client.get("ConfigMap", name, ctx.names.namespace)
         if leftover and owner in leftover["metadata"].get("ownerReferences", ()):
             ctx.client.delete("ConfigMap", name, ctx.names.namespace)
-
-
-def _build_program_configmap(ctx: Context, name: str, piece: bytes, owner: Object) -> dict[str, t.Any]:
-    """Return the ConfigMap with one part of the backup program. It is deleted together with the CronJob.
-
-    It is large, so it lacks the labels by which every run lists the cluster's ConfigMaps.
-    """
-    return {
-        "apiVersion": "v1",
-        "kind": "ConfigMap",
-        "metadata": {
-            "name": name,
-            "namespace": ctx.names.namespace,
-            "labels": {MANAGED_BY: MANAGER, COMPONENT: "backup"},
-            "ownerReferences": [owner],
-        },
-        "binaryData": {
-            f"{name.removeprefix(ctx.names.scheduled_backups + '-')}.tar.xz": base64.b64encode(piece).decode()
-        },
-    }
 
 
 def _start_first_backup(ctx: Context, cronjob: Object, owner: Object) -> None:

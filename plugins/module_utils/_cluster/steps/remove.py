@@ -234,6 +234,7 @@ def delete_namespace_if_empty(ctx: Context, step: Step) -> None:
             for obj in (listed[0] if listed else ())
             if (kind == "PersistentVolumeClaim" or not has_cluster_labels(obj, ctx.names))
             and obj["metadata"]["name"] not in ("kube-root-ca.crt", "default")
+            and all(owner["name"] != ctx.names.workers for owner in obj["metadata"].get("ownerReferences", ()))
         ]
     if others or unlisted_kinds:
         cause = f"this account may not list {' or '.join(unlisted_kinds)}, so it may not be empty"

@@ -121,7 +121,8 @@ def _is_announced(key, titles):
         return True  # a broken one has refused all rows, so other triggers did not fire
     plain = name.replace('."public".', ".").replace('""', "\0").replace('"', "").replace("\0", '"')
     prefixes = {
-        "rows": f"rows of materialized view {plain}",
+        "rows": (f"rows of materialized view {plain}", "values of computed column"),
+        "rows after the inserts": "values of computed column",
         "triggers": f"trigger {plain}.",
         "columns": "default of",
         "outboundFks": "foreign key of",

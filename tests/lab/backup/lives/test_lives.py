@@ -74,6 +74,12 @@ FOUND = {
         "ALTER TABLE t ALTER COLUMN n SET NOT NULL",
     ],
     "default of another type": ["ALTER TABLE log ALTER COLUMN what SET DEFAULT '5'::STRING", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"],
+    "computed from another type": ["ALTER TABLE log ADD COLUMN copy STRING AS (what::STRING) STORED", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"],
+    "computed from a default": [
+        "ALTER TABLE notes ADD COLUMN d DECIMAL(8,2) DEFAULT 3",
+        "ALTER TABLE notes ADD COLUMN copy STRING AS (d::STRING) STORED",
+        Move("CREATE SCHEMA later", when=BEFORE),
+    ],
     "foreign key of another type": [
         "CREATE TABLE parent (k STRING PRIMARY KEY)",
         "CREATE TABLE child (k STRING REFERENCES parent)",
@@ -117,16 +123,6 @@ def test_found_history_comes_back(product, tmp_path, case):
     moves = [move if isinstance(move, Move) else Move(move) for move in FOUND[case]]
     assert life.find_unannounced_differences(moves) == {}
     assert len(life.history) == len(moves)
-
-
-def test_computed_column_is_computed_anew_after_a_change_of_type(product, tmp_path):
-    moves = [
-        "ALTER TABLE log ADD COLUMN copy STRING AS (what::STRING) STORED",
-        "ALTER TABLE log ALTER COLUMN what TYPE BYTES",
-    ]
-    differences = Life(product, tmp_path).find_unannounced_differences(map(Move, moves))
-    _lost, restored = differences["table", '"shop"."public"."log"', "rows"]
-    assert restored == [(number, f"\\x3{number}", f"\\x3{number}") for number in "123"]
 
 
 def test_unreadable_table_fails_the_backup_which_has_all_others(product, tmp_path):

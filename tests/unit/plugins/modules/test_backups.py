@@ -9,6 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import Backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -43,13 +44,13 @@ def test_invalid_session_count_or_missing_driver_is_reported_before_any_request(
 
 @pytest.mark.parametrize("typed", [NAMES[1], "20261221T02", f"orders-1/{NAMES[1]}", f"s3://b/orders-1/{NAMES[1]}/"])
 def test_backup_is_found_by_a_unique_beginning_of_its_name(typed):
-    assert backups.find_backup_by_name_prefix(SUMMARIES, typed) is SUMMARIES[1]
+    assert choice.find_backup_by_name_prefix(SUMMARIES, typed) is SUMMARIES[1]
 
 
 def test_ambiguous_name_of_a_backup_is_refused_with_its_matches():
     with refuses_option("backup", f"{NAMES[0]}, {NAMES[1]}"):
-        backups.find_backup_by_name_prefix(SUMMARIES, "20261221")
-    assert [backups.find_backup_by_name_prefix(SUMMARIES, typed) for typed in ("2025", "/")] == [None, None]
+        choice.find_backup_by_name_prefix(SUMMARIES, "20261221")
+    assert [choice.find_backup_by_name_prefix(SUMMARIES, typed) for typed in ("2025", "/")] == [None, None]
 
 
 @pytest.mark.parametrize(

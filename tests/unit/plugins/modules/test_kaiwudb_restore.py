@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
@@ -98,13 +99,13 @@ NEW, LOST, OTHER = build_summary("a", 3), build_summary("b", 2), build_summary("
 )
 def test_restore_uses_the_backups_of_one_cluster_and_mentions_others(backups, own, chosen, mentioned):
     warnings = []
-    assert kaiwudb_restore.select_backups_of_cluster(backups, "orders", own, warnings.append) == chosen
+    assert choice.select_backups_of_cluster(backups, "orders", own, warnings.append) == chosen
     assert len(warnings) == bool(mentioned) and all(str(mentioned) in warning for warning in warnings)
 
 
 def test_restore_is_refused_if_several_other_clusters_have_the_same_name():
     with refuses_option("cluster", "orders-bbbbbbbb") as error:
-        kaiwudb_restore.select_backups_of_cluster([LOST, OTHER], "orders", "a" * 8, print)
+        choice.select_backups_of_cluster([LOST, OTHER], "orders", "a" * 8, print)
     assert "orders-cccccccc" in str(error.value)
 
 

@@ -10,7 +10,7 @@ from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, part_files, periods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import (
@@ -49,7 +49,7 @@ def create_backup(directory: Directory, hour: int, *parts: Part, follows: str = 
     backup_files.mark_as_begun(directory, backup)
     for part in parts:
         if not part.backup:
-            directory.write_file(f"{backup.folder}/{part.file}", io.BytesIO(b"x"))
+            directory.write_file(backup.path_of_data_file(part), io.BytesIO(b"x"))
     return backup_files.finish_backup(directory, backup, {54: parts})
 
 
@@ -57,6 +57,17 @@ def read_all_backups(directory: Destination, cluster: str = "") -> list[Backup]:
     """Load all readable backups, the newest first."""
     summaries = backup_files.list_backups(directory, cluster).backups
     return [backup for summary in summaries if (backup := backup_files.read_backup(directory, summary.folder))]
+
+
+def list_needed_paths(directory: Destination, backup: Backup) -> set[str]:
+    """Return the paths of all data, checksum and index files that a backup uses or may still reuse."""
+    paths = set()
+    pending = [part for by_table in (backup.parts, backup.before) for parts in by_table.values() for part in parts]
+    while pending:
+        part = pending.pop()
+        paths |= part_files.list_paths_of_part(backup, part)
+        pending += periods.read_index(directory, backup, part) if part.period else ()
+    return paths
 
 
 def create_backup_chain(directory: Directory) -> list[Backup]:

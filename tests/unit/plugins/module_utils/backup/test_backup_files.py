@@ -9,13 +9,14 @@ import json
 import re
 import time
 from contextlib import suppress
-from dataclasses import asdict, replace
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import (
     backup_files,
     older_formats,
+    part_files,
     retention,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.parts import Part
@@ -102,7 +103,7 @@ def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory
 def test_summary_of_a_backup_counts_tables_rows_and_own_and_reused_bytes(directory):
     one, two, three, _four = create_backup_chain(directory)
     assert [(each.size, each.added) for each in (one.summary, two.summary, three.summary)] == [(2, 2), (2, 1), (2, 0)]
-    assert (three.summary.tables, three.summary.rows, three.summary.lies_with) == (1, 10, [one.name, two.name])
+    assert (three.summary.tables, three.summary.rows) == (1, 10)
 
 
 def test_backup_folder_marked_as_abandoned_is_listed_as_not_continuable(directory):
@@ -122,21 +123,21 @@ def test_manifest_without_the_cluster_id_is_damaged(directory):
 
 def test_damaged_file_of_an_older_backup_is_named_with_that_backup(directory):
     one, two, *_newer = create_backup_chain(directory)
-    reused, own = (backup_files.describe_damaged_files(directory, two, part) for part in two.parts[54])
+    reused, own = (part_files.describe_damaged_files(directory, two, part) for part in two.parts[54])
     assert f"000001.csv.gz of backup {one.name} has" in reused and "000002.csv.gz has" in own
 
 
 @pytest.mark.parametrize(
-    ("is_series", "checksum", "is_used"), [(False, "", True), (True, "1", True), (True, "", False)]
+    ("bounds", "is_used"),
+    [({}, True), ({"until": ("8",)}, True), ({"until": ("6",)}, False), ({"after": ("4",)}, False)],
 )
-def test_interrupted_part_is_used_unless_it_has_time_series_of_an_old_format(directory, is_series, checksum, is_used):
-    backup, part = build_unfinished_backup(directory, 1), replace(build_part(None), mark=checksum)
-    slice = Slice(build_table(series=is_series), after=("5",))
-    backup_files.write_part_metadata(directory, backup, slice, part, {})
-    assert backup_files.read_part_of_interrupted_run(directory, backup, slice) == (part if is_used else None)
-    # Release 1.0 did not save where a part begins. That is known only for a relational table.
-    Path(directory.url, backup.folder, "data/54/000001.json").write_text(json.dumps(asdict(part)))
-    assert backup_files.read_part_of_interrupted_run(directory, backup, slice) == (None if is_series else part)
+@pytest.mark.parametrize("rows", [999, 1000])
+def test_interrupted_part_of_a_time_series_is_used_if_it_is_large_and_fits_the_slice(directory, bounds, is_used, rows):
+    backup, part = build_unfinished_backup(directory, 1), build_part("7", rows)
+    slice = Slice(build_table(series=True), after=("5",))
+    part_files.write_part_metadata(directory, backup, slice, part, {})
+    found = part_files.read_part_of_interrupted_run(directory, backup, replace(slice, **bounds))
+    assert found == (part if is_used and rows == 1000 else None)
 
 
 @pytest.mark.parametrize(("format_number", "reusable"), [(2, ["54"]), (3, ["80", "54"])])

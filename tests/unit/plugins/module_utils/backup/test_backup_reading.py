@@ -27,7 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
-from .factories import TABLE, FakeDatabase, build_unfinished_backup
+from .factories import TABLE, FakeDatabase, build_unfinished_backup, list_needed_paths
 
 ORDERS = replace(TABLE, columns=(Column("id", "INT8"), Column("code", "STRING"), Column("value", "STRING")))
 
@@ -103,7 +103,7 @@ def test_first_backup_saves_all_rows_as_csv_with_their_checksum(shop):
     shop.values = {1: "a", 2: "b"}
     reader = shop.back_up()
     [part], lines = shop.parts, [b'1,"c1","a"', b'2,"c2","b"']
-    content = Path(shop.directory.url, shop.backup.folder, part.file).read_bytes()
+    content = Path(shop.directory.url, shop.backup.path_of_data_file(part)).read_bytes()
     assert gzip.decompress(content).splitlines() == [b'"id","code","value"', *lines]
     assert content[4:8] == bytes(4), "without a time, equal rows result in equal files"
     assert (part.sum, part.size, part.busy) == (sum(map(zlib.crc32, lines)), len(content), False)
@@ -125,7 +125,7 @@ def test_incremental_backup_reads_only_changed_rows_and_has_all_current_ones(sho
         del shop.values[generator.choice(sorted(shop.values))]
         shop.values[1000 + hour] = "added"
         assert 4 <= shop.back_up().rows < 15
-        needed = replace(shop.backup, parts={54: tuple(shop.parts)}).paths_of_needed_files
+        needed = list_needed_paths(shop.directory, replace(shop.backup, parts={54: tuple(shop.parts)}))
         assert needed <= set(shop.directory.list_files())
         shop.directory.delete_files([name for name in shop.directory.list_files() if name not in needed])
     assert len(shop.parts[0].changes) == 4 and shop.back_up().rows == 0

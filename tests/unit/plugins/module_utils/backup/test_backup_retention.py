@@ -24,12 +24,13 @@ from .factories import (
     build_unfinished_backup,
     create_backup,
     create_backup_chain,
+    list_needed_paths,
     read_all_backups,
 )
 
 
 def has_all_needed_files(directory, *backups):
-    return all(backup.paths_of_needed_files <= set(directory.list_files()) for backup in backups)
+    return all(list_needed_paths(directory, backup) <= set(directory.list_files()) for backup in backups)
 
 
 @pytest.mark.parametrize("writes", range(12))
@@ -42,7 +43,7 @@ def test_killed_cleanup_keeps_files_that_other_backups_need(directory, writes):
         retention.remove_old_backups(directory, four, 2, None)
     assert [backup.name for backup in read_all_backups(directory)] == [four.name, three.name]
     files = {name for name in directory.list_files() if name.endswith(".csv.gz")}
-    assert files == three.paths_of_needed_files | four.paths_of_needed_files
+    assert files == list_needed_paths(directory, three) | list_needed_paths(directory, four)
 
 
 def test_shared_files_are_deleted_with_the_last_backup_that_needs_them(directory):
@@ -129,13 +130,15 @@ def test_damaged_manifest_is_reported_and_the_cleanup_continues(directory, conte
     assert has_all_needed_files(directory, two)
 
 
-def test_listing_reads_no_manifest_and_the_cleanup_of_one_backup_only_one(directory):
+def test_listing_reads_no_manifest_and_the_cleanup_of_one_backup_only_two(directory):
     one, two, three, four = create_backup_chain(directory)
     directory.open_file = Mock(wraps=directory.open_file)
     assert backup_files.list_backups(directory).backups == [backup.summary for backup in (four, three, two, one)]
     assert retention.remove_old_backups(directory, four, 3, None) == [one.name]
     opened = [call.args[0] for call in directory.open_file.call_args_list]
-    assert [name for name in opened if name.endswith("manifest.json")] == [f"{two.folder}/manifest.json"]
+    assert [name for name in opened if name.endswith("manifest.json")] == [
+        f"{each.folder}/manifest.json" for each in (two, one)
+    ]
 
 
 def test_partial_backup_does_not_replace_a_full_one(directory):

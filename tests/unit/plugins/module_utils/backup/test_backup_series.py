@@ -16,6 +16,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import (
     backup_files,
+    part_files,
+    periods,
     saved_rows,
     slices,
     table_csv,
@@ -73,6 +75,8 @@ class Database(FakeDatabase):
         if "meters" not in sql:
             return []
         keys = self._select_rows(sql)
+        if sql.startswith("SELECT count(*)"):
+            return [{"rows": len(keys)}]
         if " GROUP BY " in sql:
             return [self._aggregate(sql, keys)]
         rows = [(format_utc(key[0]), str(self.rows[key]), str(key[1])) for key in keys]
@@ -117,8 +121,8 @@ def read_saved_rows(directory, backup):
     by_text = {format_utc(second): second for second in range(0, 60 * HOUR, 60)}
     rows = [
         ((by_text[str(row[0]).replace("+00:00", "")], int(row[2] or 0)), int(row[1] or 0))
-        for part in backup.parts[80]
-        if part.devices is None
+        for part in periods.walk_parts(directory, backup, backup.parts[80])
+        if part.devices is None and not part.gap
         for row in saved_rows.read_rows_of_part(directory, backup, MEASUREMENTS, part)
     ]
     assert len(dict(rows)) == len(rows) == backup.row_count
@@ -129,9 +133,9 @@ def read_saved_rows(directory, backup):
 def test_hourly_backup_reads_only_new_and_changed_time_windows(directory, database, key, value):
     """Late, replaced and deleted rows are found in their time window. All other files are reused."""
     first = back_up(directory, database, 48)
-    assert read_saved_rows(directory, first) == database.rows and len(first.data_files) == 8
+    assert read_saved_rows(directory, first) == database.rows and len(first.parts[80]) == 8
     assert database.count_statements(READ_ROWS) == 7
-    assert Path(directory.url, first.path_of_data_file(first.data_files[0])).read_bytes()[4:8] == bytes(4), "no time"
+    assert Path(directory.url, first.path_of_data_file(first.parts[80][0])).read_bytes()[4:8] == bytes(4), "no time"
     is_changed = database.rows.get(key) != value
     database.rows |= {(second, 1): 0 for second in range(48 * HOUR, 49 * HOUR, 600)}
     database.rows = {key: value for key, value in (database.rows | {key: value}).items() if value is not None}
@@ -190,12 +194,12 @@ def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory, d
         return [part for _number, part in sorted(reader.parts[80].items())]
 
     interrupted = save_parts()
-    Path(directory.url, backup.folder, "data/80/000001.json").unlink()
+    Path(directory.url, backup.path_of_new_file("80/00000000000000.json")).unlink()
     database.rows |= {(second, 3): 0 for second in range(0, 3600, 60)}
     parts = save_parts()
     assert interrupted[0].last != parts[0].last
     assert read_saved_rows(directory, replace(backup, parts={80: tuple(parts)})) == database.rows
-    assert not any(backup_files.describe_damaged_files(directory, backup, part) for part in interrupted)
+    assert not any(part_files.describe_damaged_files(directory, backup, part) for part in interrupted)
 
 
 def list_window_sizes(database, until=None, now=10**6):
@@ -249,8 +253,9 @@ def test_unchanged_time_windows_are_read_again_on_different_days_of_the_second_w
     parts = [replace(build_part(str(end)), seen=(1,), read="20261201T000000Z") for end in range(40)]
     given = [slices.Slice(METERS, until=part.last, older=part) for part in parts]
     read_at = backup_files.parse_backup_time(parts[0].read)
-    reusable = [len(series.group_adjacent_series_slices(given, read_at + days * 24 * HOUR)) for days in (7, 10, 14)]
+    reusable = [len(series.group_adjacent_series_slices(given, read_at + days * 24 * HOUR, 40)) for days in (7, 10, 14)]
     assert 40 == reusable[0] > reusable[1] > reusable[2] == 0
+    assert len(series.group_adjacent_series_slices(given, read_at + 14 * 24 * HOUR, 3)) == 37
 
 
 def test_only_adjacent_slices_of_one_time_series_are_compared_together(monkeypatch):
@@ -259,15 +264,15 @@ def test_only_adjacent_slices_of_one_time_series_are_compared_together(monkeypat
     bounds = [(METERS, "0", "1"), (METERS, "1", "2"), (METERS, "2", "3"), (METERS, "4", "5")]
     bounds += [(replace(METERS, id=81), "5", "6")]
     given = [slices.Slice(table, after=(after,), until=(until,), older=older) for table, after, until in bounds]
-    assert series.group_adjacent_series_slices(given, 0) == [given[:2], given[2:3], given[3:4], given[4:]]
+    assert series.group_adjacent_series_slices(given, 0, 0) == [given[:2], given[2:3], given[3:4], given[4:]]
 
 
 def test_backup_of_an_earlier_release_returns_the_newest_tags_of_each_device(directory):
     """In such a backup, a device that was moved has rows with different tags."""
     for name, lines in (("b", b'2,1,1,"new",\n3,1,1,"new",\n'), ("a", b'1,1,1,"old",\n')):
         content = gzip.compress(b'"ts","v","device","place","max, kw"\n' + lines)
-        directory.write_file(f"orders-1/{name}/1.csv.gz", io.BytesIO(content))
-    parts = (build_part(None, 2, "1.csv.gz"), build_part(None, 1, "1.csv.gz", backup="a"))
+        directory.write_file(f"orders-1/{name}/data/1.csv.gz", io.BytesIO(content))
+    parts = (build_part(None, 2, "data/1.csv.gz"), build_part(None, 1, "data/1.csv.gz", backup="a"))
     backup = replace(build_backup(METERS, parts_of={80: parts}), folder="orders-1/b")
     assert list(saved_rows.read_device_tags(directory, backup, METERS)) == [["1", "new", None]]
     rows = [row for part in parts for row in saved_rows.read_rows_of_part(directory, backup, MEASUREMENTS, part)]
@@ -318,7 +323,7 @@ def test_backup_fails_if_row_counts_differ_or_a_reused_file_disappears(directory
 
     def count_rows(*_how):
         if reason == "damaged":  # somebody deletes it after the run has checked the files that it reuses
-            Path(directory.url, first.folder, first.parts[80][0].file).unlink()
+            Path(directory.url, first.path_of_data_file(first.parts[80][0])).unlink()
             return unchanged_slices.WrittenKeyRanges()
         return unchanged_slices.WrittenKeyRanges(rows={80: len(database.rows) + 1})
 
@@ -331,7 +336,7 @@ def test_backup_fails_if_row_counts_differ_or_a_reused_file_disappears(directory
 
 def test_time_series_are_read_again_if_their_file_in_an_older_backup_is_damaged_or_removed(directory, database):
     first = back_up(directory, database, 48)
-    Path(directory.url, first.folder, first.parts[80][1].file).write_bytes(b"")
+    Path(directory.url, first.path_of_data_file(first.parts[80][1])).write_bytes(b"")
     warnings = list[str]()
     second = back_up(directory, database, 49, first, warn=warnings.append)
     assert [bool(part.backup) for part in second.parts[80][:3]] == [True, False, True]

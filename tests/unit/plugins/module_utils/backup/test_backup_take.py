@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import series, take, unchanged_slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import take, unchanged_slices
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.unchanged_slices import WrittenKeyRanges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 
@@ -56,6 +56,22 @@ def test_new_backup_reuses_nothing_of_a_table_that_was_created_again_or_changed(
     assert not take._add_reusable_parts(new, replace(last, parts={54: ()})).before
 
 
+@pytest.mark.parametrize(
+    ("columns", "fits"),
+    [
+        ([("ts", 1), ("a", 2), ("b", 3)], True),
+        ([("ts", 1), ("a", 3)], False),  # dropped and added again
+        ([("ts", 1)], False),
+        ([("ts", 1), ("b", 2)], False),
+    ],
+)
+def test_files_of_a_time_series_stay_valid_only_if_columns_were_added(columns, fits):
+    def build(columns):
+        return replace(TABLE, series=True, columns=tuple(Column(name, "INT8", id=id) for name, id in columns))
+
+    assert take._do_saved_rows_fit(build([("ts", 1), ("a", 2)]), build(columns)) == fits
+
+
 def test_expected_size_of_a_backup_is_that_of_its_tables():
     sizes = {"/Table/54/1": 10, "/Table/54/1/7": 5, "/Table/55": 100, "/Min": 1000, "/Table/54/2": None}
     rows = [{"start_pretty": key, "range_size": size} for key, size in sizes.items()]
@@ -72,9 +88,10 @@ def test_expected_size_is_reported_in_a_first_backup_and_written_ranges_are_quer
     backup = build_unfinished_backup(directory, 2, TABLE, meters, new_table)
     older = {54: (build_part(None),), 55: (build_part(None),)} if has_older else {}
     sizes = {54: 1024, 55: 100_000, 56: 2048}
-    monkeypatch.setattr(take, "_find_intact_reusable_parts", lambda *_arguments: older)
+    monkeypatch.setattr(take, "OldParts", Mock(return_value=Mock(by_table=older, warning="")))
+    monkeypatch.setattr(take, "_close_periods_and_finish", Mock())
     monkeypatch.setattr(take, "_estimate_size_of_tables", lambda _session, ids: sum(sizes[id] for id in ids))
-    monkeypatch.setattr(series, "query_aggregates", Mock(return_value=Mock(rows=8)))
+    monkeypatch.setattr(take, "count_rows", Mock(return_value=8))
     reader = Mock(rows=0, size=0, missing={}, estimate_series_size=lambda rows: rows * 128)
     monkeypatch.setattr(take, "SliceReader", Mock(return_value=reader))
     monkeypatch.setattr(unchanged_slices, "query_written_key_ranges", find := Mock(return_value=WrittenKeyRanges()))

@@ -1,0 +1,161 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Chooses the backup to restore, from what the user has typed and what a location has."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from dataclasses import replace
+
+from ..._common.errors import InputError, Reason, Refusal, TaskError
+from ..._common.wording import user_option_name
+from ..format import backup_files
+from ..format.backup_files import Backup
+from ..format.summary import Summary
+from ..schema.items import join_first_few
+from ..storage.destination import Destination, split_off_backup_folder
+from . import restore_plan
+
+LATEST = "latest"
+Show = t.Callable[[str], None]
+
+
+def choose_cluster_and_backup(params: t.Mapping[str, t.Any]) -> tuple[str, str]:
+    """Return the names of the cluster and of the backup to restore.
+
+    If the location is that of a single backup, return this one unless the user has named another.
+    """
+    folder, _slash, name = (split_off_backup_folder(params["location"])[1] or "").partition("/")
+    requested = params["backup"] or LATEST
+    return params["cluster"] or folder or params["name"], name if name and requested == LATEST else requested
+
+
+def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id: str, warn: Show) -> list[Summary]:
+    """Choose between the backups of several clusters with the same name, and return those of one cluster.
+
+    Prefer those of the cluster to restore into (`own_id`). If none of them has a table, that cluster probably replaces
+    a lost one: then return those of the only other cluster. `backups` must be finished, the newest first.
+    """
+    by_folder: dict[str, list[Summary]] = {}
+    for backup in backups:
+        by_folder.setdefault(backup.cluster_folder, []).append(backup)
+    own_backups = [backup for backup in backups if backup.cluster["id"] == own_id]
+    others = [folder for folder, summaries in by_folder.items() if summaries[0].cluster["id"] != own_id]
+    other_clusters = ", ".join(f"{folder} (newest: {by_folder[folder][0].formatted_time})" for folder in others)
+    if any(backup.tables for backup in own_backups) or not others:
+        if others:
+            warn(
+                f"there are also backups of other clusters called {cluster}: {other_clusters}. To restore one of them, "
+                f"set {user_option_name('cluster')} to the name in this list."
+            )
+        return own_backups
+    if len(others) > 1:
+        raise InputError("cluster", f"several clusters called {cluster} have backups. Choose one of: {other_clusters}.")
+    if own_backups:
+        warn(f"the backups of this cluster contain no table, so a backup of {other_clusters} is restored.")
+    return by_folder[others[0]]
+
+
+def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Show, own_id: str) -> Backup:
+    """Read a cluster's backup by its name or `latest`. Raise Refusal if it is missing, unfinished or damaged.
+
+    `own_id` is the id of the cluster to restore into.
+    """
+    backups, unreadable = backup_files.list_backups(location, cluster)
+    finished = [backup for backup in backups if backup.finished]
+    if name == LATEST:
+        finished = select_backups_of_cluster(finished, cluster, own_id, warn)
+        candidate = _choose_latest_backup(finished, unreadable, warn)
+    else:
+        candidate = find_backup_by_name_prefix(backups, name)
+    if candidate and candidate.finished and (backup := backup_files.read_backup(location, candidate.folder)):
+        return replace(backup, verified=candidate.verified)
+    for folder, explanation in unreadable.items():
+        if name != LATEST and name in folder:
+            raise Refusal(explanation, Reason.DAMAGED, resumable=False)
+    if candidate and not candidate.finished:
+        raise Refusal(
+            f"backup {candidate.name} is incomplete", Reason.UNFINISHED, "Choose another backup.", resumable=False
+        )
+    if not finished:
+        raise Refusal(explain_missing_backups(location, cluster), Reason.NOT_FOUND, resumable=False)
+    newest_names = ", ".join(backup.name for backup in finished[:5])
+    remedy = f"Choose another one, such as {newest_names}."
+    raise Refusal(f"{location.url} has no backup {name} of {cluster}", Reason.NOT_FOUND, remedy, resumable=False)
+
+
+def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[str, str], warn: Show) -> Summary | None:
+    """Return the backup that `latest` means. Warn if a newer one is unreadable, or if it has only some databases."""
+    if not finished:
+        return None
+    latest = backup_files.find_newest_backup_of_whole_databases(finished) or finished[0]
+    for folder, explanation in unreadable.items():
+        if folder > latest.folder:
+            warn(f"{explanation} Until this is corrected, {LATEST} means {latest.name}.")
+    if finished[0].reaches and finished[0] != latest:
+        warn(
+            f"backup {finished[0].name} is newer than {latest.name}, but has only the values since {finished[0].reaches}. "
+            f"To restore it instead, set {user_option_name('backup')} to its name."
+        )
+    full_backup = next((each for each in finished if not each.selected_databases_or_tables and not each.reaches), None)
+    if latest.selected_databases_or_tables and full_backup:
+        warn(
+            f"the latest backup has only {', '.join(latest.selected_databases_or_tables)}. To restore the latest full "
+            f"backup ({full_backup.formatted_time}), run again with {user_option_name('backup')}={full_backup.name}."
+        )
+    return latest
+
+
+def plan_restore(
+    location: Destination,
+    backup: Backup,
+    databases: dict[str, str] | None,
+    tables: dict[str, str] | None,
+    include: t.Sequence[str],
+) -> restore_plan.RestorePlan:
+    """Plan the restore of a backup, or of some of its databases or tables.
+
+    If the backup does not contain a database, the TaskError (not_found) also names another backup that does.
+    """
+    try:
+        return restore_plan.plan_restore(backup, databases, tables, include)
+    except TaskError as error:
+        needed = {name.partition(".")[0] for name in databases or tables or ()}
+        missing = needed - {database.name for database in backup.catalogue.databases}
+        others = backup_files.list_backups(location, backup.cluster_folder).backups if missing else []
+        for other in others:
+            if other.finished and needed <= {*other.databases}:
+                option = f"{user_option_name('backup')}={other.name}"
+                error.add_remedy(f"The backup of {other.formatted_time} has it: run again with {option}.")
+                break
+        raise
+
+
+def find_backup_by_name_prefix(backups: t.Sequence[Summary], name: str) -> Summary | None:
+    """Return the backup whose name begins with `name`; None if there is none. Raise InputError if several match.
+
+    `name` may also be a path that ends with the name.
+    """
+    typed_name = name.rstrip("/").rpartition("/")[2]
+    matches = [backup for backup in backups if typed_name and backup.name.startswith(typed_name)]
+    exact_matches = [backup for backup in matches if backup.name == typed_name]
+    if len(matches) > 1 and not exact_matches:
+        matching_names = join_first_few([backup.name for backup in matches], 5)
+        raise InputError("backup", f"{name!r} matches several backups: {matching_names}. Give the full name.")
+    return next(iter(exact_matches or matches), None)
+
+
+def explain_missing_backups(location: Destination, cluster: str) -> str:
+    """Return the message that a location has no backups of this cluster, with the clusters that it has backups of."""
+    if "://" not in location.url and not os.path.isdir(location.url):
+        return f"there is no directory {location.url} on this machine"
+    names = {
+        # Show the folder of another cluster with the same name, because it contains that cluster's id.
+        backup.cluster_folder if cluster.startswith(f"{backup.cluster['name']}-") else backup.cluster["name"]
+        for backup in backup_files.list_backups(location).backups
+    }
+    explanation = f"{location.url} has no backups of {cluster}"
+    if other_clusters := join_first_few(sorted(names - {cluster}), 10):
+        return f"{explanation}, only of {other_clusters}. To use those, set {user_option_name('cluster')} to that name."
+    return explanation

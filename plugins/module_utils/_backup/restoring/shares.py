@@ -1,0 +1,78 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Divides the loading of time series into shares, which the pods of an Indexed Job load. Pure.
+
+A worker only reports whether its share is whole. The run loads all other shares itself, and so learns what is wrong.
+"""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from dataclasses import asdict, dataclass, replace
+
+from ..format.backup_files import Backup
+from .restore_plan import RestoredItem
+
+MOST_SHARES = 100
+_USUAL_PARTS_PER_SHARE = 10  # or more; a pod needs some seconds to start
+
+
+@dataclass(frozen=True)
+class WorkOrder:
+    """What the workers of one Job load."""
+
+    backup: str  # its folder
+    is_history: bool  # whether clients use the tables already
+    tables: tuple[tuple[int, str, str, str], ...]  # the id in the backup; database, schema and name in the cluster
+    first: int  # number of the first part
+    end: int  # number after that of the last part
+    shares: int = 1
+
+    @classmethod
+    def for_tables(
+        cls, backup: Backup, tables: t.Iterable[RestoredItem], parts: range, *, is_history: bool
+    ) -> WorkOrder:
+        names = tuple((table.item.id, table.database, table.item.schema, table.temporary_name) for table in tables)
+        return cls(backup.folder, is_history, names, parts.start, parts.stop)
+
+    @classmethod
+    def from_json(cls, text: str) -> WorkOrder:
+        data = json.loads(text)
+        return cls(**data | {"tables": tuple(map(tuple, data["tables"]))})
+
+    def to_json(self) -> str:
+        return json.dumps(asdict(self))
+
+    def divide(self, worker_count: int) -> WorkOrder:
+        """Return the order with a number of shares that keeps so many workers equally busy."""
+        parts = self.end - self.first
+        turns = max(1, min(MOST_SHARES, parts // _USUAL_PARTS_PER_SHARE) // worker_count)
+        return replace(self, shares=min(parts, turns * worker_count))
+
+    def includes(self, other: WorkOrder) -> bool:
+        """Return whether this order, of an earlier run, has all the work of another."""
+        return replace(other, first=self.first, shares=self.shares) == self and self.first <= other.first
+
+    def list_parts(self, share: int) -> range:
+        start, stop = (self.first + (self.end - self.first) * number // self.shares for number in (share, share + 1))
+        return range(start, stop)
+
+    def list_tables(self, backup: Backup) -> list[RestoredItem]:
+        items = {item.id: item for item in backup.catalogue.tables}
+        return [
+            RestoredItem(replace(items[table_id], schema=schema), database, name, name)
+            for table_id, database, schema, name in self.tables
+        ]
+
+
+# Has workers do an order. It calls the first function with the parts of each whole share, and the second now and then.
+RunWorkers = t.Callable[[WorkOrder, t.Callable[[range], None], t.Callable[[], None]], None]
+
+
+def list_remaining_parts(parts: range, loaded: t.Iterable[range]) -> list[range]:
+    remaining, start = [], parts.start
+    for done in sorted(loaded, key=lambda done: done.start):
+        remaining.append(range(start, done.start))
+        start = max(start, done.stop)
+    return list(filter(None, [*remaining, range(start, parts.stop)]))

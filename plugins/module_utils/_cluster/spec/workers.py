@@ -1,0 +1,52 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Renders the Indexed Job whose pods load time series from a backup, and the objects that they need. Pure.
+
+One ConfigMap has the order and owns all others. So deleting it stops the work, and the removal of the cluster does so.
+"""
+
+from __future__ import annotations
+
+from ..._backup.restoring.shares import WorkOrder
+from . import backup_schedule
+from .names import Manifest
+from .options import Options
+from .spec import Spec
+
+CONTAINER, ORDER_KEY = "worker", "order"
+_RETRIES = 4  # for the whole Job, and one more for every ten shares
+
+
+def build_order_configmap(spec: Spec, order: WorkOrder) -> Manifest:
+    return spec.names.build_manifest("ConfigMap", spec.names.workers, data={ORDER_KEY: order.to_json()})
+
+
+def build_worker_objects(
+    spec: Spec, order: WorkOrder, options: Options, worker_count: int, *, has_account: bool
+) -> list[Manifest]:
+    """Return all objects but the program, the Job last.
+
+    Args:
+        has_account: Whether the ServiceAccount of scheduled backups exists, which may have a role for the bucket.
+    """
+    names = spec.names
+    objects = [backup_schedule.build_settings_secret(spec, names.workers, options, order=order.to_json())]
+    if spec.is_secure and spec.sql_clients:  # otherwise the cluster's own policy admits all pods, or it has none
+        ingress = {
+            "from": [{"podSelector": {"matchLabels": names.worker_selector}}],
+            "ports": [{"port": spec.sql_port}],
+        }
+        policy = {"podSelector": {"matchLabels": names.pod_selector}, "policyTypes": ["Ingress"], "ingress": [ingress]}
+        objects.append(names.build_manifest("NetworkPolicy", names.workers, spec=policy))
+    template = backup_schedule.build_program_pod_template(spec, names.workers, CONTAINER)
+    if has_account:
+        template["spec"]["serviceAccountName"] = names.scheduled_backups
+    job = {
+        "completionMode": "Indexed",
+        "completions": order.shares,
+        "parallelism": worker_count,
+        "backoffLimit": _RETRIES + order.shares // 10,
+        "podFailurePolicy": {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]},
+        "template": template,
+    }
+    return [*objects, names.build_manifest("Job", names.workers, spec=job)]

@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The division of a restore among workers."""
+
+from dataclasses import replace
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.shares import (
+    WorkOrder,
+    list_remaining_parts,
+)
+
+ORDER = WorkOrder("orders-1/a", True, ((80, "plant", "public", "电表"),), 5, 1005)
+
+
+@pytest.mark.parametrize(
+    ("parts", "workers", "shares"), [(1, 4, 1), (9, 4, 4), (100, 4, 8), (1000, 3, 99), (233_280, 4, 100)]
+)
+def test_shares_have_each_part_once_and_keep_workers_equally_busy(parts, workers, shares):
+    order = replace(ORDER, end=5 + parts).divide(workers)
+    ranges = list(map(order.list_parts, range(order.shares)))
+    assert order.shares == shares
+    assert [number for numbers in ranges for number in numbers] == list(range(5, 5 + parts))
+    assert max(map(len, ranges)) - min(map(len, ranges)) <= 1
+
+
+@pytest.mark.parametrize(
+    ("change", "is_included"),
+    [({}, True), ({"first": 9}, True), ({"first": 0}, False), ({"is_history": False}, False), ({"tables": ()}, False)],
+)
+def test_stored_order_includes_only_the_same_work_or_less(change, is_included):
+    assert WorkOrder.from_json(ORDER.divide(4).to_json()).includes(replace(ORDER, **change)) == is_included
+
+
+def test_remaining_parts_are_those_between_the_loaded_shares():
+    assert list_remaining_parts(range(3, 20), [range(10, 15), range(5), range(8, 10)]) == [range(5, 8), range(15, 20)]
