@@ -12,6 +12,8 @@ bugfixes:
     **Earlier backups lack these, so make a new one.** It warns of materialized views, of unknown kinds of routines, and of views, triggers,
     procedures, schedules and defaults that no longer work.
   - >-
+    backup - a table that no query can read still fails the run, but all other tables are saved.
+  - >-
     kaiwudb_privs and ``kaiwudb_grants`` - ``objs`` can name a table outside schema ``public``.
   - >-
     backup - a time series that is dropped or altered meanwhile no longer stops later backups. A backup that waits for a transaction names it, and so
@@ -70,10 +72,17 @@ breaking_changes:
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
 major_changes:
   - >-
+    backup - in format 4, a backup costs by what is new, and a new column of a time series no longer makes it read old rows. A first backup saves the
+    newest values first, and keeps its work. Existing files are reused. Earlier releases cannot read the new backups, so update all machines.
+  - >-
+    restore, rebuild and verify_backup - large time series are loaded by an Indexed Job (``kaiwudb_restore_workers``), which goes on without the playbook.
+  - >-
     kaiwudb_cluster - the option ``durability`` says whether time series reach the disk before they are acknowledged. New production clusters get
     ``sync``, also from ``rebuild``. They survive power failures, but write up to ten times slower: set ``fast`` for the former behaviour. Existing
     clusters stay as they are. ``size`` counts the price, and ``status`` says what a power failure would do.
 minor_changes:
+  - >-
+    size - it calculates the size of backups, and the time for the first one and for a restore.
   - >-
     status - it recognises nodes that crash on damaged stores, and prints the commands for the cure.
   - >-

@@ -253,6 +253,10 @@ def _read_schedules(
             )
             then = (f"PAUSE SCHEDULE {quote_identifier(row['name'])}",) if row["paused"] else ()
             yield StoredProgram("schedule", row["name"], used_databases, statement, rest, then)
+        else:
+            existing = {database["database_name"] for database in run_query("SHOW DATABASES")} - {"system"}
+            if existing.isdisjoint(used_databases):
+                left_out[f"schedule {row['name']}"] = f"it uses {used_databases[0]}, which is no database of users"
 
 
 def _list_databases_in_statement(statement: str) -> tuple[str, ...]:

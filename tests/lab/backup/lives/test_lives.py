@@ -58,6 +58,7 @@ FOUND = {
         "ALTER TABLE items RENAME COLUMN n TO number",
     ],
     "broken schedule": ["CREATE SCHEDULE s FOR SQL 'DELETE FROM shop.notes WHERE n = 9' RECURRING '@yearly'", "ALTER TABLE notes DROP COLUMN n"],
+    "schedule of a dropped database": ["CREATE SCHEDULE s FOR SQL 'DELETE FROM shop.log' RECURRING '@yearly'", "DROP DATABASE shop CASCADE"],
     "violated foreign key": ["INSERT INTO side.orders VALUES (9, 1)", "ALTER TABLE side.orders ADD FOREIGN KEY (k) REFERENCES items NOT VALID"],
     "newer parent": ["CREATE TABLE parent (k INT4 PRIMARY KEY)", "ALTER TABLE notes ALTER PRIMARY KEY USING COLUMNS (k) INTERLEAVE IN PARENT parent (k)"],
     "its own parent": ["ALTER TABLE items ALTER PRIMARY KEY USING COLUMNS (k, n) INTERLEAVE IN PARENT items (k)"],
