@@ -14,7 +14,8 @@ author:
 description:
   - Restores a backup of M(kaiwudb.kubernetes.kaiwudb_backup) into the same cluster or another one, with any number of nodes.
   - It never overwrites or drops anything. If a database or table already exists, the run refuses before it changes anything. An empty database does not matter.
-  - It checks the hash of every file before the first statement. At the end it compares the rows and checksums of every table with those of the backup.
+  - It checks the hash of every file before the first statement; O(workers) check theirs when they load them. At the end
+    it compares the rows and checksums of every table with those of the backup.
   - After a restore of the whole backup, the backup counts as verified.
   - If a run was interrupted, the next one continues. Until a table is complete, it has a temporary name that ends with the backup's name. So the run never
     changes rows that an application writes.

@@ -13,7 +13,7 @@ from ..._common.errors import Reason, Refusal, TaskError
 from ..._sql.objects.change import quote_identifier
 from ..._sql.table_names import TableName, list_table_names, rename_tables
 from ..format.backup_files import Backup
-from ..schema.altered_tables import make_creatable
+from ..schema.altered_tables import make_creatable, remove_mismatched_parents
 from ..schema.items import Item, format_object_name, join_first_few, normalize_table_name, remove_quotes
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s.(]+)'  # an SQL identifier
@@ -132,9 +132,10 @@ def plan_restore(
         databases: New names by the names in the backup; likewise `tables`.
         include: What to restore beside tables, such as `users`.
     """
-    left_out = dict(backup.catalogue.left_out)
+    items, without_parent = remove_mismatched_parents(backup.catalogue.items)
+    left_out = backup.catalogue.left_out | without_parent
     if tables:
-        saved_tables = {item.display_name: item for item in backup.catalogue.tables}
+        saved_tables = {item.display_name: item for item in items if item.kind == "table"}
         targets = []
         for saved_name, new_name in tables.items():
             item = saved_tables.get(normalize_table_name(saved_name))
@@ -157,7 +158,7 @@ def plan_restore(
     # Create sequences first, because a column's default may use a sequence that is newer than the table.
     kinds = ("sequence", "table", "view")
     ordered = sorted(
-        (make_creatable(item) for item in backup.catalogue.items if item.database in chosen),
+        (make_creatable(item) for item in items if item.database in chosen),
         key=lambda item: (kinds.index(item.kind), item.id),
     )
     # The engine renames no table to the name of a sequence in schema public, so such a table begins with its own name.

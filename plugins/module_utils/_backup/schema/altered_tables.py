@@ -8,7 +8,9 @@ A restore runs the first statement before it loads the rows, and the others when
 from __future__ import annotations
 
 import re
+import typing as t
 from dataclasses import replace
+from functools import partial
 
 from ..._sql.objects.change import quote_identifier
 from ..._sql.table_names import list_table_names
@@ -16,6 +18,7 @@ from .hidden_columns import omit_unused_columns
 from .items import FOREIGN_KEY, IDENTIFIER, IDENTIFIERS, PRIMARY_KEY, TABLE_NAME, Item, remove_quotes, split_identifiers
 
 _PARENT = re.compile(rf"(?<=\n\)) INTERLEAVE IN PARENT {TABLE_NAME} \({IDENTIFIERS}\)")
+_INTERLEAVE = re.compile(rf"(?<=\)) INTERLEAVE IN PARENT {TABLE_NAME} \(({IDENTIFIERS})\)")
 _STORING = re.compile(rf"( (?:ASC|DESC)\)(?: USING HASH WITH BUCKET_COUNT = \d+)?) STORING \(({IDENTIFIERS})\)")
 _NOT_NULL = re.compile(rf"^\t({IDENTIFIER}) \S+(?: COLLATE \S+)? NOT NULL( DEFAULT (?!NULL\b))?", re.MULTILINE)
 _COMPUTED_WITH_DEFAULT = re.compile(
@@ -38,6 +41,44 @@ def make_creatable(item: Item) -> Item:
     ):
         table = rewrite(table)
     return table
+
+
+def remove_mismatched_parents(items: t.Sequence[Item]) -> tuple[list[Item], dict[str, str]]:
+    """Return the items without INTERLEAVE clauses whose columns have got other types than the parent's key.
+
+    The clause only places rows. Also return the names of what is removed, with the reason.
+    """
+    removed = {}
+
+    def list_types(table: Item, names: t.Iterable[str]) -> list[str]:
+        return [column.type for name in names for column in table.columns if column.name == name]
+
+    def keep_if_types_match(table: Item, match: re.Match[str]) -> str:
+        [name] = list_table_names(match[0])
+        full_names = (
+            [name] if len(name) == 3 else [(table.database, schema, name[-1]) for schema in (table.schema, "public")]
+        )
+        parent = next(filter(None, map(by_name.get, full_names)), None)
+        key = parent and PRIMARY_KEY.search(parent.create)
+        if (
+            not parent
+            or not key
+            or list_types(table, split_identifiers(match[1])) == list_types(parent, split_identifiers(key[1])[::2])
+        ):
+            return match[0]
+        removed[f"interleaving of {table.display_name} in {parent.display_name}"] = (
+            "their key columns have different types"
+        )
+        return ""
+
+    def remove_from(table: Item) -> Item:
+        create, *alter = (
+            _INTERLEAVE.sub(partial(keep_if_types_match, table), text) for text in (table.create, *table.alter)
+        )
+        return replace(table, create=create, alter=tuple(alter))
+
+    by_name: dict[tuple[str, ...], Item] = {(item.database, item.schema, item.name): item for item in items}
+    return [remove_from(item) if item.kind == "table" else item for item in items], removed
 
 
 def _remove_comma_before_first_line(table: Item) -> Item:

@@ -18,7 +18,7 @@ from ..._sql.objects.change import quote_identifier
 from ..._sql.table_names import list_table_names
 from ..reconnecting_session import REFUSAL_REASONS, RetryingSession
 from ..refusals import ignore_failures
-from .altered_tables import make_creatable
+from .altered_tables import make_creatable, remove_mismatched_parents
 from .catalogue import Catalogue
 from .items import FOREIGN_KEY, IDENTIFIER, Item, remove_quotes, split_identifiers
 
@@ -35,6 +35,7 @@ def find_broken_definitions(session: RetryingSession, catalogue: Catalogue) -> d
     """Return the names of the definitions that no longer work, with the reasons."""
     tables = list(map(make_creatable, catalogue.tables))
     problems = remove_broken_defaults(session, tables)[1] | _find_broken_foreign_keys(session, tables)
+    problems |= remove_mismatched_parents(tables)[1]
     for view in (item for item in catalogue.items if item.kind == "view"):
         problems[f"view {view.display_name}"] = _find_problem(session, view.database, view.schema, view.create)
     for program in catalogue.programs:

@@ -125,6 +125,8 @@ def _is_announced(key, titles):
         "rows after the inserts": "values of computed column",
         "triggers": f"trigger {plain}.",
         "columns": "default of",
+        "indexes": "interleaving of",
+        "primaryIndex": "interleaving of",
         "outboundFks": "foreign key of",
     }
     return any(

@@ -60,6 +60,11 @@ FOUND = {
     "broken schedule": ["CREATE SCHEDULE s FOR SQL 'DELETE FROM shop.notes WHERE n = 9' RECURRING '@yearly'", "ALTER TABLE notes DROP COLUMN n"],
     "schedule of a dropped database": ["CREATE SCHEDULE s FOR SQL 'DELETE FROM shop.log' RECURRING '@yearly'", "DROP DATABASE shop CASCADE"],
     "violated foreign key": ["INSERT INTO side.orders VALUES (9, 1)", "ALTER TABLE side.orders ADD FOREIGN KEY (k) REFERENCES items NOT VALID"],
+    "parent of another type": [
+        "CREATE TABLE child (k INT4 PRIMARY KEY) INTERLEAVE IN PARENT side.orders (k)",
+        "CREATE INDEX near ON items (k) INTERLEAVE IN PARENT side.orders (k)",
+        "ALTER TABLE side.orders ALTER COLUMN k TYPE INT8",
+    ],
     "newer parent": ["CREATE TABLE parent (k INT4 PRIMARY KEY)", "ALTER TABLE notes ALTER PRIMARY KEY USING COLUMNS (k) INTERLEAVE IN PARENT parent (k)"],
     "its own parent": ["ALTER TABLE items ALTER PRIMARY KEY USING COLUMNS (k, n) INTERLEAVE IN PARENT items (k)"],
     "name of a sequence in schema public": ["CREATE SEQUENCE orders"],
