@@ -310,3 +310,30 @@ def test_aws_endpoint_is_chosen_by_the_region_in_options_or_environment_if_none_
     for region, host in ((None, "cn-north-1.amazonaws.com.cn"), ("eu-central-1", "eu-central-1.amazonaws.com")):
         bucket = Bucket("lab", "", oss | {"s3_endpoint": "", "s3_region": region})
         assert bucket._client.meta.endpoint_url == f"https://s3.{host}"
+
+
+class PagedClient:
+    """A client whose listings have three names, and which may ignore where version 2 is to begin."""
+
+    def __init__(self, names, knows_start_after):
+        self.names, self.knows_start_after, self.requests = sorted(names), knows_start_after, 0
+
+    def list_objects(self, **request):
+        self.requests += 1
+        names = [name for name in self.names if name.startswith(request["Prefix"]) and name > request.get("Marker", "")]
+        return {"Contents": [{"Key": name, "Size": 1} for name in names[:3]], "IsTruncated": len(names) > 3}
+
+    def list_objects_v2(self, **request):
+        return self.list_objects(**request, Marker=request.get("StartAfter", "") * self.knows_start_after)
+
+
+@pytest.mark.parametrize("knows_start_after", [True, False])
+def test_listing_jumps_over_files_that_nobody_has_asked_for(oss, knows_start_after):
+    rows = [f"{cluster}/files/1/{number:02}" for cluster in "ab" for number in range(99)]
+    manifests = ["a/1/manifest", "a/2/manifest", "b/1/manifest", "b/later/manifest"]
+    bucket = Bucket("lab", "", oss)
+    bucket._client = client = PagedClient(rows + manifests, knows_start_after)
+    assert list(bucket.list_file_sizes("", "files")) == manifests
+    assert list(bucket.read_file_sizes([*rows[5:9], rows[150], "a/missing", "c"])) == [*rows[5:9], rows[150]]
+    assert client.requests <= 16
+    assert bucket.list_files() == sorted(rows + manifests)

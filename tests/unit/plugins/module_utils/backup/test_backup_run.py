@@ -7,7 +7,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run, take
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
 from .factories import HOUR, create_backup, read_all_backups
 
@@ -45,3 +45,24 @@ def test_backup_option_keep_for_with_an_unknown_unit_is_refused():
     assert run.parse_duration_option("keep_for", "4w") == 2419200
     with refuses_option("keep_for", "7 moons"):
         run.parse_duration_option("keep_for", "7 moons")
+
+
+def make_steps(directory, monkeypatch, *reaches):
+    """Let a run make backups that reach back to these times."""
+    steps = (
+        create_backup(directory, int(time.time() / HOUR) + hour, reaches=each) for hour, each in enumerate(reaches)
+    )
+    monkeypatch.setattr(take, "plan_backup", lambda *_arguments: (next(steps), True))
+    monkeypatch.setattr(take, "save_planned_backup", lambda *arguments: arguments[2])
+    return run.make_backup(directory, Mock(), OPTIONS, print)
+
+
+def test_run_makes_backups_until_one_has_all_values_and_keeps_only_that(directory, monkeypatch):
+    result = make_steps(directory, monkeypatch, "2026-03", "2026-02", "")
+    assert read_all_backups(directory) == [result.backup]
+    assert (result.backup.reaches, result.removed) == ("", [])
+
+
+def test_run_fails_if_its_backups_reach_no_further_back(directory, monkeypatch):
+    with fails_with("unfinished", "2026-03"):
+        make_steps(directory, monkeypatch, *["2026-03"] * 6)
