@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Workers load time series inside Kubernetes. Each test continues where the last one ended."""
 
+import ipaddress
 import socket
 
 import pytest
@@ -29,13 +30,12 @@ def plant(place, bucket):
         address = probe.getsockname()[0]  # of this machine, as the pods reach it
     with bucket.served(address) as options:
         location = options.pop("location")
-        clients = [{"podSelector": {"matchLabels": {"app": "shop"}}}]
+        clients = [{"ipBlock": {"cidr": str(ipaddress.ip_network(f"{address}/16", strict=False))}}]  # no pods
         plant = Plant(
             place,
             single_node=True,
             backup_location=location,
             sql_clients=clients,
-            outside_sources=["0.0.0.0/0"],
             **options,
         )
         plant.play("deploy")

@@ -124,7 +124,7 @@ def _raise_if_steps_do_not_catch_up(steps: t.Sequence[Summary]) -> None:
         raise TaskError(
             f"backup {steps[-1].name} has only the values since {steps[-1].reaches}, because rows are written or "
             "changed faster than backups read them",
-            Reason.UNFINISHED,
+            Reason.STALLED,
             f"Raise {user_option_name('parallel')}, and run again to continue.",
         )
 

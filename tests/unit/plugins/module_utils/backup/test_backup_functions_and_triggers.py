@@ -55,6 +55,7 @@ ANSWERS = {
         }
         for name, database in (("s1", "shop"), ("s2", "other"))
     ],
+    "SHOW DATABASES": [{"database_name": "shop"}, {"database_name": "other"}],
 }
 
 

@@ -64,5 +64,5 @@ def test_run_makes_backups_until_one_has_all_values_and_keeps_only_that(director
 
 
 def test_run_fails_if_its_backups_reach_no_further_back(directory, monkeypatch):
-    with fails_with("unfinished", "2026-03"):
+    with fails_with("stalled", "2026-03"):
         make_steps(directory, monkeypatch, *["2026-03"] * 6)
