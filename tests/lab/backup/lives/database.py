@@ -190,7 +190,11 @@ class Database:
             else quote(each["name"])
             for each, kind in columns
         ]
-        return sorted(self.run(f"SELECT {', '.join(values + computed) or 1} FROM {table}"), key=repr)
+        # A row that references itself with ON DELETE SET NULL stays in other indexes after its deletion (KWDB 3.2.2).
+        index = (
+            "@" + quote(self.objects["table"][table]["primaryIndex"]["name"]) if table in self.objects["table"] else ""
+        )
+        return sorted(self.run(f"SELECT {', '.join(values + computed) or 1} FROM {table}{index}"), key=repr)
 
     def _simplify(self, value):
         if isinstance(value, list):

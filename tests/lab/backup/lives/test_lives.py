@@ -65,6 +65,10 @@ FOUND = {
         "CREATE INDEX near ON items (k) INTERLEAVE IN PARENT side.orders (k)",
         "ALTER TABLE side.orders ALTER COLUMN k TYPE INT8",
     ],
+    "deleted row that stays in an index": [
+        "ALTER TABLE side.orders ADD FOREIGN KEY (n) REFERENCES side.orders (k) ON DELETE SET NULL",
+        "DELETE FROM side.orders WHERE k = 3",
+    ],
     "newer parent": ["CREATE TABLE parent (k INT4 PRIMARY KEY)", "ALTER TABLE notes ALTER PRIMARY KEY USING COLUMNS (k) INTERLEAVE IN PARENT parent (k)"],
     "its own parent": ["ALTER TABLE items ALTER PRIMARY KEY USING COLUMNS (k, n) INTERLEAVE IN PARENT items (k)"],
     "name of a sequence in schema public": ["CREATE SEQUENCE orders"],
