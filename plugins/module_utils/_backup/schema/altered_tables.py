@@ -14,7 +14,7 @@ from functools import partial
 
 from ..._sql.objects.change import quote_identifier
 from ..._sql.table_names import list_table_names
-from .hidden_columns import omit_unused_columns
+from .hidden_columns import declare_copied_shards, omit_unused_columns
 from .items import FOREIGN_KEY, IDENTIFIER, IDENTIFIERS, PRIMARY_KEY, TABLE_NAME, Item, remove_quotes, split_identifiers
 
 _PARENT = re.compile(rf"(?<=\n\)) INTERLEAVE IN PARENT {TABLE_NAME} \({IDENTIFIERS}\)")
@@ -30,7 +30,7 @@ def make_creatable(item: Item) -> Item:
     """Return an item whose statements the engine accepts."""
     if item.kind != "table":
         return item
-    table = omit_unused_columns(item)
+    table = omit_unused_columns(declare_copied_shards(item))
     for rewrite in (
         _remove_comma_before_first_line,
         _remove_parent_if_itself,

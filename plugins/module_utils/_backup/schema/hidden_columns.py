@@ -14,10 +14,22 @@ import re
 from dataclasses import replace
 
 from ..._sql.objects.change import quote_identifier
-from .items import IDENTIFIER, ORDERED_IDENTIFIERS, PRIMARY_KEY, Column, Item, split_identifiers
+from .items import IDENTIFIER, ORDERED_IDENTIFIERS, PRIMARY_KEY, Column, Item, remove_quotes, split_identifiers
 
 _SHARDED = re.compile(rf"\(({ORDERED_IDENTIFIERS})\) USING HASH WITH BUCKET_COUNT = (\d+)")
+_INDEX_COLUMNS = re.compile(rf"\(({IDENTIFIER}) ASC, ({ORDERED_IDENTIFIERS})\)")
 _FAMILY = re.compile(rf"(,\n\tFAMILY {IDENTIFIER} )\(((?:{IDENTIFIER}(?:, )?)*)\)")
+
+
+def declare_copied_shards(table: Item) -> Item:
+    """Write USING HASH for indexes that CREATE TABLE LIKE has copied as ordinary ones on a hidden column."""
+    hidden = {column.name for column in table.columns if column.hidden and column.computed}
+
+    def declare(match: re.Match[str]) -> str:
+        name = remove_quotes(match[1])
+        return f"({match[2]}) USING HASH WITH BUCKET_COUNT = {name.rpartition('_')[2]}" if name in hidden else match[0]
+
+    return replace(table, create=_INDEX_COLUMNS.sub(declare, table.create))
 
 
 def omit_unused_columns(table: Item) -> Item:

@@ -238,6 +238,8 @@ class Database:
             simple["checks"] = [each for each in simple["checks"] if not each["hidden"]]  # those of hash shards
             for each in simple["checks"]:
                 del each["validity"]  # a restore validates a CHECK that all rows satisfy
+            for each in (simple["primaryIndex"], *simple["indexes"]):
+                del each["sharded"]  # CREATE TABLE LIKE forgets it; the hidden column shows the same
             storable = {each["name"] for each in value["columns"]} - set(value["primaryIndex"]["columnNames"])
             for each in simple["indexes"]:  # every index has the primary key, and may name a dropped column
                 each["storeColumnNames"] = [name for name in each["storeColumnNames"] if name in storable]

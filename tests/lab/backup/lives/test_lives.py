@@ -69,6 +69,10 @@ FOUND = {
         "ALTER TABLE side.orders ADD FOREIGN KEY (n) REFERENCES side.orders (k) ON DELETE SET NULL",
         "DELETE FROM side.orders WHERE k = 3",
     ],
+    "copy of hash-sharded indexes": [
+        "CREATE TABLE t (k INT4 PRIMARY KEY USING HASH WITH BUCKET_COUNT = 4, n INT4, INDEX (n DESC) USING HASH WITH BUCKET_COUNT = 8)",
+        "CREATE TABLE copy LIKE t",
+    ],
     "newer parent": ["CREATE TABLE parent (k INT4 PRIMARY KEY)", "ALTER TABLE notes ALTER PRIMARY KEY USING COLUMNS (k) INTERLEAVE IN PARENT parent (k)"],
     "its own parent": ["ALTER TABLE items ALTER PRIMARY KEY USING COLUMNS (k, n) INTERLEAVE IN PARENT items (k)"],
     "name of a sequence in schema public": ["CREATE SEQUENCE orders"],
