@@ -140,7 +140,9 @@ def load_share(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) ->
     if backup is None:
         raise TaskError(f"the workers find no backup {order.backup} in {destination.url}", Reason.DESTINATION)
     loader = TableLoader(build_session_opener(settings), destination, backup, params["parallel"], say)
-    return {"whole": worker.load_share(loader, order, share)}
+    if not worker.load_share(loader, order, share):
+        raise TaskError(f"share {share} differs from the backup, or has a damaged file", Reason.DIFFERS)
+    return {"share": share}
 
 
 def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], Destination]:

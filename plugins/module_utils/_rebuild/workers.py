@@ -87,7 +87,7 @@ class WorkerJob:
                 return
         state = self._watch(started, record_share, report_progress)
         if len(state.whole_shares) < started.shares:
-            self._give_up(state.problem or "some shares are not whole")
+            self._give_up(state.problem or f"Job {self.names.workers} has made no progress")
         else:
             self._delete()
 
@@ -168,7 +168,7 @@ class WorkerJob:
     def _watch(
         self, order: WorkOrder, record_share: t.Callable[[range], None], report_progress: t.Callable[[], None]
     ) -> WorkerState:
-        whole: frozenset[int] = frozenset()  # remembered, because somebody may delete finished pods
+        whole: frozenset[int] = frozenset()
         last_activity = time.monotonic()
         while True:
             state = read_worker_state(self.client, self.names, order)
@@ -177,7 +177,8 @@ class WorkerJob:
             if state.running or state.whole_shares - whole:
                 last_activity = time.monotonic()
             whole |= state.whole_shares
-            if state.has_ended or time.monotonic() - last_activity > _MOST_IDLE_SECONDS:
+            is_hopeless = not whole and state.failures > 3 * self.count  # such as with keys that pods cannot use
+            if state.has_ended or is_hopeless or time.monotonic() - last_activity > _MOST_IDLE_SECONDS:
                 return state._replace(whole_shares=whole)
             report_progress()
             time.sleep(_POLL_SECONDS * (1 + order.shares // 10))

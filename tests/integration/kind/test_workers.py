@@ -85,6 +85,17 @@ def test_lost_file_is_refused_before_anything_is_created(plant, bucket):
     bucket.files[name] = content
 
 
+def test_changed_file_fails_its_share_and_the_run_names_it(plant, bucket):
+    name = min(name for name in bucket.files if name.endswith(".csv.gz"))
+    content = bucket.files[name]
+    bucket.files[name] = content[::-1]
+    asked = {"restore_databases": {NAME: "mended"}, "restore_workers": 2}
+    assert name.rpartition("/")[2] in plant.play("restore", fails=True, **asked)
+    bucket.files[name] = content
+    assert "loads rows itself" not in plant.play("restore", **asked)
+    assert read_rows(plant, "mended") == plant.rows
+
+
 def test_run_loads_the_rows_itself_if_a_quota_forbids_the_job(plant, place):
     place.kubectl("create", "quota", "no-jobs", "--hard=count/jobs.batch=0")
     said = plant.play("restore", restore_databases={NAME: "alone"}, restore_workers=2)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Divides the loading of time series into shares, which the pods of an Indexed Job load. Pure.
 
-A worker only reports whether its share is whole. The run loads all other shares itself, and so learns what is wrong.
+A worker succeeds only if its share is whole. The run loads all other shares itself, and so learns what is wrong.
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._sql.objects.change import quote_identifier, quote_identifiers
-from .items import TABLE_NAME, Item, RunQuery
+from .items import PRIMARY_KEY, TABLE_NAME, Item, RunQuery
 
 Descriptor = dict[str, t.Any]
 Names = t.Mapping[int, tuple[str, str, str]]  # database, schema and name of every table, by id
@@ -42,13 +42,25 @@ def complete_statements(run_query: RunQuery, items: t.Sequence[Item]) -> list[It
             return replace(item, alter=tuple(_format_owner(run_query, item, descriptor, names)))
         if item.is_materialized_view:
             return replace(item, alter=tuple(_format_index(item, index) for index in descriptor["indexes"]))
-        return _complete_references(item, descriptor, names)
+        return _complete_references(_add_omitted_key(item, descriptor["primaryIndex"]), descriptor, names)
 
     return [complete(item, descriptors[item.id]) if item.id in descriptors else item for item in items]
 
 
 def _may_be_incomplete(item: Item) -> bool:
-    return bool(item.alter or item.kind == "sequence" or item.is_materialized_view or _PARENT.search(item.create))
+    has_shards = any(column.hidden and column.computed for column in item.columns)
+    return bool(
+        item.alter or item.kind == "sequence" or item.is_materialized_view or has_shards or _PARENT.search(item.create)
+    )
+
+
+def _add_omitted_key(table: Item, key: Descriptor) -> Item:
+    """Add a hash-sharded primary key that CREATE TABLE LIKE has copied. The engine takes it for a hidden row number."""
+    shards = {column.name for column in table.columns if column.hidden and column.computed}
+    if PRIMARY_KEY.search(table.create) or key["columnNames"][0] not in shards:
+        return table
+    line = f",\n\tCONSTRAINT {quote_identifier(key['name'])} PRIMARY KEY ({_format_index_columns(key)})"
+    return replace(table, create=table.create.replace(",\n\tFAMILY ", f"{line},\n\tFAMILY ", 1))
 
 
 def _complete_references(table: Item, descriptor: Descriptor, names: Names) -> Item:
@@ -97,9 +109,13 @@ def _format_owner(run_query: RunQuery, sequence: Item, descriptor: Descriptor, n
                 yield f"ALTER SEQUENCE {sequence.sql_name} OWNED BY {quote_identifier(*names[table_id], column['name'])}"
 
 
-def _format_index(view: Item, index: Descriptor) -> str:
+def _format_index_columns(index: Descriptor) -> str:
     directions = zip(index["columnNames"], index["columnDirections"], strict=True)
-    columns = ", ".join(f"{quote_identifier(name)} {direction}" for name, direction in directions)
+    return ", ".join(f"{quote_identifier(name)} {direction}" for name, direction in directions)
+
+
+def _format_index(view: Item, index: Descriptor) -> str:
+    columns = _format_index_columns(index)
     kind = "INVERTED INDEX" if index["type"] == "INVERTED" else "UNIQUE INDEX" if index["unique"] else "INDEX"
     stored = f" STORING ({quote_identifiers(index['storeColumnNames'])})" if index["storeColumnNames"] else ""
     return f"CREATE {kind} {quote_identifier(index['name'])} ON {view.sql_name} ({columns}){stored}"

@@ -14,7 +14,7 @@ from .options import Options
 from .spec import Spec
 
 CONTAINER, ORDER_KEY = "worker", "order"
-_RETRIES = 4  # for the whole Job, and one more for every ten shares
+_RETRIES = 2  # of each share
 
 
 def build_order_configmap(spec: Spec, order: WorkOrder) -> Manifest:
@@ -45,7 +45,8 @@ def build_worker_objects(
         "completionMode": "Indexed",
         "completions": order.shares,
         "parallelism": worker_count,
-        "backoffLimit": _RETRIES + order.shares // 10,
+        "backoffLimitPerIndex": _RETRIES,
+        "backoffLimit": 3 * _RETRIES + order.shares,  # Kubernetes 1.28 has only this one
         "podFailurePolicy": {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]},
         "template": template,
     }

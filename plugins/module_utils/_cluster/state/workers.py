@@ -12,11 +12,9 @@ from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..spec.names import Names, annotations_of
+from ..spec.names import Names
 from ..spec.workers import ORDER_KEY
 from . import backups
-
-_SHARE = "batch.kubernetes.io/job-completion-index"
 
 
 class WorkerState(t.NamedTuple):
@@ -27,6 +25,7 @@ class WorkerState(t.NamedTuple):
     whole_shares: frozenset[int]
     running: int  # number of pods
     problem: str  # why a pod waits, or why the last one has failed
+    failures: int = 0  # number of pods
 
     def describe(self) -> str:
         text = (
@@ -36,7 +35,11 @@ class WorkerState(t.NamedTuple):
             text += f"; playbook {'rebuild' if self.order.is_history else 'restore'} has to do the rest"
         else:
             text += f", {pluralize(self.running, 'pod')} at work"
-        return f"{text}; {self.problem}" if self.problem and not self.running else text
+        return (
+            f"{text}; {self.problem}"
+            if self.problem and not self.running and len(self.whole_shares) < self.order.shares
+            else text
+        )
 
 
 def parse_order(configmap: Object | None) -> WorkOrder | None:
@@ -49,20 +52,26 @@ def read_worker_state(client: Client, names: Names, order: WorkOrder) -> WorkerS
     job = client.get("Job", names.workers, names.namespace)
     if job is None:
         return WorkerState(order, True, frozenset(), 0, "their Job does not exist")
-    listed = client.list("Pod", names.namespace, labels=names.worker_selector)[0]
-    owner = job["metadata"]["uid"]  # the pods of an earlier Job may still exist
-    pods = [pod for pod in listed if any(each["uid"] == owner for each in pod["metadata"].get("ownerReferences", ()))]
-    ends = [(end, pod) for pod in pods if (end := backups.find_end_time_and_report(pod))]
-    whole = frozenset(int(annotations_of(pod)[_SHARE]) for (_time, report), pod in ends if report.get("whole"))
-    conditions = (job.get("status") or {}).get("conditions") or ()
-    has_ended = any(each["type"] in ("Complete", "Failed") and each["status"] == "True" for each in conditions)
+    status = job.get("status") or {}
+    whole = _parse_indexes(status.get("completedIndexes") or "")
+    has_ended = any(
+        each["type"] in ("Complete", "Failed") and each["status"] == "True" for each in status.get("conditions") or ()
+    )
+    pods = client.list("Pod", names.namespace, labels=names.worker_selector)[0]
     waiting = (backups.explain_why_pod_waits(pod) for pod in pods if pod["status"].get("phase") == "Pending")
-    failures = sorted((time, str(report["failed"])) for (time, report), _pod in ends if "failed" in report)
+    ends = filter(None, map(backups.find_end_time_and_report, pods))
+    failures = sorted((time, str(report["failed"])) for time, report in ends if "failed" in report)
     problem = next(filter(None, waiting), "") or (failures[-1][1] if failures else "")
     running = sum(map(backups.is_making_backup, pods))
     if not (problem or running or has_ended):
         problem = backups.read_why_pods_are_refused(client, names, job)
-    return WorkerState(order, has_ended or len(whole) == order.shares, whole, running, problem)
+    return WorkerState(order, has_ended or len(whole) == order.shares, whole, running, problem, status.get("failed", 0))
+
+
+def _parse_indexes(text: str) -> frozenset[int]:
+    """Parse the indexes in a Job's status, such as `0,3-5`."""
+    ranges = (item.split("-") for item in text.split(",") if item)
+    return frozenset(number for bounds in ranges for number in range(int(bounds[0]), int(bounds[-1]) + 1))
 
 
 def read_state_if_ordered(client: Client, names: Names, configmaps: t.Mapping[str, Object]) -> WorkerState | None:

@@ -42,27 +42,18 @@ def test_workers_are_admitted_only_where_clients_are_restricted_and_are_no_backu
     assert "hidden" not in json.dumps(job)
 
 
-def build_pod(share, report, job="new"):
-    metadata = {
-        "annotations": {"batch.kubernetes.io/job-completion-index": str(share)},
-        "ownerReferences": [{"uid": job}],
-    }
-    state = {"terminated": {"message": json.dumps(report)}} if report else {"running": {}}
-    status = {"phase": "Succeeded" if report else "Running", "containerStatuses": [{"name": "worker", "state": state}]}
-    return {"metadata": metadata, "status": status}
-
-
-def test_share_counts_only_if_a_pod_of_this_job_has_called_it_whole():
-    pods = [
-        build_pod(0, {"whole": True}),
-        build_pod(1, {"whole": False}),
-        build_pod(2, {"whole": True}, "old"),
-        build_pod(2, None),
-    ]
-    client = Mock(get=lambda *_names: {"metadata": {"uid": "new"}}, list=lambda *_names, **_labels: (pods, ""))
-    assert (
-        read_worker_state(client, NAMES, ORDER).describe() == "1 of 3 shares of backup orders-1/a loaded, 1 pod at work"
-    )
+@pytest.mark.parametrize(
+    ("status", "text"),
+    [
+        ({}, "0 of 3 shares of backup orders-1/a loaded, 1 pod at work"),
+        ({"completedIndexes": "0,2"}, "2 of 3 shares of backup orders-1/a loaded, 1 pod at work"),
+        ({"completedIndexes": "0-2"}, "3 of 3 shares of backup orders-1/a loaded; playbook restore has to do the rest"),
+    ],
+)
+def test_job_tells_which_shares_are_whole_even_if_their_pods_are_gone(status, text):
+    pods = [{"metadata": {}, "status": {"phase": "Running"}}]
+    client = Mock(get=lambda *_names: {"status": status}, list=lambda *_names, **_labels: (pods, ""))
+    assert read_worker_state(client, NAMES, ORDER).describe() == text
 
 
 @pytest.mark.parametrize(
