@@ -12,7 +12,8 @@ bugfixes:
     **Earlier backups lack these, so make a new one.** It warns of materialized views, of unknown kinds of routines, and of views, triggers,
     procedures, schedules and defaults that no longer work.
   - >-
-    backup - a table that no query can read still fails the run, but all other tables are saved.
+    backup - a table that no query can read still fails the run, but all other tables are saved. A procedure whose schema was dropped no
+    longer stops all backups.
   - >-
     kaiwudb_privs and ``kaiwudb_grants`` - ``objs`` can name a table outside schema ``public``.
   - >-

@@ -30,6 +30,7 @@ _QUOTED_NAME = re.compile(r'"(?:[^"]|"")+"')
 _TYPES = (
     "TIMESTAMP", "INT2", "INT4", "INT8", "FLOAT4", "FLOAT8", "BOOL", "CHAR", "BYTES", "NCHAR", "VARCHAR", "NVARCHAR",
 )  # fmt: skip
+_PROCEDURE_PRIVILEGES = {1: "ALL", 3: "DROP", 4: "GRANT", 10: "EXECUTE"}  # by their bits in a descriptor
 _AFTER_FAILURE = {"RETRY_SCHED": "reschedule", "RETRY_SOON": "retry", "PAUSE_SCHED": "pause"}
 _WHILE_RUNNING = {"WAIT": "wait", "NO_WAIT": "start", "SKIP": "skip"}
 
@@ -94,8 +95,11 @@ def read_stored_programs(
             row["object_id"]: row["comment"]
             for row in run_query('SELECT object_id, "comment" FROM system.comments WHERE type = 4')
         }
+        orphans = _list_procedures_of_dropped_schemas(run_query)
+        left_out |= {f"procedure {name}": "its schema was dropped" for name in orphans}
+        read_procedures = _read_procedures_from_descriptors if orphans else _read_procedures
         for database in databases:
-            programs += _read_procedures(run_query, database, comments)
+            programs += read_procedures(run_query, database, comments)
             programs += _read_triggers(run_query, database)
         programs += _read_streams(run_query, tables)
     elif "kwdb_functions" in views:
@@ -163,8 +167,7 @@ def _read_procedures(run_query: RunQuery, database: str, comments: t.Mapping[int
         f"SELECT procedure_id, schema_name, procedure_name, procedure_body FROM {quoted_database}.kwdb_internal.kwdb_procedures ORDER BY procedure_id"
     ):
         schema, name = row["schema_name"], row["procedure_name"]
-        comment = comments.get(row["procedure_id"])
-        then = (f"COMMENT ON PROCEDURE {quote_identifier(name)} IS {quote_literal(comment)}",) if comment else ()
+        then = _format_comment(name, comments.get(row["procedure_id"]))
         privileges = tuple(
             (grant["grantee"], grant["privilege_type"])
             for grant in grants.get((schema, name), ())
@@ -172,6 +175,45 @@ def _read_procedures(run_query: RunQuery, database: str, comments: t.Mapping[int
         )
         yield StoredProgram(
             "procedure", name, (database,), row["procedure_body"], then=then, schema=schema, grants=privileges
+        )
+
+
+def _format_comment(procedure: str, comment: str | None) -> tuple[str, ...]:
+    return (f"COMMENT ON PROCEDURE {quote_identifier(procedure)} IS {quote_literal(comment)}",) if comment else ()
+
+
+def _list_procedures_of_dropped_schemas(run_query: RunQuery) -> list[str]:
+    """DROP SCHEMA leaves its procedures, and then the engine's lists of all procedures fail (KWDB 3.2.2)."""
+    procedures = run_query("SELECT * FROM system.user_defined_routine WHERE routine_type = 1")
+    schemas = {row["id"] for row in run_query("SELECT id FROM system.namespace")} if procedures else ()
+    return [row["name"] for row in procedures if row["schema_id"] not in schemas]
+
+
+def _read_procedures_from_descriptors(
+    run_query: RunQuery, database: str, comments: t.Mapping[int, str]
+) -> t.Iterator[StoredProgram]:
+    descriptor = "kwdbdb_internal.pb_to_json('kwbase.sql.sqlbase.ProcedureDescriptor', p.descriptor)::STRING"
+    for row in run_query(
+        f"SELECT s.name AS schema_name, {descriptor} AS about FROM system.user_defined_routine AS p"
+        ' JOIN system.namespace AS d ON d.id = p.db_id JOIN system.namespace AS s ON s.id = p.schema_id AND s."parentID" = d.id'
+        f" WHERE p.routine_type = 1 AND d.name = {quote_literal(database)} ORDER BY p.id"
+    ):
+        procedure = json.loads(row["about"])
+        grants = tuple(
+            (user["user"], privilege)
+            for user in procedure["privileges"]["users"]
+            for bit, privilege in _PROCEDURE_PRIVILEGES.items()
+            if user["privileges"] >> bit & 1 and user["user"] not in ("root", "admin")
+        )
+        then = _format_comment(procedure["name"], comments.get(procedure["id"]))
+        yield StoredProgram(
+            "procedure",
+            procedure["name"],
+            (database,),
+            procedure["procBody"],
+            then=then,
+            schema=row["schema_name"],
+            grants=grants,
         )
 
 

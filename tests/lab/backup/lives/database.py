@@ -13,6 +13,7 @@ import psycopg
 
 from .forms import CHOICES
 
+PUBLIC_SCHEMA_ID = 29
 FIRST_ID = 77  # of the objects that users create
 # Numbers and times that two equal databases need not share, and what the other side of a reference says again.
 INCIDENTAL = re.compile(
@@ -80,6 +81,8 @@ class Database:
         for kind, about in found:
             parent = about.get("parentId") or about.get("dbId")
             schema = own_names.get(about.get("unexposedParentSchemaId") or about.get("schemaId"), "public")
+            if kind == "procedure" and about["schemaId"] not in (PUBLIC_SCHEMA_ID, *own_names):
+                continue  # DROP SCHEMA leaves its procedures, which nobody can call
             if parent and parent not in own_names:
                 continue  # DROP DATABASE leaves the descriptors of its schemas
             path = [] if not parent else [own_names[parent]] if kind == "schema" else [own_names[parent], schema]

@@ -73,6 +73,13 @@ FOUND = {
         "CREATE TABLE t (k INT4 PRIMARY KEY USING HASH WITH BUCKET_COUNT = 4, n INT4, INDEX (n DESC) USING HASH WITH BUCKET_COUNT = 8)",
         "CREATE TABLE copy LIKE t",
     ],
+    "procedure of a dropped schema": [
+        "CREATE PROCEDURE shop.side.gone() BEGIN SELECT 1; END",
+        "CREATE PROCEDURE kept() BEGIN SELECT 2; END",
+        "GRANT EXECUTE ON PROCEDURE kept TO app",
+        "COMMENT ON PROCEDURE kept IS 'two'",
+        "DROP SCHEMA side CASCADE",
+    ],
     "newer parent": ["CREATE TABLE parent (k INT4 PRIMARY KEY)", "ALTER TABLE notes ALTER PRIMARY KEY USING COLUMNS (k) INTERLEAVE IN PARENT parent (k)"],
     "its own parent": ["ALTER TABLE items ALTER PRIMARY KEY USING COLUMNS (k, n) INTERLEAVE IN PARENT items (k)"],
     "name of a sequence in schema public": ["CREATE SEQUENCE orders"],
