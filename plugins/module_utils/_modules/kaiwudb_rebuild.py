@@ -98,7 +98,9 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     if observed.namespace is None:
         client.create(manifests.build_namespace(names))
     elif state is None:
-        client.delete("ConfigMap", names.rebuild, names.namespace)  # that of an earlier cluster
+        for name in (names.workers, names.rebuild):  # those of an earlier cluster
+            if name in observed.objects["ConfigMap"]:
+                client.delete("ConfigMap", name, names.namespace)
     return _run_phases(module, run)
 
 
