@@ -29,8 +29,8 @@ def plant(place):
 @pytest.fixture(scope="module")
 def damaged_files(plant, place):
     """Empty the files of the three newest tables in the newer backup. Return their contents by path."""
-    newer = max(place.home.glob("backups/*/*/data"))
-    files = sorted(newer.glob("*/0*.csv.gz"), key=lambda path: int(path.parent.name))[-3:]
+    newer = max(place.home.glob("backups/*/files/*"))
+    files = sorted(newer.glob("*/00000?.*.csv.gz"), key=lambda path: int(path.parent.name))[-3:]
     contents = {path: path.read_bytes() for path in files}
     for path in files:
         path.write_bytes(b"")
@@ -53,7 +53,7 @@ def test_rebuild_opens_and_loads_everything_else_before_it_fails(plant, damaged_
 
 
 def test_table_can_be_restored_from_an_older_backup_meanwhile(plant, place, damaged_files):
-    older, newer = (path.parent.name for path in sorted(place.home.glob("backups/*/*/data")))
+    older, newer = (path.name for path in sorted(place.home.glob("backups/*/files/*")))
     plant.sql(f'DROP TABLE shop."stock {newer}"')
     plant.play("restore", restore_backup=older, restore_tables="shop.stock")
     assert "2 tables did not come back whole" in plant.play("rebuild", fails=True)

@@ -10,7 +10,7 @@ import threading
 import time
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import saved_rows, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import periods, saved_rows, table_csv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import series
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import tags
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
@@ -125,7 +125,7 @@ def test_backup_of_time_series_has_every_acknowledged_value(alone, place, name):
 
 def read_saved_rows(place, backup):
     [item] = backup.catalogue.items
-    for part in backup.parts[item.id]:
+    for part in periods.walk_parts(place, backup, backup.parts[item.id]):
         if part.devices is None:
             yield from saved_rows.read_rows_of_part(place, backup, tags.remove_secondary_tags(item), part)
 
