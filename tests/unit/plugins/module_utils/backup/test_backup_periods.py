@@ -7,8 +7,7 @@
 """
 
 import itertools
-import os
-import shutil
+import random
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -25,24 +24,21 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import history, restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import gaps, take
-from hypothesis import HealthCheck, Phase, given, seed, settings
-from hypothesis import strategies as st
 
 from .factories import HOUR, Killed, KilledDirectory, build_unfinished_backup, list_needed_paths, read_all_backups
 from .test_backup_series import METERS, READ_ROWS, Database, read_saved_rows
 
-FRACTIONS = st.integers(0, 99)
-MOVES = st.one_of(
-    st.tuples(st.just("write"), st.sampled_from((1, 3))),
-    st.tuples(st.just("write_late"), FRACTIONS),
-    st.tuples(st.just("expire"), st.integers(1, 50)),
-    st.tuples(st.just("delete_everywhere")),
-    st.tuples(st.just("lose_file"), FRACTIONS),
-    st.tuples(st.just("back_up"), st.sampled_from((1, 2, 9))),
-    st.tuples(st.just("kill_backup"), st.integers(0, 40)),
-    st.tuples(st.just("kill_pruning"), st.integers(0, 20)),
-    st.tuples(st.just("verify")),
-)
+MOVES = {  # with the values of their argument
+    "write": (1, 3),
+    "write_late": range(100),
+    "expire": range(1, 51),
+    "delete_everywhere": (2, 3),
+    "lose_file": range(100),
+    "back_up": (1, 2, 9),
+    "kill_backup": range(40),
+    "kill_pruning": range(20),
+    "verify": (1, 9),
+}
 
 
 @pytest.fixture(autouse=True)
@@ -77,9 +73,9 @@ class Plant:
     def expire(self, percent):
         self.database.rows = dict(sorted(self.database.rows.items())[len(self.database.rows) * percent // 100 :])
 
-    def delete_everywhere(self):
+    def delete_everywhere(self, every):
         self.database.rows = {
-            key: value for number, (key, value) in enumerate(sorted(self.database.rows.items())) if number % 3
+            key: value for number, (key, value) in enumerate(sorted(self.database.rows.items())) if number % every
         }
 
     def lose_file(self, percent):
@@ -122,8 +118,8 @@ class Plant:
         with suppress(Killed):
             retention.remove_old_backups(KilledDirectory(self.directory, writes), self.last, 1, None)
 
-    def verify(self):
-        self.back_up(9)
+    def verify(self, keep):
+        self.back_up(keep)
         backup_files.save_verification_result(self.directory, self.last, {"good": True})
 
     def find_damaged(self):
@@ -138,17 +134,12 @@ class Plant:
                 assert read_saved_rows(self.directory, backup) == self.rows_by_backup[backup.name]
 
 
-@seed(1)
-@settings(
-    max_examples=int(os.environ.get("KAIWUDB_HISTORIES", "12")),
-    phases=[Phase.generate],
-    deadline=None,
-    database=None,
-    suppress_health_check=list(HealthCheck),
+@pytest.mark.parametrize(
+    "seed", [*range(6), *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(6, 40))]
 )
-@given(moves=st.lists(MOVES, min_size=4, max_size=9))
-def test_kept_backups_have_their_rows_and_no_other_file_stays(directory, moves):
-    shutil.rmtree(directory.url, ignore_errors=True)
+def test_kept_backups_have_their_rows_and_no_other_file_stays(directory, seed):
+    chance = random.Random(seed)
+    moves = [(name, chance.choice(MOVES[name])) for name in chance.choices(list(MOVES), k=7)]
     plant = Plant(directory)
     plant.back_up(1)
     has_loss = any(name == "lose_file" for name, *_arguments in moves)
