@@ -13,6 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from .._backup import packing
+from .._backup.pace import ProgressReporter
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import WorkOrder
 from .._cluster.spec import backup_schedule, workers
@@ -170,6 +171,7 @@ class WorkerJob:
     ) -> WorkerState:
         whole: frozenset[int] = frozenset()
         last_activity = time.monotonic()
+        reporter = ProgressReporter(self.say)
         while True:
             state = read_worker_state(self.client, self.names, order)
             for share in sorted(state.whole_shares - whole):
@@ -180,6 +182,8 @@ class WorkerJob:
             is_hopeless = not whole and state.failures > 3 * self.count  # such as with keys that pods cannot use
             if state.has_ended or is_hopeless or time.monotonic() - last_activity > _MOST_IDLE_SECONDS:
                 return state._replace(whole_shares=whole)
+            if state.problem and not state.running:
+                reporter.report_if_due(f"no worker runs: {state.problem}", 0, 0)
             report_progress()
             time.sleep(_POLL_SECONDS * (1 + order.shares // 10))
 

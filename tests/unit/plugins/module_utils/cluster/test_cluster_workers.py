@@ -10,12 +10,16 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_plan import plan_restore
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.shares import WorkOrder
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.workers import build_worker_objects
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.workers import read_worker_state
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.workers import (
+    WorkerState,
+    read_worker_state,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import workers
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
 
@@ -66,3 +70,14 @@ def test_large_time_series_get_workers_unless_the_user_chooses(requested, rows, 
     assert workers.choose_worker_count(requested, plan) == count
     with refuses_option("workers", "33"):
         workers.choose_worker_count(33, plan)
+
+
+def test_run_says_why_no_worker_runs_while_it_waits(monkeypatch):
+    waiting = WorkerState(ORDER, False, frozenset(), 0, "ImagePullBackOff")
+    monkeypatch.setattr(workers, "read_worker_state", Mock(side_effect=[waiting, waiting._replace(has_ended=True)]))
+    monkeypatch.setattr(workers, "_POLL_SECONDS", 0)
+    monkeypatch.setattr(pace, "MESSAGE_INTERVAL", 0)
+    lines = []
+    job = workers.WorkerJob(client=Mock(), names=NAMES, options={}, count=2, say=lines.append, warn=pytest.fail)
+    job._watch(ORDER, pytest.fail, lambda: None)
+    assert lines == ["no worker runs: ImagePullBackOff"]
