@@ -51,7 +51,7 @@ class OldParts:
         self._invalidate_lost_parts()
 
     def _is_previous_backup_removed(self) -> bool:
-        """`begun.json` names its parts, so no other run deletes them any more, unless it has begun to do so before."""
+        """Return whether another run began to remove the previous backup before `begun.json` protected its parts."""
         folder = self._backup.folder_of_other_backup(self._backup.follows)
         marker, manifest = f"{folder}/{backup_files.REMOVAL_MARKER}", f"{folder}/manifest.json"
         return bool(self._backup.follows) and set(self._destination.read_file_sizes({marker, manifest})) != {manifest}

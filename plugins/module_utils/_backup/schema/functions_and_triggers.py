@@ -183,7 +183,7 @@ def _format_comment(procedure: str, comment: str | None) -> tuple[str, ...]:
 
 
 def _list_procedures_of_dropped_schemas(run_query: RunQuery) -> list[str]:
-    """DROP SCHEMA leaves its procedures, and then the engine's lists of all procedures fail (KWDB 3.2.2)."""
+    """Return the procedures that DROP SCHEMA has left. They make the engine's lists of procedures fail (KWDB 3.2.2)."""
     procedures = run_query("SELECT * FROM system.user_defined_routine WHERE routine_type = 1")
     schemas = {row["id"] for row in run_query("SELECT id FROM system.namespace")} if procedures else ()
     return [row["name"] for row in procedures if row["schema_id"] not in schemas]
