@@ -358,6 +358,9 @@ sections:
       kaiwudb_backup_parallel:
         option: kaiwudb_backup.parallel
         zh: 并发的数据库会话数。
+      kaiwudb_backup_workers:
+        option: kaiwudb_backup.workers
+        zh: 在 Kubernetes 内读取时序数据的 Pod 数，执行中断后它们继续工作；`0` 表示由本次执行自己读取。默认：新增 5000 万个值以上为 4，否则为 0。
       kaiwudb_backup_passwords:
         option: kaiwudb_backup.passwords
         zh: 备份密码的哈希值，不加密。建议改用 `kaiwudb_backup_key`。
@@ -451,6 +454,9 @@ sections:
         en: Namespace of the temporary cluster of `verify_backup`.
         zh: '`verify_backup` 的临时集群所在的命名空间。'
         default: NAMESPACE-verify
+      kaiwudb_verify_time_limit:
+        option: kaiwudb_backup_verify.time_limit
+        zh: 时限，如 `2h`，到时不再加载时序数据的其他时间段；默认全部加载。表结构、关系表和设备总是全部验证。
       kaiwudb_verify_storage_size:
         en: Size of the temporary cluster's volume. By default that of one node of the live cluster.
         zh: 临时集群的存储卷容量，默认同原集群的一个节点。

@@ -8,6 +8,7 @@ action_groups:
   kaiwudb:
     - kaiwudb_account
     - kaiwudb_backup
+    - kaiwudb_backup_verify
     - kaiwudb_cluster
     - kaiwudb_cluster_adopt
     - kaiwudb_cluster_info

@@ -72,7 +72,7 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs]
     verbs: [get, list, create, patch, delete]
-  # and its first backup, which begins at once. Also for the workers of a large restore.
+  # and its first backup, which begins at once. Also for the workers of a large backup or restore.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, create, delete]

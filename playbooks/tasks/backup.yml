@@ -14,6 +14,7 @@
     max_age: "{{ kaiwudb_backup_max_age | default(omit, true) }}"
     keep_for: "{{ kaiwudb_backup_keep_for | default(omit, true) }}"
     key: "{{ kaiwudb_backup_key | default(omit, true) }}"
+    workers: "{{ omit if kaiwudb_backup_workers | default('') in ('', none) else kaiwudb_backup_workers }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]

@@ -64,6 +64,13 @@ options:
     description:
       - Time without a newer backup after which the alert C(KaiwuDBBackupOverdue) fires, such as V(26h). By default it never fires.
     type: str
+  workers:
+    description:
+      - Number of pods that read the time series inside Kubernetes, and go on if the run ends. With V(0) the run reads them itself.
+      - They need a bucket, or the claim of the cluster's scheduled backups. If they cannot work, the run warns and does it.
+      - "Default: 4 for 50 million new values or more, else 0."
+    type: int
+    version_added: 1.4.0
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
   - kaiwudb.kubernetes.run.named

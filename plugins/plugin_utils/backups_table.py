@@ -68,4 +68,6 @@ def _format_verification(verification: BackupFacts | None) -> str:
     if not verification:
         return "-"
     date, _separator, time = str(verification["at"]).partition("T")
-    return f"{date} {time[:5]}" if verification["good"] else f"NO: differs, {date}"
+    if not verification["good"]:
+        return f"NO: differs, {date}"
+    return f"{date} {time[:5]}, a sample" if "sample" in verification else f"{date} {time[:5]}"

@@ -34,7 +34,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import history, restore_plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import gaps, take
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import gaps, planning, take
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.bucket import Bucket
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
@@ -173,7 +173,7 @@ def back_up(bucket, store, days):
             began = time.process_time()
         database = Database(days, NOW + hour * HOUR)
         previous = backup_files.read_backup(bucket, backup_files.list_backups(bucket, "orders").backups[0].folder)
-        backup = take._add_reusable_parts(build_unfinished_backup(bucket, database.now / HOUR, METERS), previous)
+        backup = planning._add_reusable_parts(build_unfinished_backup(bucket, database.now / HOUR, METERS), previous)
         with RetryingSession(database.open_session) as session:
             backup = gaps.choose_rows_to_read(session, backup)
         backup_files.mark_as_begun(bucket, backup)

@@ -32,10 +32,12 @@ from .._sql.psycopg_session import WireSession, import_psycopg
 from .._sql.session import Login
 from .format import backup_files
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
-from .restoring import worker
+from .restoring.limits import Limits
 from .restoring.loading import TableLoader
-from .restoring.shares import WorkOrder
+from .restoring.shares import Work, WorkOrder
+from .restoring.worker import load_share
 from .saving import run
+from .saving.worker import save_share
 from .storage.destination import Destination, open_destination
 
 SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
@@ -132,15 +134,19 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     }
 
 
-def load_share(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> dict[str, t.Any]:
-    """Load this worker's share of a restore. Return the result for the pod's termination message."""
+def do_share(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> dict[str, t.Any]:
+    """Do this worker's share of a backup or a restore. Return the result for the pod's termination message."""
     order, share = WorkOrder.from_json(settings["order"]), int(os.environ["JOB_COMPLETION_INDEX"])
     params, destination = _open_location(settings)
+    open_session = build_session_opener(settings)
+    if order.work is Work.BACKUP:
+        warnings = save_share(destination, open_session, params, order, share, say)
+        return {"share": share, "warning": " ".join(warnings)[: _MAX_MESSAGE_BYTES // 5]}
     backup = backup_files.read_backup(destination, order.backup)
     if backup is None:
         raise TaskError(f"the workers find no backup {order.backup} in {destination.url}", Reason.DESTINATION)
-    loader = TableLoader(build_session_opener(settings), destination, backup, params["parallel"], say)
-    if not worker.load_share(loader, order, share):
+    loader = TableLoader(open_session, destination, backup, params["parallel"], say, Limits(order.reserved_bytes))
+    if not load_share(loader, order, share):
         raise TaskError(f"share {share} differs from the backup, or has a damaged file", Reason.DIFFERS)
     return {"share": share}
 
@@ -189,7 +195,7 @@ def format_termination_message(result: t.Mapping[str, t.Any]) -> str:
 
 
 def main() -> int:
-    """Make a backup or load a share, and write the result to the termination message. Return the exit code."""
+    """Make a backup or do a share, and write the result to the termination message. Return the exit code."""
     with suppress(OSError):  # so that messages name the Ansible variables that set the options
         os.environ[OPTION_VARIABLES] = (Path(__file__).parents[1] / VARIABLES_FILE).read_text(encoding="utf-8")
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
@@ -199,7 +205,7 @@ def main() -> int:
     # pylint: disable-next=ansible-bad-function
     signal.signal(signal.SIGTERM, lambda *_signal: sys.exit(143))  # the next pod continues this backup
     try:
-        work = load_share if "order" in settings else make_scheduled_backup
+        work = do_share if "order" in settings else make_scheduled_backup
         result = work(settings, lambda line: print(line, flush=True))  # pylint: disable=ansible-bad-function
     except TaskError as error:
         result = {"failed": error.msg, "reason": error.reason}

@@ -53,6 +53,7 @@ class Reason(StrEnum):
     DEVICE_UNREADABLE = "device_unreadable"
     DIFFERS = "differs"
     DIRECTORY_NOT_EMPTY = "directory_not_empty"
+    DISK_FULL = "disk_full"
     DRAINING = "draining"
     ENGINE_ANSWERS = "engine_answers"
     EXISTS = "exists"

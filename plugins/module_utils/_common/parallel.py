@@ -96,7 +96,7 @@ class TaskQueue(t.Generic[T]):
         with self._changed:
             while not self._tasks and self._running and not self._error:  # a running task may still add tasks
                 self._changed.wait()
-            if not self._tasks or self._error:
+            if not self._tasks or self._error or self.ended.is_set():
                 self._changed.notify_all()
                 return None
             self._running += 1

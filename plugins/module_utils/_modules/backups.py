@@ -5,30 +5,24 @@
 from __future__ import annotations
 
 import typing as t
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.format import backup_files
-from .._backup.format.backup_files import Backup
 from .._backup.format.identity import refuse_short_key
-from .._backup.format.summary import Summary
 from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
-from .._backup.restoring.restore_plan import RestorePlan
-from .._backup.restoring.shares import RunWorkers
 from .._backup.saving.run import parse_duration_option
 from .._backup.storage.bucket import S3_ARGS
 from .._backup.storage.destination import open_destination
 from .._cluster.spec import backup_schedule
-from .._cluster.spec.names import PROVED, Names
-from .._cluster.state.journal import Journal
-from .._common import text_files
+from .._cluster.spec.names import Names
+from .._common.call import ModuleCall
 from .._common.errors import InputError, Reason, TaskError
-from .._common.times import format_utc
 from .._common.wording import user_option_name
 from .._kube.client import Client
-from .._kube.errors import KubeError
-from .._rebuild import workers
+from .._kube.connection_options import read_connection_options
+from .._rebuild.task import BackupTask
+from .._rebuild.workers import read_ca_file, refuse_invalid_worker_count
 from .._sql.login import open_logged_in_session
 from .._sql.psycopg_session import WireSession, import_psycopg
 from . import sql_objects
@@ -38,6 +32,7 @@ LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required":
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
 KEY: dict[str, dict[str, t.Any]] = {"key": {"type": "str", "no_log": True}}
 _MAX_PARALLEL = 32
+_ROOT_LOGIN = {name: facts.get("default") for name, facts in sql_objects.LOGIN_ARGUMENTS.items()}
 
 
 def refuse_invalid_session_count(count: int) -> None:
@@ -74,6 +69,23 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
     return open_session
 
 
+def build_backup_task(module: AnsibleModule, call: ModuleCall) -> BackupTask:
+    """Open the location and the connection to Kubernetes. A module without options for a login works as root."""
+    params = module.params
+    refuse_invalid_session_count(params["parallel"])
+    refuse_invalid_worker_count(params["workers"])
+    location = open_destination(params)
+    client = Client(read_connection_options(module))
+
+    def connect(names: Names) -> OpenSession:
+        return build_session_opener(client, _ROOT_LOGIN | params | {"name": names.name, "namespace": names.namespace})
+
+    names = Names(params["name"], params["namespace"])
+    return BackupTask(
+        params=params, names=names, client=client, call=call, location=location, warn=module.warn, connect=connect
+    )
+
+
 def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Validate the options of scheduled backups, and return all cluster options in the form that the pods read.
 
@@ -99,85 +111,4 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
     if not claim:
         # Check the bucket's name, and that boto3 is installed here, because the pods get a copy of it.
         open_destination(options)
-    return {**requested, "backup_options": _read_ca_file(options)}
-
-
-def _read_ca_file(given: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Return the options of a location with the content of its CA file, which pods cannot read."""
-    options = dict(given)
-    if certificate := options.pop("s3_ca_cert", None):
-        try:
-            options["s3_ca"] = text_files.read_text_file(certificate, 10**7)
-        except OSError as error:
-            raise InputError(
-                "s3_ca_cert", f"{certificate} cannot be read: {error.strerror}. Check the path."
-            ) from error
-        except ValueError as error:
-            raise InputError("s3_ca_cert", f"{certificate} {error}") from error
-    return options
-
-
-def prepare_workers(
-    module: AnsibleModule, client: Client, plan: RestorePlan, say: t.Callable[[str], None]
-) -> RunWorkers | None:
-    """Return the function that lets workers load the time series of a plan; None if the run does it."""
-    params = module.params
-    count = workers.choose_worker_count(params["workers"], plan)
-    if not count:
-        return None
-    options = _read_ca_file({name: params[name] for name in (*LOCATION, "parallel") if params[name] is not None})
-    if variables := (params.get("backup_options") or {}).get("env"):  # a rebuilt cluster has no schedule yet
-        options |= backup_schedule.parse_backup_options({"env": variables}, ())
-    names = Names(params["name"], params["namespace"])
-    job = workers.WorkerJob(client=client, names=names, options=options, count=count, say=say, warn=module.warn)
-    if plan.history_later:  # the cluster may not exist yet
-        obstacle = "" if "://" in params["location"] or params["backup_claim"] else workers.LOCAL_DIRECTORY
-    else:
-        obstacle = job.find_obstacle()
-    if obstacle and params["workers"]:
-        module.warn(workers.explain_work_without_workers(obstacle))
-    return None if obstacle else job.run
-
-
-def read_cluster_id(client: Client, names: Names) -> str:
-    """Return the database's cluster id from the cluster's journal; an empty text if it is not known."""
-    with suppress(KubeError, TaskError):
-        return Journal.from_configmap(client.get("ConfigMap", names.journal, names.namespace)).cluster_id or ""
-    return ""
-
-
-def record_verification_in_lease(client: Client, backup: Backup) -> None:
-    """Write the time of a backup's verification to the Lease of its cluster, where playbook `status` reads it.
-
-    Do nothing for a backup of single tables. Ignore errors of the API server, because the backup is verified anyway.
-    """
-    if backup_files.find_newest_backup_of_whole_databases([backup]) is None:
-        return  # a backup of single tables does not verify the others
-    names = Names(backup.cluster["name"], backup.cluster["namespace"])
-    if read_cluster_id(client, names) != backup.cluster["id"]:
-        return  # it was deleted, or replaced by another one with its name
-    with suppress(KubeError):
-        lease, note = client.get("Lease", names.backup, names.namespace), {PROVED: format_utc()}
-        if lease is None:
-            client.create(names.build_manifest("Lease", names.backup, annotations=note))
-        else:
-            client.patch("Lease", names.backup, names.namespace, {"metadata": {"annotations": note}})
-
-
-def backup_to_dict(backup: Summary) -> dict[str, t.Any]:
-    """Convert the summary of a backup to the dictionary that modules return."""
-    return {
-        "name": backup.name,
-        "cluster": backup.cluster,
-        "at": backup.formatted_time,
-        "finished": backup.finished,
-        "databases": backup.databases,
-        "tables": backup.tables,
-        "rows": backup.rows,
-        "size": backup.size,
-        "added": backup.added,
-        "left_out": backup.left_out,
-        "only": backup.selected_databases_or_tables,
-        "reaches": backup.reaches or None,
-        "verified": backup.verified,
-    }
+    return {**requested, "backup_options": read_ca_file(options)}

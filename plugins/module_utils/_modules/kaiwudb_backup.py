@@ -12,10 +12,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._backup.format import backup_files
 from .._backup.format.backup_files import Backup
+from .._backup.format.summary import backup_to_dict
 from .._backup.saving import run
 from .._backup.saving.as_of import explain_assumed_time_zone
 from .._backup.saving.run import parse_backup_request, parse_duration_option
-from .._backup.storage.destination import open_destination
 from .._cluster.spec import manifests
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
@@ -27,10 +27,11 @@ from .._common.quantities import format_bytes
 from .._common.times import format_duration
 from .._common.wording import pluralize
 from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError
 from .._kube.secrets import decode_secret
-from .backups import CLUSTER, KEY, LOCATION, backup_to_dict, build_session_opener
+from .._rebuild.workers import prepare_saving
+from .backups import CLUSTER, KEY, LOCATION, build_backup_task
 from .module import ArgumentSpec, Module, Result
 
 ARGUMENTS: ArgumentSpec = {
@@ -42,6 +43,7 @@ ARGUMENTS: ArgumentSpec = {
     "keep": {"type": "int"},
     "keep_for": {"type": "str"},
     "max_age": {"type": "str"},
+    "workers": {"type": "int"},
 }
 
 
@@ -52,16 +54,21 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     max_age = parse_duration_option("max_age", params["max_age"])
     if note := explain_assumed_time_zone(params["as_of"]):
         module.warn(note)  # before the work, because this often explains why it fails
-    location = open_destination(params)
+    task = build_backup_task(module, call)
+    location, client, names = task.location, task.client, task.names
     refuse_path_in_installed_collection("location", location.url)
-    client = Client(read_connection_options(module))
-    names = Names(params["name"], params["namespace"])
     if not (params["tables"] or params["as_of"]):  # these are for recovering a table, which must not wait
         refuse_during_scheduled_backup(client, names)
-    open_session = build_session_opener(client, params)
+    open_session = task.connect(names)
     secrets = _read_identity_secrets(client, names) if params["key"] else {}
     backup, was_continued, removed, warnings = run.make_backup(
-        location, open_session, params, call.show, secrets=secrets, check_mode=module.check_mode
+        location,
+        open_session,
+        params,
+        call.show,
+        secrets=secrets,
+        check_mode=module.check_mode,
+        workers=prepare_saving(task),
     )
     url = f"{location.url}/{backup.folder}"
     if not module.check_mode and backup_files.find_newest_backup_of_whole_databases([backup]):

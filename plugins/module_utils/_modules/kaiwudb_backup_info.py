@@ -11,7 +11,7 @@ from contextlib import suppress
 from ansible.module_utils.basic import AnsibleModule
 
 from .._backup.format import backup_files, budget, lost_files
-from .._backup.format.summary import Summary
+from .._backup.format.summary import Summary, backup_to_dict
 from .._backup.restoring.choice import explain_missing_backups
 from .._backup.saving.run import parse_duration_option
 from .._backup.storage.destination import open_destination
@@ -24,7 +24,8 @@ from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError
-from .backups import LOCATION, backup_to_dict, read_cluster_id
+from .._rebuild.restoration import read_cluster_id
+from .backups import LOCATION
 from .module import ArgumentSpec, Module, Result
 
 _ANSWER_TIMEOUT = 4.0  # seconds; for a cluster that does not respond

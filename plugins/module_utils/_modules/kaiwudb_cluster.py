@@ -18,6 +18,7 @@ from .._cluster.plan.images import keep_spelling_of_image
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
 from .._cluster.run import dry_run, planning
+from .._cluster.run.run import run_task
 from .._cluster.run.task import Result, Task
 from .._cluster.spec import cron
 from .._cluster.spec.allowed_values import parse_requested_options
@@ -25,6 +26,7 @@ from .._cluster.spec.options import BY_NAME, Options, argument_spec
 from .._cluster.spec.spec import Spec
 from .._cluster.state.observed import Observed
 from .._cluster.steps.remove import refuse_unconfirmed_removal
+from .._common.call import Handover, ModuleCall
 from .._common.wording import user_option_name
 from .._kube.client import Client
 from .backups import prepare_options_for_backup_pods
@@ -147,6 +149,16 @@ def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
     has_backup_options = module.params.get("backup_options") is not None
     role_call = RoleCall(**json.loads(os.environ[ROLE_CALL])) if ROLE_CALL in os.environ else None
     return ClusterTask(requested, volumes_only=volumes_only, has_backup_options=has_backup_options, role_call=role_call)
+
+
+def deploy_cluster(client: Client, requested: Options, call: ModuleCall) -> Result:
+    """Deploy a cluster as a part of another module's run."""
+    return run_task(ClusterTask(requested), client, replace(call, seconds=None, handover=Handover()))
+
+
+def remove_cluster(client: Client, requested: Options, call: ModuleCall) -> Result:
+    """Remove a cluster as a part of another module's run."""
+    return run_task(RemovalTask(requested), client, replace(call, seconds=None, handover=Handover()))
 
 
 MODULE = build_task_module({**argument_spec(), "state": STATE}, create_task)

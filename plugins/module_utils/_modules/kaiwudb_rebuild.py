@@ -4,40 +4,21 @@
 
 from __future__ import annotations
 
-import time
-import typing as t
 from dataclasses import replace
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.format import backup_files, identity, retention
-from .._backup.format.backup_files import Backup
-from .._backup.format.identity import Identity
-from .._backup.restoring import choice, restore, restore_plan, users_and_settings
-from .._backup.storage.destination import Destination, open_destination
-from .._cluster.run.run import run_task
-from .._cluster.spec import manifests
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options, argument_spec
-from .._cluster.state import look
-from .._cluster.state.observed import Observed
-from .._cluster.state.rebuild import Phase, Rebuild
-from .._cluster.steps.objects import refuse_foreign_object
-from .._common.call import Handover, ModuleCall
-from .._common.errors import InputError, Reason, Refusal, TaskError
-from .._common.times import format_duration
-from .._common.wording import pluralize, user_option_name
-from .._kube.client import Client
-from .._kube.connection_options import AUTH_ARGS, read_connection_options
-from .._rebuild import old_cluster
-from .._rebuild.logins import plan_logins
-from .._rebuild.run import RebuildRun
-from .._sql.objects.declared import parse_declared_objects
+from .._common.call import ModuleCall
+from .._common.wording import user_option_name
+from .._kube.connection_options import AUTH_ARGS
+from .._rebuild import preparation
 from .._sql.psycopg_session import import_psycopg
-from . import backups, kaiwudb_restore, sql_objects
-from .kaiwudb_cluster import ClusterTask
+from . import backups, kaiwudb_restore
+from .kaiwudb_cluster import deploy_cluster
 from .module import ArgumentSpec, Module, Result
 
 ARGUMENTS: ArgumentSpec = {
@@ -47,88 +28,13 @@ ARGUMENTS: ArgumentSpec = {
     "parallel": backups.CLUSTER["parallel"],
 }
 _OPERATIONS = ("create", "initialize", "reconfigure")
-_ROOT_LOGIN = {name: facts.get("default") for name, facts in sql_objects.LOGIN_ARGUMENTS.items()}
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-    params = module.params
     requested = _parse_cluster_options(module)
-    backups.refuse_invalid_session_count(params["parallel"])
     import_psycopg()
-    names = Names(requested["name"], requested["namespace"])
-    location = open_destination(params)
-    client = Client(read_connection_options(module))
-    observed = look.read_cluster_objects(client, names, requested, needs_volumes=None)
-    state = _find_rebuild_to_continue(observed)
-    if state and state.phase is Phase.DONE:
-        return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
-    backup = _choose_backup(module, location, state)
-    if state is None:
-        old_cluster.refuse_answering_old_cluster(client, backup, requested)
-    saved_identity = _open_identity(location, backup, params)
-    if saved_identity:
-        backup = saved_identity.add_to(backup)
-    kept_passwords = {} if state else observed.decoded_secret_data(names.users)
-    plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
-    run = RebuildRun(
-        client=client,
-        names=names,
-        call=call,
-        state=state or Rebuild(backup.folder),
-        location=location,
-        plan=plan,
-        run_workers=backups.prepare_workers(module, client, plan, call.show),
-        logins=plan_logins(names, requested, backup, saved_identity or Identity(), kept_passwords),
-        root_hash=saved_identity.hashes.get("root") if saved_identity else None,
-        deploy=partial(_deploy, client, requested, call),
-        connect=partial(backups.build_session_opener, client, _ROOT_LOGIN | params),
-        session_count=params["parallel"],
-        accept_differences=params["accept_differences"],
-    )
-    diff = _check_before_first_change(run, observed, requested if state else _adapt_to_empty_cluster(requested, backup))
-    if call.check:
-        result = _describe(run, "would continue the rebuild" if state else "would rebuild")
-        warnings = [*restore.format_not_restored_warnings(run.left_out), *run.damage_warnings]
-        return result | {
-            "did": f"would: {result['did']}",
-            "diff": diff,
-            "plan_lines": [result["msg"]],
-            "warnings": warnings,
-        }
-    if observed.namespace is None:
-        client.create(manifests.build_namespace(names))
-    elif state is None:
-        for name in (names.workers, names.rebuild):  # those of an earlier cluster
-            if name in observed.objects["ConfigMap"]:
-                client.delete("ConfigMap", name, names.namespace)
-    return _run_phases(module, run)
-
-
-def _check_before_first_change(run: RebuildRun, observed: Observed, options: Options) -> t.Any:
-    """Raise TaskError if the options or the Secrets would fail. Return the deployment's diff."""
-    checked = _deploy(run.client, options, replace(run.call, check=True))
-    if observed.namespace is not None:
-        for secret in run.logins.secrets:
-            refuse_foreign_object(run.client, run.names, secret)
-    run.check_files()
-    for change in run.logins.changes:
-        run.call.show(change)
-    return checked["diff"]
-
-
-def _describe(run: RebuildRun, verb: str) -> Result:
-    """Return the fields of the result that check mode and the real run share."""
-    backup = run.plan.backup
-    content = f"{pluralize(len(run.plan.tables), 'table')}, {pluralize(backup.row_count, 'row')}"
-    clients = "some logins change" if run.logins.changes else "clients need no change"
-    return {
-        "backup": backups.backup_to_dict(backup.summary),
-        "changed": True,
-        "did": content,
-        "left_out": run.left_out,
-        "logins": run.logins.changes,
-        "msg": f"{run.names.name}: {verb} from backup {backup.folder}, as of {backup.formatted_time}: {content}; {clients}",
-    }
+    task = replace(backups.build_backup_task(module, call), names=Names(requested["name"], requested["namespace"]))
+    return preparation.rebuild(task, requested, partial(deploy_cluster, task.client))
 
 
 def _parse_cluster_options(module: AnsibleModule) -> Options:
@@ -137,75 +43,6 @@ def _parse_cluster_options(module: AnsibleModule) -> Options:
         if requested.pop(option, None):
             module.warn(f"{user_option_name(option)} has no effect on a rebuild, which runs until all is back.")
     return {**requested, "operations": _OPERATIONS}
-
-
-def _adapt_to_empty_cluster(requested: Options, backup: Backup) -> Options:
-    """Return the options that can be checked before the restore. The others may name what only the backup has."""
-    options = {name: value for name, value in requested.items() if name not in ("grants", "zones", "streams")}
-    declared = parse_declared_objects(requested).users
-    undeclared_roles = {role for user in declared for role in user.member_of or ()} - {user.name for user in declared}
-    restored_roles = [{"name": user["name"]} for user in backup.catalogue.users if user["name"] in undeclared_roles]
-    return options | {"users": (*restored_roles, *requested.get("users", ()))}
-
-
-def _deploy(client: Client, requested: Options, call: ModuleCall) -> Result:
-    return run_task(ClusterTask(requested), client, replace(call, seconds=None, handover=Handover()))
-
-
-def _run_phases(module: AnsibleModule, run: RebuildRun) -> Result:
-    try:
-        with retention.protect_from_removal(run.location, run.plan.backup, f"{run.names.namespace}-{run.names.name}"):
-            deployed = run.run()
-    except TaskError as error:
-        error.facts["changed"] = True
-        raise
-    finally:
-        for warning in restore.format_not_restored_warnings(run.left_out):
-            module.warn(warning)
-    result = _describe(run, "rebuilt")
-    prefix = f"{run.names.name}: "
-    run.call.show(result["msg"].removeprefix(prefix))
-    return result | {
-        "cluster": deployed["cluster"],
-        "took": format_duration(time.time() - run.call.handover.began),
-        "warnings": [*deployed["warnings"], *(prefix + change for change in run.logins.changes)],
-    }
-
-
-def _find_rebuild_to_continue(observed: Observed) -> Rebuild | None:
-    """Return the record of this cluster's rebuild; None if there is no cluster. Raise Refusal for any other cluster."""
-    state = Rebuild.from_configmap(observed.objects["ConfigMap"].get(observed.names.rebuild))
-    if state and state.cluster_id in ("", observed.cluster_id):
-        is_lost_again = state.phase is Phase.DONE and not observed.ready_pods
-        if not is_lost_again:
-            return state
-    old_cluster.refuse_existing_cluster(observed)
-    return None
-
-
-def _choose_backup(module: AnsibleModule, location: Destination, state: Rebuild | None) -> Backup:
-    """Return the backup that the user has chosen. An interrupted rebuild keeps its own."""
-    cluster, name = choice.choose_cluster_and_backup(module.params)
-    if state:
-        cluster, _slash, begun = state.backup.partition("/")
-        if name != choice.LATEST and not begun.startswith(name.rstrip("/").rpartition("/")[2]):
-            problem = f"the unfinished rebuild uses backup {begun}, not {name}"
-            raise InputError("backup", f"{problem}. Leave it out to continue, or remove the cluster to begin again.")
-        name = begun
-    return choice.read_chosen_backup(location, cluster, name, module.warn, "")
-
-
-def _open_identity(location: Destination, backup: Backup, params: t.Mapping[str, t.Any]) -> Identity | None:
-    """Return the cluster's newest saved identity. That is what clients have, whichever backup is restored."""
-    folders = (other.folder for other in backup_files.list_backups(location, backup.cluster_folder).backups)
-    folder = next((folder for folder in folders if identity.has_identity(location, folder)), None)
-    if folder and params["key"]:
-        return identity.read_identity(location, folder, params["key"])
-    if folder and params["confirm"] != params["name"]:
-        problem = f"backup {folder} has the CA and the passwords, but {user_option_name('key')} is not set"
-        remedy = f"Set it. If it is lost, accept new logins with {user_option_name('confirm')}={params['name']}."
-        raise Refusal(problem, Reason.WRONG_KEY, remedy, resumable=False)
-    return None
 
 
 MODULE = Module({**AUTH_ARGS, **argument_spec(), **ARGUMENTS}, run_module)

@@ -492,8 +492,8 @@ argument_specs:
         type: str
       kaiwudb_backup_image:
         description:
-          - Image for scheduled backups. It needs Python 3.10 or later and C(libpq), like the official C(python)
-            images, but not the slim ones.
+          - Image for scheduled backups and workers. It needs Python 3.10 or later and C(libpq), like the official
+            C(python) images, but not the slim ones.
           - 'Default: V(docker.io/library/python:3.13). Without access to public registries, copy this image into
             your own registry.'
         type: str

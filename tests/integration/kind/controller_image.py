@@ -27,10 +27,10 @@ ENVIRONMENT = {
 }  # fmt: skip
 
 
-def build_python_image(name: str, root: Path) -> None:
+def build_python_image(name: str, root: Path, *packages: str) -> None:
     """Build an image with Python and libpq, and load it into every node of the kind cluster.
 
-    `root` is an empty directory for its files.
+    `root` is an empty directory for its files, and `packages` come from PyPI.
     """
     _copy_python(root)
     found, known = ctypes.util.find_library("pq"), output_of("/sbin/ldconfig", "-p")
@@ -38,17 +38,22 @@ def build_python_image(name: str, root: Path) -> None:
     for path in (library, *_find_libraries([library]), Path("/sbin/ldconfig"), Path("/etc/ld.so.cache")):
         _copy(path, root)
     (root / "bin" / "python3").symlink_to(PYTHON)
-    _import_image(name, root, {"PATH": "/bin", "LC_ALL": "C.UTF-8"})
+    if packages:
+        _install_packages(root, *packages)
+    _import_image(name, root, {"PATH": "/bin", "PYTHONPATH": "/packages", "LC_ALL": "C.UTF-8"})
+
+
+def _install_packages(root: Path, *wanted: str) -> None:
+    output_of(sys.executable, "-m", "pip", "install", "--target", root / "packages", *wanted, seconds=900)
+    for path in _find_libraries([*(root / "packages").rglob("*.so")]):
+        if not path.is_relative_to(root):  # a package may bring libraries
+            _copy(path, root)
 
 
 def build_ansible_image(name: str, root: Path, collections: Path) -> None:
     """Build an image with Ansible and this collection, and load it into every node of the kind cluster."""
     _copy_python(root)
-    wanted = ["ansible-core", "-r", str(REPO / "requirements.txt")]
-    output_of(sys.executable, "-m", "pip", "install", "--target", root / "packages", *wanted, seconds=900)
-    for path in _find_libraries([*(root / "packages").rglob("*.so")]):
-        if not path.is_relative_to(root):  # a package may bring libraries
-            _copy(path, root)
+    _install_packages(root, "ansible-core", "-r", str(REPO / "requirements.txt"))
     shutil.copytree(collections, root / "collections", ignore=shutil.ignore_patterns(".lab", ".git", "tests"))
     (root / "bin" / "ansible-playbook").write_text(PROGRAM)
     (root / "bin" / "ansible-playbook").chmod(0o755)

@@ -30,7 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restori
     restore,
     restore_plan,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import take, unchanged_slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, take, unchanged_slices
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import (
     Destination,
     Directory,
@@ -134,9 +134,9 @@ class ClusterUnderTest:
             yield failures
 
     def back_up(self, place: Destination, say: Callable[[str], None] = print, **wanted: Any) -> Backup:
-        asked = take.BackupRequest({"name": "orders", "namespace": "shop"}, **wanted)
+        asked = planning.BackupRequest({"name": "orders", "namespace": "shop"}, **wanted)
         with self.open_retrying_session() as retrying_session:
-            backup, begun = take.plan_backup(retrying_session, asked, place)
+            backup, begun = planning.plan_backup(retrying_session, asked, place)
         if not begun:
             mark_as_begun(place, backup)
         return take.save_planned_backup(self.session, place, backup, 2, say, say)

@@ -2,12 +2,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The two halves of a rebuild: tables open without their history, which then loads beside new rows."""
 
+import time
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import periods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     history,
+    limits,
     loading,
     restore,
     restore_plan,
@@ -47,8 +50,8 @@ def test_table_opens_with_its_devices_and_then_gets_all_rows(other, place, name,
 
 def test_old_values_and_tags_replace_no_newer_ones(other, place, name, plan):
     for table in (f"{name}.meters", f"{name}_new.meters"):
-        for time in ("00:00:00", "00:30:00", "00:30:00.5", "00:59:00", "02:00:00"):
-            other.run(f"INSERT INTO {table} (ts, watt, device, place) VALUES ('2026-01-01 {time}', -1, 2, 'hall')")
+        for moment in ("00:00:00", "00:30:00", "00:30:00.5", "00:59:00", "02:00:00"):
+            other.run(f"INSERT INTO {table} (ts, watt, device, place) VALUES ('2026-01-01 {moment}', -1, 2, 'hall')")
         other.run(f"UPDATE {table} SET place = 'moved' WHERE device = 1")
     assert other.load_history(place, plan).failed == {}
     assert read_rows(other, f"{name}_new.meters") == read_rows(other, f"{name}.meters")
@@ -153,3 +156,23 @@ def test_new_columns_do_not_make_old_rows_be_read_again(other, place, name, plan
     assert sum(part.rows for part in read_now) < 50
     assert [table.same for table in other.restore(place, backup, databases={name: f"{name}_copy"})] == [True]
     assert read_rows(other, f"{name}_copy.meters") == read_rows(other, f"{name}.meters")
+
+
+@pytest.mark.parametrize(("seconds", "is_whole"), [(0, False), (600, True)])
+def test_sample_has_the_newest_rows_and_as_many_others_as_its_time_allows(other, place, name, plan, seconds, is_whole):
+    plan = restore_plan.plan_restore(plan.backup, {name: f"{name}_sample"}, None, ())
+    plan = replace(plan, limits=limits.Limits(1, time.monotonic() + seconds))
+    [table] = restore.restore_backup(other.session, place, plan, 2, print).tables
+    sample, rows = read_rows(other, f"{name}_sample.meters"), read_rows(other, f"{name}.meters")
+    assert (table.same, table.rows) == (True, len(sample))
+    assert set(sample) <= set(rows)
+    assert (sample == rows) == is_whole
+    assert other.value(f"SELECT max(watt) FROM {name}_sample.meters") == 59
+
+
+def test_full_disk_stops_a_restore_and_ends_a_sample(other, place, name, plan):
+    plan = restore_plan.plan_restore(plan.backup, {name: f"{name}_full"}, None, ())
+    with fails_with("disk_full", "stay free"):
+        restore.restore_backup(other.session, place, replace(plan, limits=limits.Limits(2**60)), 2, print)
+    plan = replace(plan, limits=limits.Limits(2**60, time.monotonic() + 600))
+    assert [table.rows for table in restore.restore_backup(other.session, place, plan, 2, print).tables] == [0]

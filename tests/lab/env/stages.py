@@ -360,6 +360,11 @@ def rebuild_with_devices(job: Job) -> None:
     on_product(job, "rebuild_with_devices")
 
 
+def large_backups(job: Job) -> None:
+    programs.install(["versitygw"])
+    job.pytest(KIND_TESTS / "test_large_backups.py", "-rP", env=_load_product(job), seconds=3600)
+
+
 def devices(job: Job) -> None:
     """Run 3,000 simulated devices that write through the real Telegraf, during an upgrade and the loss of a node."""
     env = {**ws.ansible_env(ws.first()), **_load_product(job)}

@@ -84,6 +84,13 @@ class Backup(AnyBackup):
         return sum(part.added_size for parts in self.parts.values() for part in parts)
 
     @property
+    def share_count(self) -> int:
+        """The number of workers for which an unfinished backup has rows; 0 if it is not divided."""
+        return max(
+            (part.share + 1 for parts in self.before.values() for part in parts if part.share is not None), default=0
+        )
+
+    @property
     def summary(self) -> Summary:
         return Summary(
             folder=self.folder,
@@ -109,6 +116,9 @@ class Backup(AnyBackup):
             reaches=self.reaches,
             reread=self.reread,
         )
+
+    def count_rows_of(self, table_id: int) -> int:
+        return sum(part.rows for part in self.parts[table_id])
 
     def path_of_data_file(self, file: Part | ChangedRows) -> str:
         name = file.backup or self.name

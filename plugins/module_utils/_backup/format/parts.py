@@ -54,6 +54,7 @@ class Part:
     devices: int | None = None  # of a time series: number of devices whose tags it has instead of rows
     period: Period | None = None  # if its file is an index
     gap: bool = False  # whether it stands for rows of a time series that a later backup has to save
+    share: int | None = None  # of rows that a backup is about to read: the number of the worker that begins with them
 
     @classmethod
     def without_files(cls, last: tuple[str, ...] | None, *, gap: bool = False) -> Part:

@@ -43,6 +43,7 @@ class Slice:
     older: Part | None = None  # the part of the same slice in the previous backup
     near: str | None = None  # address of the node that probably stores its rows
     ahead: RowEstimate | None = None  # of a time series: an estimate of its rows
+    share: int | None = None  # see `Part.share`
 
     @property
     def file_name_prefix(self) -> str:
@@ -70,7 +71,7 @@ def divide_into_slices(table: Item, previous_parts: t.Sequence[Part]) -> list[Sl
     for group in _combine_small_parts(previous_parts, table_csv.count_rows_per_slice(table)) or [[]]:
         until = group[-1].last if group else None
         part = group[0] if len(group) == 1 and (group[0].has_files or group[0].gap) else None
-        slices.append(Slice(table, (len(slices) + 1, 0), after, until, part))
+        slices.append(Slice(table, (len(slices) + 1, 0), after, until, part, share=group[0].share if group else None))
         after = until
     return slices
 
@@ -84,7 +85,9 @@ def _combine_small_parts(parts: t.Sequence[Part], most_rows: int) -> list[list[P
     """Return lists of parts that become one slice each: many small adjacent parts together, all others alone."""
     groups: list[list[Part]] = []
     for part in (part for part in parts if part.devices is None):
-        is_alone = any(each.period or each.gap for each in (part, *groups[-1][:1])) if groups else True
+        is_alone = not groups or any(
+            each.period or each.gap or each.share is not None for each in (part, groups[-1][0])
+        )
         if is_alone or sum(other.rows for other in groups[-1]) + part.rows > most_rows:
             groups.append([])
         groups[-1].append(part)

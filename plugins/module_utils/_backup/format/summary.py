@@ -75,3 +75,22 @@ class Summary(AnyBackup):
     parts: int = 0  # number of parts of time series; earlier releases did not count them
     reaches: str = ""  # see `Backup`, also for the next one
     reread: bool = False
+
+
+def backup_to_dict(backup: Summary) -> dict[str, t.Any]:
+    """Convert the summary of a backup to the dictionary that modules return."""
+    return {
+        "name": backup.name,
+        "cluster": backup.cluster,
+        "at": backup.formatted_time,
+        "finished": backup.finished,
+        "databases": backup.databases,
+        "tables": backup.tables,
+        "rows": backup.rows,
+        "size": backup.size,
+        "added": backup.added,
+        "left_out": backup.left_out,
+        "only": backup.selected_databases_or_tables,
+        "reaches": backup.reaches or None,
+        "verified": backup.verified,
+    }

@@ -7,5 +7,6 @@
 2. Create the tables under temporary names (`creation`), insert their rows, and compare them (`loading`).
 3. Give them their names. Add foreign keys, views, users and settings (`restore`, `users_and_settings`).
 
-A rebuild loads the rows of time series last, the newest first, while clients write (`history`).
+A rebuild loads the rows of time series last, the newest first, while clients write (`history`). A drill
+loads as many as its limits allow (`limits`, `samples`). The pods of a Job can share the loading (`shares`, `worker`).
 """

@@ -90,6 +90,10 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
     if not finished:
         return None
     latest = backup_files.find_newest_backup_of_whole_databases(finished) or finished[0]
+    if latest.reaches:
+        problem = f"the newest backup has only the values since {latest.reaches}"
+        remedy = f"To restore it without the older ones, set {user_option_name('backup')}={latest.name}."
+        raise Refusal(problem, Reason.UNFINISHED, remedy, resumable=False)
     for folder, explanation in unreadable.items():
         if folder > latest.folder:
             warn(f"{explanation} Until this is corrected, {LATEST} means {latest.name}.")

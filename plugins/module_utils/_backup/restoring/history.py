@@ -29,7 +29,7 @@ from . import comparison, loading
 from .comparison import Row
 from .loading import TableLoader
 from .restore_plan import RestoredItem, RestorePlan
-from .shares import RunWorkers, WorkOrder, list_remaining_parts
+from .shares import RunWorkers, Work, WorkOrder, list_remaining_parts
 from .table_parts import NumberedParts, TablePart, list_table_parts
 
 _MOST_EXPLAINED_FAILURES = 10  # the record of a rebuild has to fit into a ConfigMap
@@ -92,7 +92,7 @@ class History:
                 self._mark_as_tried(numbers)
 
         if untried := range(self._tried, self._parts.count):
-            order = WorkOrder.for_tables(self._loader.backup, self._tables, untried, is_history=True)
+            order = WorkOrder.for_tables(self._loader.backup, Work.REBUILD, self._tables, untried)
             run_workers(order, record_share, report_progress)
 
     def _mark_as_tried(self, numbers: range) -> None:

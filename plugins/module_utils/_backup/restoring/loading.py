@@ -6,26 +6,29 @@ from __future__ import annotations
 
 import itertools
 import threading
+import time
 import typing as t
-from collections import defaultdict
+from collections import Counter, defaultdict
 from dataclasses import dataclass, field, replace
 from functools import partial
 
 from ..._common.errors import Reason, TaskError
 from ..._common.parallel import TaskQueue
+from ..._common.times import format_rounded_duration
 from ..._common.wording import pluralize
 from ..format import changed_rows, part_files, saved_rows, series_rows, table_csv
 from ..format.backup_files import Backup
-from ..pace import Progress
+from ..pace import Progress, ProgressReporter
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
 from ..refusals import catch_and_record_refusal, ignore_failures
 from ..schema import tags
 from ..schema.items import Item
 from ..storage.destination import Destination
-from . import check_constraints, comparison
+from . import check_constraints, comparison, samples
 from .comparison import Differences, Row
+from .limits import NO_LIMITS, Limits, raise_if_disk_is_full
 from .restore_plan import RestoredItem
-from .shares import RunWorkers, WorkOrder, list_remaining_parts
+from .shares import RunWorkers, Work, WorkOrder, list_remaining_parts
 from .table_parts import NumberedParts, TablePart, list_table_parts
 
 T = t.TypeVar("T")
@@ -39,7 +42,7 @@ class TableComparison:
     """The result of comparing a table with its backup."""
 
     table: str
-    rows: int  # number of rows in the backup
+    rows: int  # number of rows in the backup, or in the sample
     found: int  # number of rows in the cluster
     same: bool  # whether all values are equal, and the cluster has no additional rows
     whole: bool  # whether the cluster has every row of the backup with the same values
@@ -75,6 +78,7 @@ class TableLoader:
     backup: Backup
     session_count: int  # number of parallel sessions
     say: t.Callable[[str], None]
+    limits: Limits = NO_LIMITS
     refused: dict[int, str] = field(default_factory=dict)  # by table id: why the database first refused a row
     required_tags: dict[int, Devices] = field(default_factory=dict)  # by table id: tags that are NOT NULL
 
@@ -102,7 +106,10 @@ class TableLoader:
             run_workers: For time series, whose files need not be checked before.
         """
         parts = NumberedParts(self.destination, self.backup, list_table_parts(self.backup, tables))
-        if run_workers and parts.count:
+        rows = Counter({table.item.id: self.backup.count_rows_of(table.item.id) for table in tables})
+        if self.limits.deadline is not None and any(table.item.series for table in tables):
+            differences, rows = self._load_sample(tables, self.limits.deadline)
+        elif run_workers and parts.count:
             differences = self._load_with_workers(tables, parts, run_workers)
         else:
             differences = self.load_parts(parts, [range(parts.count)], partly_loaded_tables)
@@ -118,7 +125,32 @@ class TableLoader:
         time_series = [table for table in tables if table.item.series]
         progress = Progress(self.say, len(time_series), "table", "compared with their devices")
         self._process_in_parallel(time_series, compare_device_tags, progress)
-        return {table.item.id: self._build_table_comparison(table, differences[table.item.id]) for table in tables}
+        return {
+            table.item.id: self._build_table_comparison(table, rows[table.item.id], differences[table.item.id])
+            for table in tables
+        }
+
+    def _load_sample(
+        self, tables: t.Sequence[RestoredItem], deadline: float
+    ) -> tuple[dict[int, Differences], Counter[int]]:
+        """Load and compare some parts, and more until time or space runs out. Return differences and rows by table id."""
+        differences, rows = defaultdict[int, Differences](Differences), Counter[int]()
+        sample, reporter = samples.walk_sample(self.destination, self.backup, tables), ProgressReporter(self.say)
+        quiet = replace(self, say=lambda _line: None)
+        with ignore_failures(Reason.DISK_FULL):
+            while batch := list(itertools.islice(sample, self.session_count)):
+                parts = NumberedParts(self.destination, self.backup, batch)
+                for table_id, found in quiet.load_parts(
+                    parts, [range(parts.count)], (), are_files_checked=False
+                ).items():
+                    differences[table_id] += found
+                for each in batch:
+                    rows[each.table.item.id] += each.part.rows
+                if time.monotonic() >= deadline:
+                    break
+                left = format_rounded_duration(deadline - time.monotonic())
+                reporter.report_if_due(f"{pluralize(rows.total(), 'row')} of the sample compared, {left} left", 0, 0)
+        return differences, rows
 
     def _load_with_workers(
         self, tables: t.Sequence[RestoredItem], parts: NumberedParts, run_workers: RunWorkers
@@ -130,8 +162,8 @@ class TableLoader:
             progress.add_to_done_count(parts.count_rows(numbers))
 
         everything, ids = range(parts.count), {table.item.id for table in tables}
-        order = WorkOrder.for_tables(self.backup, tables, everything, is_history=False)
-        run_workers(order, record_share, progress.report_progress)
+        order = WorkOrder.for_tables(self.backup, Work.RESTORE, tables, everything)
+        run_workers(replace(order, reserved_bytes=self.limits.reserved_bytes), record_share, progress.report_progress)
         differences = self.load_parts(parts, list_remaining_parts(everything, loaded), ids, are_files_checked=False)
         with RetryingSession(self.open_session) as session:  # somebody may have emptied a table that no run has watched
             if all(differences[table.item.id].description or self._has_all_rows(session, table) for table in tables):
@@ -140,7 +172,7 @@ class TableLoader:
 
     def _has_all_rows(self, session: RetryingSession, table: RestoredItem) -> bool:
         rows = series_rows.count_rows(session, table.item, table.temporary_sql_name, None, None)
-        return rows == sum(part.rows for part in self.backup.parts[table.item.id])
+        return rows == self.backup.count_rows_of(table.item.id)
 
     def load_parts(
         self,
@@ -161,6 +193,7 @@ class TableLoader:
                 if table_part.table.item.id in partly_loaded_tables and has_same_rows_as_backup(session, table_part):
                     progress.add_to_done_count(table_part.part.rows)
                     return
+            raise_if_disk_is_full(session, self.limits)
             if not are_files_checked:
                 self._raise_if_damaged(table_part)
             item, saved = self.read_rows_to_insert(table_part)
@@ -247,8 +280,8 @@ class TableLoader:
         self._process_in_parallel(parts, compare_rows_of_part, progress)
         return differences
 
-    def _build_table_comparison(self, table: RestoredItem, differences: Differences) -> TableComparison:
-        rows, description = sum(part.rows for part in self.backup.parts[table.item.id]), differences.description
+    def _build_table_comparison(self, table: RestoredItem, rows: int, differences: Differences) -> TableComparison:
+        description = differences.description
         if description and (refused := self.refused.get(table.item.id)):
             description += f": the database refuses them ({refused})"
         rows_in_cluster = rows - differences.missing + differences.added
@@ -293,7 +326,7 @@ def _group_by_device(rows: t.Iterator[Row], tag_positions: t.Sequence[int], most
 
 
 def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, explanation: str) -> TableComparison:
-    rows = sum(part.rows for part in backup.parts[table.item.id])
+    rows = backup.count_rows_of(table.item.id)
     return TableComparison(
         table.display_name, rows, 0, False, False, f"{table.display_name} cannot be created ({explanation})"
     )

@@ -69,7 +69,7 @@ def restore_backup(
         left_out |= broken_defaults
         created = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
         unfinished_tables = [table for table in created.tables if table.item.id not in leftovers.completed]
-        loader = TableLoader(open_session, destination, plan.backup, session_count, say)
+        loader = TableLoader(open_session, destination, plan.backup, session_count, say, plan.limits)
         series = [table for table in unfinished_tables if table.item.series]
         relational = [table for table in unfinished_tables if not table.item.series]
         compared = loader.load_and_compare(relational, leftovers.partly_loaded)

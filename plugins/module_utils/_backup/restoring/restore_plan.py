@@ -15,6 +15,7 @@ from ..._sql.table_names import TableName, list_table_names, rename_tables
 from ..format.backup_files import Backup
 from ..schema.altered_tables import make_creatable, remove_mismatched_parents
 from ..schema.items import Item, format_object_name, join_first_few, normalize_table_name, remove_quotes
+from .limits import NO_LIMITS, Limits
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s.(]+)'  # an SQL identifier
 _MAX_TEMPORARY_NAME_LENGTH = 100  # names of time series can have 128 characters
@@ -76,6 +77,7 @@ class RestorePlan:
     include: tuple[str, ...] = ()
     history_later: bool = False  # whether time series get their rows only when the cluster is in use
     damaged: dict[int, str] = field(default_factory=dict)  # by table id: files that are skipped, and why
+    limits: Limits = NO_LIMITS
 
     @property
     def tables(self) -> list[RestoredItem]:

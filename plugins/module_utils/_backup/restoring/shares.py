@@ -1,16 +1,17 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Divides the loading of time series into shares, which the pods of an Indexed Job load. Pure.
+"""Divides the work on time series into shares for the pods of an Indexed Job. Pure.
 
-A worker succeeds only if its share is whole. The run loads all other shares itself, and so learns what is wrong.
+A loading worker succeeds only if its share is whole. The run loads all other shares itself, and so learns what is wrong.
 """
 
 from __future__ import annotations
 
 import json
 import typing as t
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 
+from ..._common.types import StrEnum
 from ..format.backup_files import Backup
 from .restore_plan import RestoredItem
 
@@ -18,31 +19,45 @@ MOST_SHARES = 100
 _USUAL_PARTS_PER_SHARE = 10  # or more; a pod needs some seconds to start
 
 
+class Work(StrEnum):
+    """A kind of work, named after the playbook that finishes it."""
+
+    BACKUP = "backup"
+    RESTORE = "restore"
+    REBUILD = "rebuild"  # clients use the tables already
+
+
 @dataclass(frozen=True)
 class WorkOrder:
-    """What the workers of one Job load."""
+    """What the workers of one Job do."""
 
     backup: str  # its folder
-    is_history: bool  # whether clients use the tables already
-    tables: tuple[tuple[int, str, str, str], ...]  # the id in the backup; database, schema and name in the cluster
-    first: int  # number of the first part
-    end: int  # number after that of the last part
+    work: Work
+    tables: tuple[tuple[int, str, str, str], ...] = ()  # the id in the backup; database, schema and name in the cluster
+    first: int = 0  # number of the first part
+    end: int = 0  # number after that of the last part
     shares: int = 1
+    reserved_bytes: int = field(default=0, compare=False)  # see `Limits`
+    seconds: float = 0  # of a backup: the moment of its first step, as a Unix time
+    request: str = ""  # of a backup: its location and options
 
     @classmethod
-    def for_tables(
-        cls, backup: Backup, tables: t.Iterable[RestoredItem], parts: range, *, is_history: bool
-    ) -> WorkOrder:
+    def for_tables(cls, backup: Backup, work: Work, tables: t.Iterable[RestoredItem], parts: range) -> WorkOrder:
         names = tuple((table.item.id, table.database, table.item.schema, table.temporary_name) for table in tables)
-        return cls(backup.folder, is_history, names, parts.start, parts.stop)
+        return cls(backup.folder, work, names, parts.start, parts.stop)
 
     @classmethod
     def from_json(cls, text: str) -> WorkOrder:
         data = json.loads(text)
-        return cls(**data | {"tables": tuple(map(tuple, data["tables"]))})
+        return cls(**data | {"work": Work(data["work"]), "tables": tuple(map(tuple, data["tables"]))})
 
     def to_json(self) -> str:
         return json.dumps(asdict(self))
+
+    @property
+    def needed_shares(self) -> int:
+        """The number of shares that must succeed. A backup needs only its first one."""
+        return 1 if self.work is Work.BACKUP else self.shares
 
     def divide(self, worker_count: int) -> WorkOrder:
         """Return the order with a number of shares that keeps so many workers equally busy."""

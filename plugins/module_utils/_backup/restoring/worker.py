@@ -9,14 +9,14 @@ from ..refusals import ignore_failures
 from .history import History
 from .loading import TableLoader
 from .restore_plan import RestorePlan
-from .shares import WorkOrder
+from .shares import Work, WorkOrder
 from .table_parts import NumberedParts, list_table_parts
 
 
 def load_share(loader: TableLoader, order: WorkOrder, share: int) -> bool:
     """Load a share, of which an earlier pod may have loaded some rows. Return whether it is whole."""
     tables, numbers = order.list_tables(loader.backup), order.list_parts(share)
-    if order.is_history:
+    if order.work is Work.REBUILD:
         history = History(loader, RestorePlan(loader.backup, {}, tuple(tables), {}), numbers.start)
         history.load(lambda: None, numbers.stop)
         return not history.position.failed

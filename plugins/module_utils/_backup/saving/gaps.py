@@ -3,6 +3,7 @@
 """Limits the rows that one backup reads, so that even a first one of terabytes ends, and keeps what it has read.
 
 The newest rows come first. What is left becomes a gap, and each following backup fills the newest end of it.
+For several workers, the chosen rows are also divided into shares.
 """
 
 from __future__ import annotations
@@ -22,6 +23,10 @@ from ..schema.items import Item
 from . import series
 
 MOST_NEW_PARTS = 1000  # that a backup reads of new rows, and again of gaps; 100 million rows take about an hour
+ChooseShareCount = t.Callable[[int], int]  # gets the number of values to read; 0 leaves them undivided
+_SMALLEST_SHARED_PART = 0.01  # for smaller ones, `part_files` leaves no description that another worker could find
+_ALL_ROWS = Part.without_files(None)
+_Roots = dict[int, tuple[Part, ...]]  # by table id
 
 
 class _Window(t.NamedTuple):
@@ -32,34 +37,80 @@ class _Window(t.NamedTuple):
     part: Part  # a gap, or the last part of the previous backup
     rows: int
 
+    @property
+    def size(self) -> float:
+        """The number of parts that its rows fill."""
+        return self.rows / table_csv.count_rows_per_slice(self.table)
 
-def choose_rows_to_read(session: RetryingSession, backup: Backup) -> Backup:
+
+def choose_rows_to_read(
+    session: RetryingSession, backup: Backup, choose_share_count: ChooseShareCount | None = None
+) -> Backup:
     """Return the backup with gaps for the rows that it leaves to later ones, and without those that it fills."""
     tables = [tags.remove_secondary_tags(table) for table in backup.catalogue.tables if table.series]
-    roots = {table.id: backup.before.get(table.id, (Part.without_files(None),)) for table in tables}
     windows = [
         _Window(table, after, part, _count_rows(session, table, after, part.last))
         for table in tables
-        for after, part in pair_with_starts(roots[table.id])
+        for after, part in pair_with_starts(backup.before.get(table.id, (_ALL_ROWS,)))
         if part.gap or part.last is None
     ]
-    before = dict(backup.before)
+    before, to_read = dict(backup.before), []
     for are_gaps in (False, True):
         chosen = [window for window in windows if window.part.gap == are_gaps]
-        parts = sum(window.rows / table_csv.count_rows_per_slice(window.table) for window in chosen)
-        share = MOST_NEW_PARTS / max(parts, MOST_NEW_PARTS)
-        for window in chosen:
-            wanted = max(window.rows * share, table_csv.count_rows_per_slice(window.table))
-            start = _find_start(session, window, wanted) if window.rows > wanted else None
-            if start or window.part.gap:
-                gap = [Part.without_files(start, gap=True)] if start else []
-                root = list(roots[window.table.id])
-                position = root.index(window.part)
-                root[position : position + 1] = [*gap, Part.without_files(window.part.last)]
-                before[window.table.id] = roots[window.table.id] = tuple(root)
-        if share < 1:
+        fraction = MOST_NEW_PARTS / max(sum(window.size for window in chosen), MOST_NEW_PARTS)
+        to_read += [_leave_gap(session, before, window, fraction) for window in chosen]
+        if fraction < 1:
             break
+    values = sum(window.rows * len(window.table.columns) for window in to_read)
+    if choose_share_count and (share_count := choose_share_count(values)):
+        _divide_into_shares(session, before, to_read, share_count)
     return replace(backup, before=before)
+
+
+def _leave_gap(session: RetryingSession, roots: _Roots, window: _Window, fraction: float) -> _Window:
+    """Return the newest fraction of a window. Its older rows become a gap in the table's root."""
+    wanted = max(round(window.rows * fraction), table_csv.count_rows_per_slice(window.table))
+    start = _find_start(session, window, wanted) if window.rows > wanted else None
+    if not (start or window.part.gap):
+        return window
+    newest = Part.without_files(window.part.last)
+    if not start:
+        _replace_part(roots, window, [newest])
+        return window._replace(part=newest)
+    _replace_part(roots, window, [Part.without_files(start, gap=True), newest])
+    return _Window(window.table, start, newest, wanted)
+
+
+def _divide_into_shares(session: RetryingSession, roots: _Roots, windows: t.Sequence[_Window], count: int) -> None:
+    """Cut large windows into pieces, and give each piece to the share that has the least so far."""
+    share_size = sum(window.size for window in windows) / count
+    sizes = [0.0] * count
+    for window in sorted(windows, key=lambda window: window.size, reverse=True):
+        if window.size < _SMALLEST_SHARED_PART:
+            break
+        ends = _find_ends_of_pieces(session, window, math.ceil(round(window.size / share_size, 1)))
+        pieces = []
+        for end in ends:
+            share = sizes.index(min(sizes))
+            sizes[share] += window.size / len(ends)
+            pieces.append(replace(Part.without_files(end), share=share))
+        _replace_part(roots, window, pieces[::-1])
+
+
+def _find_ends_of_pieces(session: RetryingSession, window: _Window, count: int) -> list[tuple[str, ...] | None]:
+    """Return the ends of up to so many pieces with equal numbers of rows, the newest first."""
+    ends = [window.part.last]
+    while len(ends) < count and (start := _find_start(session, window, window.rows / (count - len(ends) + 1))):
+        ends.append(start)
+        rows = _count_rows(session, window.table, window.after, start)
+        window = window._replace(part=Part.without_files(start), rows=rows)
+    return ends
+
+
+def _replace_part(roots: _Roots, window: _Window, parts: t.Sequence[Part]) -> None:
+    root = roots.get(window.table.id, (_ALL_ROWS,))
+    position = root.index(window.part)
+    roots[window.table.id] = (*root[:position], *parts, *root[position + 1 :])
 
 
 def _count_rows(

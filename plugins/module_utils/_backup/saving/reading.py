@@ -25,7 +25,7 @@ from ..format.changed_rows import SliceChecksums
 from ..format.parts import UNKNOWN, ChangedRows, Part
 from ..format.series_rows import SeriesRows, read_rows_of_time_window
 from ..format.slices import Slice
-from ..reconnecting_session import REFUSAL_REASONS, RetryingSession, TextRows
+from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import series
@@ -57,7 +57,6 @@ class SliceReader:
 
     destination: Destination
     backup: Backup
-    queue: TaskQueue[Slice]
     node_addresses: t.Mapping[str, str]  # SQL addresses by node id
     # Finished parts, by table id and slice number.
     parts: dict[int, dict[tuple[int, int], Part]] = field(default_factory=dict)
@@ -67,6 +66,17 @@ class SliceReader:
     series_size: int = 0
     missing: Counter[str] = field(default_factory=Counter)  # by time series: rows counted but not returned
     lock: threading.Lock = field(default_factory=threading.Lock)
+    queue: TaskQueue[Slice] = field(default_factory=lambda: TaskQueue([]))
+
+    def save_slices(
+        self,
+        open_session: OpenSession,
+        slices: t.Iterable[Slice],
+        session_count: int,
+        report_progress: t.Callable[[], None],
+    ) -> None:
+        self.queue = TaskQueue(slices)
+        run_in_parallel_sessions(open_session, self.queue, session_count, self.save_slice, report_progress)
 
     def save_slice(self, session: RetryingSession, slice: Slice) -> None:
         """Save one slice, or reuse files that have its rows.
@@ -172,12 +182,13 @@ class SliceReader:
         window = series.read_time_window_with_retries(
             session, slice.table, slice.after, last, aggregates, self._add_series_rows_to_progress
         )
-        if window.missing:
-            with self.lock:
-                self.missing[slice.table.display_name] += window.missing
         part = replace(
             self._save_series_rows(slice, window.rows), last=last, seen=window.aggregates, read=self.backup.name
         )
+        if window.missing:
+            with self.lock:
+                self.missing[slice.table.display_name] += window.missing
+            return part  # the run that finishes the backup has to notice this itself
         return part_files.write_part_metadata(self.destination, self.backup, slice, part, {})
 
     def reuse_unchanged_series_parts(self, session: RetryingSession, adjacent_slices: list[Slice]) -> None:

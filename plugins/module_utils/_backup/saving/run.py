@@ -13,14 +13,14 @@ from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets
 from ..._common.times import parse_duration
 from ..._common.wording import user_option_name
-from ..format import identity, retention
+from ..format import backup_files, identity, retention
 from ..format.backup_files import Backup, mark_as_begun
 from ..format.summary import Summary
 from ..reconnecting_session import OpenSession, RetryingSession
 from ..restoring.restore_plan import REBUILD_COMMENT
 from ..schema.items import join_first_few, normalize_table_name
 from ..storage.destination import Destination
-from . import readable_period, take
+from . import gaps, planning, readable_period, take
 from .as_of import parse_past_moment
 from .blocking_transactions import report_blocking_transactions
 from .moving_ranges import wait_for_settled_ranges
@@ -49,7 +49,18 @@ class BackupResult(t.NamedTuple):
     warnings: list[str]  # about damaged older backups, and ranges that moved
 
 
-def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
+class Workers(t.NamedTuple):
+    """The pods that may make a large backup."""
+
+    choose_count: gaps.ChooseShareCount | None = None
+    # Lets them finish a begun backup and all its steps, and returns whether they have tried. None in their own pods.
+    save: t.Callable[[Backup], bool] | None = None
+
+
+NO_WORKERS = Workers()
+
+
+def parse_backup_request(params: t.Mapping[str, t.Any]) -> planning.BackupRequest:
     """Check the options, and return what to back up. Raise InputError if an option is invalid."""
     for table in params["tables"] or ():
         if not re.fullmatch(r"[^.]+(\.[^.]+){1,2}", table):
@@ -59,7 +70,7 @@ def parse_backup_request(params: t.Mapping[str, t.Any]) -> take.BackupRequest:
     if params["keep"] is not None and params["keep"] < 1:
         raise InputError("keep", f"{params['keep']} is not allowed. Keep at least 1 backup.")
     identity.refuse_short_key("key", params["key"])
-    return take.BackupRequest(
+    return planning.BackupRequest(
         {"name": params["name"], "namespace": params["namespace"]},
         tuple(params["databases"]) if params["databases"] else None,
         tuple(map(normalize_table_name, params["tables"])) if params["tables"] else None,
@@ -87,13 +98,14 @@ def make_backup(
     *,
     secrets: Secrets | None = None,
     check_mode: bool = False,
+    workers: Workers = NO_WORKERS,
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
     The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
     that one too. If a table changes too much meanwhile, begin again once.
     """
-    attempt = partial(_make_one_backup, destination, open_session, params, say, secrets or {}, check_mode)
+    attempt = partial(_make_one_backup, destination, open_session, params, say, secrets or {}, check_mode, workers)
 
     def attempt_twice() -> BackupResult:
         try:
@@ -136,18 +148,10 @@ def _make_one_backup(
     say: t.Callable[[str], None],
     secrets: Secrets,
     check_mode: bool,
+    workers: Workers,
 ) -> BackupResult:
-    request, keep_seconds = parse_backup_request(params), parse_duration_option("keep_for", params["keep_for"])
-    with RetryingSession(open_session) as session:
-        try:
-            backup, is_begun = take.plan_backup(session, request, destination)
-        except TaskError as error:
-            if not request.as_of:
-                raise
-            tables, gc_seconds = request.tables or (), take.read_gc_ttl_seconds(session.run_sql)
-            raise readable_period.add_readable_period_to_error(
-                error, session, tables, request.as_of, params["as_of"], time.time(), gc_seconds
-            ) from error
+    keep_seconds = parse_duration_option("keep_for", params["keep_for"])
+    backup, is_begun = _plan_backup(destination, open_session, params, workers)
     _refuse_half_rebuilt_databases(backup)
     if check_mode:
         return BackupResult(backup, is_begun, [], [])
@@ -155,13 +159,29 @@ def _make_one_backup(
         say(f"continuing the interrupted backup of {backup.formatted_time}")
     else:
         mark_as_begun(destination, backup)
-    if params["key"]:
-        with RetryingSession(open_session) as session:
-            own_identity = identity.query_identity(session.run_sql, secrets)
-        identity.write_identity(destination, backup.folder, own_identity, params["key"])
+
+    def save_identity(folder: str) -> None:
+        if params["key"]:
+            with RetryingSession(open_session) as session:
+                own_identity = identity.query_identity(session.run_sql, secrets)
+            identity.write_identity(destination, folder, own_identity, params["key"])
+
+    save_identity(backup.folder)
     warnings: list[str] = []
-    with wait_for_settled_ranges(open_session, backup, say, warnings.append):
-        backup = take.save_planned_backup(open_session, destination, backup, params["parallel"], say, warnings.append)
+    if backup.share_count and workers.save and workers.save(backup):
+        backups = backup_files.list_backups(destination, backup.cluster_folder).backups
+        whole = find_whole_successor(backups, backup.seconds, backup.asked)
+        saved = backup_files.read_backup(destination, whole.folder) if whole else None
+        if saved is None:  # they may have come some steps further
+            return _make_one_backup(destination, open_session, params, say, secrets, check_mode, NO_WORKERS)
+        if saved.folder != backup.folder:
+            save_identity(saved.folder)
+        backup = saved
+    else:
+        with wait_for_settled_ranges(open_session, backup, say, warnings.append):
+            backup = take.save_planned_backup(
+                open_session, destination, backup, params["parallel"], say, warnings.append
+            )
     keep_count = params["keep"]
     if backup.reaches or _list_unreadable_tables(backup):  # it replaces no older backup
         keep_count = keep_seconds = None
@@ -169,8 +189,32 @@ def _make_one_backup(
     return BackupResult(backup, is_begun, removed, warnings)
 
 
+def _plan_backup(
+    destination: Destination, open_session: OpenSession, params: t.Mapping[str, t.Any], workers: Workers
+) -> tuple[Backup, bool]:
+    request = parse_backup_request(params)
+    with RetryingSession(open_session) as session:
+        try:
+            return planning.plan_backup(session, request, destination, workers.choose_count)
+        except TaskError as error:
+            if not request.as_of:
+                raise
+            tables, gc_seconds = request.tables or (), planning.read_gc_ttl_seconds(session.run_sql)
+            raise readable_period.add_readable_period_to_error(
+                error, session, tables, request.as_of, params["as_of"], time.time(), gc_seconds
+            ) from error
+
+
+def find_whole_successor(
+    backups: t.Iterable[Summary], begun_seconds: float, asked: t.Mapping[str, t.Any]
+) -> Summary | None:
+    """Return a finished backup with these options and all values, as of this Unix time or a later one."""
+    whole = (each for each in backups if each.finished and not each.reaches and each.asked == asked)
+    return next((each for each in whole if each.seconds >= begun_seconds), None)
+
+
 def _list_unreadable_tables(backup: Backup) -> list[str]:
-    return [f"{name}: {why}" for name, why in backup.catalogue.left_out.items() if why.startswith(take.UNREADABLE)]
+    return [f"{name}: {why}" for name, why in backup.catalogue.left_out.items() if why.startswith(planning.UNREADABLE)]
 
 
 def _raise_if_tables_are_unreadable(backup: Backup) -> None:

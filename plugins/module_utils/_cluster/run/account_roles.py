@@ -79,7 +79,7 @@ IN_NAMESPACE: tuple[RequiredRights, ...] = (
     RequiredRights("Why cert-manager issues no certificate.", "certificaterequests", "list"),
     RequiredRights("Only for backup_schedule,", "cronjobs", _OBJECT_VERBS),
     RequiredRights(
-        "and its first backup, which begins at once. Also for the workers of a large restore.", "jobs", "list"
+        "and its first backup, which begins at once. Also for the workers of a large backup or restore.", "jobs", "list"
     ),
     RequiredRights("Only for monitoring: pod_monitor.", "podmonitors prometheusrules", _OBJECT_VERBS),
     RequiredRights("Only for the maintenance of a Kubernetes node.", "pods/eviction", "create"),

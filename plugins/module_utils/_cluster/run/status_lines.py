@@ -7,6 +7,7 @@ from __future__ import annotations
 import re
 import typing as t
 
+from ..._backup.restoring.shares import Work
 from ..._common.errors import TaskError
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_duration
@@ -80,11 +81,11 @@ def format_status_lines(
 
 
 def _format_loading(ctx: Context) -> list[str]:
-    """Return the lines about a rebuild, and about workers that load time series."""
+    """Return the lines about a rebuild, and about workers that save or load time series."""
     rebuild, now = ctx.observed.rebuild, ctx.observed.at.timestamp()
     state = workers.read_state_if_ordered(ctx.client, ctx.names, ctx.observed.objects["ConfigMap"])
     lines = [f"  rebuild  {rebuild.describe(now)}"] if rebuild else []
-    if state and rebuild and state.order.is_history and not rebuild.is_loading(now):
+    if state and rebuild and state.order.work is Work.REBUILD and not rebuild.is_loading(now):
         lines = []  # no run keeps its record up to date
     return [*lines, f"  workers  {state.describe()}"] if state else lines
 

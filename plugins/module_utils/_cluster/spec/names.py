@@ -100,7 +100,7 @@ class Names:
     root = _ObjectName("-root")  # the Certificate of root, if cert-manager issues it
     backup = _ObjectName("-kaiwudb-backup")  # the Lease that records the last backup, and when the next one is due
     scheduled_backups = _ObjectName("-backups")  # the CronJob for backups, its ServiceAccount, and its pods' Secret
-    workers = _ObjectName("-workers")  # the Job that loads time series, and the ConfigMap that owns all its objects
+    workers = _ObjectName("-workers")  # the Job that moves time series, and the ConfigMap that owns all its objects
 
     @property
     def labels(self) -> dict[str, str]:

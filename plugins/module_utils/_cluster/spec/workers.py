@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Renders the Indexed Job whose pods load time series from a backup, and the objects that they need. Pure.
+"""Renders the Indexed Job whose pods save or load time series, and the objects that they need. Pure.
 
 One ConfigMap has the order and owns all others. So deleting it stops the work, and the removal of the cluster does so.
 """

@@ -1,20 +1,23 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""How far the workers have come that load time series from a backup."""
+"""How far the workers have come that save or load time series."""
 
 from __future__ import annotations
 
 import typing as t
 from contextlib import suppress
+from operator import itemgetter
 
-from ..._backup.restoring.shares import WorkOrder
+from ..._backup.restoring.shares import Work, WorkOrder
 from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..spec.names import Names
-from ..spec.workers import ORDER_KEY
+from ..spec.names import Names, annotations_of
+from ..spec.workers import CONTAINER, ORDER_KEY
 from . import backups
+
+_INDEX = "batch.kubernetes.io/job-completion-index"
 
 
 class WorkerState(t.NamedTuple):
@@ -26,20 +29,26 @@ class WorkerState(t.NamedTuple):
     running: int  # number of pods
     problem: str  # why a pod waits, or why the last one has failed
     failures: int = 0  # number of pods
+    progress: str = ""  # of a backup: the last message of its first pod
+    warning: str = ""  # of a backup
+
+    @property
+    def is_complete(self) -> bool:
+        return len(self.whole_shares) == self.order.needed_shares
 
     def describe(self) -> str:
-        text = (
-            f"{len(self.whole_shares)} of {pluralize(self.order.shares, 'share')} of backup {self.order.backup} loaded"
-        )
-        if self.has_ended:
-            text += f"; playbook {'rebuild' if self.order.is_history else 'restore'} has to do the rest"
+        order = self.order
+        if order.work is Work.BACKUP:
+            outcome = "saved" if self.is_complete else "not finished"
+            text = f"backup {order.backup} is {outcome if self.has_ended else 'being saved'}"
         else:
+            text = f"{len(self.whole_shares)} of {pluralize(order.shares, 'share')} of backup {order.backup} loaded"
+        if self.has_ended:
+            text += f"; playbook {order.work} has to do the rest"
+        elif order.work is not Work.BACKUP:
             text += f", {pluralize(self.running, 'pod')} at work"
-        return (
-            f"{text}; {self.problem}"
-            if self.problem and not self.running and len(self.whole_shares) < self.order.shares
-            else text
-        )
+        detail = self.progress if self.running or self.is_complete else self.problem
+        return f"{text}; {detail}" if detail else text
 
 
 def parse_order(configmap: Object | None) -> WorkOrder | None:
@@ -53,19 +62,28 @@ def read_worker_state(client: Client, names: Names, order: WorkOrder) -> WorkerS
     if job is None:
         return WorkerState(order, True, frozenset(), 0, "their Job does not exist")
     status = job.get("status") or {}
-    whole = _parse_indexes(status.get("completedIndexes") or "")
-    has_ended = any(
+    whole = _parse_indexes(status.get("completedIndexes") or "").intersection(range(order.needed_shares))
+    ended = whole.union(_parse_indexes(status.get("failedIndexes") or ""))
+    has_ended = ended.issuperset(range(order.needed_shares)) or any(
         each["type"] in ("Complete", "Failed") and each["status"] == "True" for each in status.get("conditions") or ()
     )
-    pods = client.list("Pod", names.namespace, labels=names.worker_selector)[0]
+    all_pods = client.list("Pod", names.namespace, labels=names.worker_selector)[0]
+    pods = [pod for pod in all_pods if int(annotations_of(pod).get(_INDEX, 0)) < order.needed_shares]
     waiting = (backups.explain_why_pod_waits(pod) for pod in pods if pod["status"].get("phase") == "Pending")
-    ends = filter(None, map(backups.find_end_time_and_report, pods))
-    failures = sorted((time, str(report["failed"])) for time, report in ends if "failed" in report)
-    problem = next(filter(None, waiting), "") or (failures[-1][1] if failures else "")
-    running = sum(map(backups.is_making_backup, pods))
+    reports = [
+        report for _time, report in sorted(filter(None, map(backups.find_end_time_and_report, pods)), key=itemgetter(0))
+    ]
+    failures = [str(report["failed"]) for report in reports if "failed" in report]
+    problem = next(filter(None, waiting), "") or (failures[-1] if failures else "")
+    running = list(filter(backups.is_making_backup, pods))
     if not (problem or running or has_ended):
         problem = backups.read_why_pods_are_refused(client, names, job)
-    return WorkerState(order, has_ended or len(whole) == order.shares, whole, running, problem, status.get("failed", 0))
+    progress = ""
+    if running and order.work is Work.BACKUP:
+        with suppress(KubeError):  # the pod may have ended just now
+            progress = client.logs(names.namespace, running[0]["metadata"]["name"], CONTAINER, tail=1).strip()
+    warning = " ".join(filter(None, (report.get("warning") for report in reports)))
+    return WorkerState(order, has_ended, whole, len(running), problem, status.get("failed", 0), progress, warning)
 
 
 def _parse_indexes(text: str) -> frozenset[int]:

@@ -14,6 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import restoration
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock
@@ -69,5 +70,5 @@ def test_recovery_of_one_table_does_not_mark_backups_as_verified(tables, proved)
     client = Client(Clock(), {"kind": "ConfigMap", "metadata": {"name": "kw-journal"}, "data": journal})
     cluster = {"name": "kw", "namespace": "db", "id": "1c2d"}
     backup = Backup("kw-1c2d/x", cluster, "1.0", 1.0, 90000, {"databases": None, "tables": tables}, Catalogue())
-    backups.record_verification_in_lease(client, backup)
+    restoration.record_verification_in_lease(client, backup)
     assert (("Lease", "kw-kaiwudb-backup") in client.objects) == proved

@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 
 @pytest.mark.parametrize("option", ["as_of", "keep_for", "max_age"])
 def test_backup_module_refuses_an_invalid_option_before_it_opens_the_location(monkeypatch, option):
-    monkeypatch.setattr(kaiwudb_backup, "open_destination", lambda _params: pytest.fail("opened"))
+    monkeypatch.setattr(kaiwudb_backup, "build_backup_task", lambda *_arguments: pytest.fail("opened"))
     params = {**run.DEFAULTS, "name": "orders", "namespace": "db", "max_age": None, option: "soon"}
     with refuses_option(option, "soon"):
         kaiwudb_backup.run_module(Mock(params=params), ModuleCall())

@@ -12,6 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import wrap_show_with_lock_check
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
@@ -40,6 +41,13 @@ def test_restore_chooses_a_backup_of_single_tables_as_the_latest_only_if_there_i
     assert load_backup(directory) == (full, []) and load_backup(directory, partial.name) == (partial, [])
 
 
+def test_restore_takes_a_backup_without_old_values_only_by_its_name(directory):
+    step = create_backup(directory, 1, reaches="2026-01-01T00:00:00Z")
+    with fails_with("unfinished", f"backup={step.name}"):
+        load_backup(directory)
+    assert load_backup(directory, step.name) == (step, [])
+
+
 def test_restore_of_a_partial_backup_names_an_older_one_that_has_the_missing_databases(directory):
     full = create_backup(directory, 1)
     partial = create_backup(directory, 2, asked={"databases": ["crm"]}, catalogue=Catalogue())
@@ -47,7 +55,7 @@ def test_restore_of_a_partial_backup_names_an_older_one_that_has_the_missing_dat
     assert backup == partial and f"backup={full.name}" in warning
     create_backup(directory, 0)
     with fails_with("not_found", f"backup={full.name}") as error:
-        kaiwudb_restore.plan_restore(directory, partial, {"shop": "shop"}, None, ())
+        choice.plan_restore(directory, partial, {"shop": "shop"}, None, ())
     assert str(error.value).count("backup=") == 1
 
 
@@ -152,7 +160,7 @@ def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed, 
 def test_restore_stops_if_another_run_has_taken_the_lock():
     takers, reported = ["", "ben/2"], []
     lock = SimpleNamespace(read_who_took_lock_away=lambda: takers.pop(0))
-    say = kaiwudb_restore.wrap_show_with_lock_check(lock, "orders", reported.append)
+    say = wrap_show_with_lock_check(lock, "orders", reported.append)
     say("half loaded")
     with fails_with("lock_lost", "ben/2"):
         say("more")

@@ -7,8 +7,8 @@ from datetime import datetime, timezone
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.parts import Part
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.summary import backup_to_dict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import backup_to_dict
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.backups_table import format_backups_table
 
 NOW = datetime(2026, 12, 21, 23, 0, tzinfo=timezone.utc)

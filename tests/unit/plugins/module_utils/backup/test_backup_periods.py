@@ -8,6 +8,7 @@
 
 import itertools
 import random
+from collections import Counter
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -23,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import history, restore_plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import gaps, take
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import gaps, planning, take, worker
 
 from .factories import HOUR, Killed, KilledDirectory, build_unfinished_backup, list_needed_paths, read_all_backups
 from .test_backup_series import METERS, READ_ROWS, Database, read_saved_rows
@@ -38,6 +39,7 @@ MOVES = {  # with the values of their argument
     "kill_backup": range(40),
     "kill_pruning": range(20),
     "verify": (1, 9),
+    "hire_workers": (0, 2, 12),
 }
 
 
@@ -56,7 +58,12 @@ class Plant:
     def __init__(self, directory, hours=12):
         self.directory, self.database = directory, Database()
         self.now, self.rows_by_backup, self.last = 0, {}, None
+        self.share_count, self.helping_shares, self.rows_by_share = 0, (), Counter()
         self.write(hours)
+
+    def hire_workers(self, count):
+        """Every third worker never begins."""
+        self.share_count, self.helping_shares = count, [share for share in range(count) if share % 3]
 
     def write(self, hours):
         self.database.rows |= {
@@ -91,10 +98,17 @@ class Plant:
 
     def make_step(self, directory=None):
         self.now += 1
-        backup = take._add_reusable_parts(build_unfinished_backup(self.directory, self.now / HOUR, METERS), self.last)
+        backup = planning._add_reusable_parts(
+            build_unfinished_backup(self.directory, self.now / HOUR, METERS), self.last
+        )
         with RetryingSession(self.database.open_session) as session:
-            backup = gaps.choose_rows_to_read(session, backup)
+            backup = gaps.choose_rows_to_read(session, backup, lambda _values: self.share_count)
         backup_files.mark_as_begun(self.directory, backup)
+        for share in self.helping_shares:
+            begun = backup_files.read_backup(self.directory, backup.folder)
+            self.rows_by_share[share] += worker.help_with_step(
+                self.directory, self.database.open_session, begun, share, 1, print
+            )
         self.last = take.save_planned_backup(
             self.database.open_session, directory or self.directory, backup, 1, print, print
         )
@@ -219,3 +233,13 @@ def test_parts_keep_their_numbers_if_an_index_is_lost(directory):
     damaged = dict(parts.walk())
     assert sum(damaged[number] != whole[number] for number in whole) == index.part_count
     assert sum(each.part.rows for each in damaged.values()) == parts.rows
+
+
+def test_workers_read_equal_shares_which_the_first_one_does_not_read_again(directory):
+    plant = Plant(directory, hours=16)
+    plant.share_count, plant.helping_shares = 4, (1, 2, 3)
+    plant.back_up(1)
+    plant.assert_whole_backups_have_their_rows(may_be_damaged=False)
+    reads = [statement for statement in plant.database.statements if statement.startswith(READ_ROWS)]
+    assert len(reads) <= 1.2 * plant.last.summary.parts
+    assert all(0.2 <= rows / plant.last.row_count <= 0.3 for rows in plant.rows_by_share.values())

@@ -18,13 +18,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
     slices,
     table_csv,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
-    RetryingSession,
-    run_in_parallel_sessions,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import reading
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
 from .factories import TABLE, FakeDatabase, build_unfinished_backup, list_needed_paths
@@ -77,9 +73,8 @@ class Shop(FakeDatabase):
             self.older = [part.copy_for_reuse(self.backup.name) for part in self.parts]
             self.backup = build_unfinished_backup(self.directory, self.hour, self.table)
         self.statements, self.addresses = [], []
-        queue = TaskQueue(slices.divide_into_slices(self.table, self.older))
-        reader = reading.SliceReader(self.directory, self.backup, queue, {"1": "db-0"})
-        run_in_parallel_sessions(self.open_session, queue, 1, reader.save_slice, lambda: None)
+        reader = reading.SliceReader(self.directory, self.backup, {"1": "db-0"})
+        reader.save_slices(self.open_session, slices.divide_into_slices(self.table, self.older), 1, lambda: None)
         self.parts = [part for _number, part in sorted(reader.parts[self.table.id].items())]
         saved = [tuple(row) for part in self.parts for row in self.read_saved_rows(self.table, part)]
         assert Counter(saved) == Counter(self.list_rows()) and sum(part.rows for part in self.parts) == len(saved)
@@ -211,7 +206,7 @@ def test_backup_reads_its_rows_over_a_second_session_to_the_node_that_stores_the
 
 
 def test_rest_of_a_slice_is_read_from_the_node_that_the_slice_names(shop):
-    reader = reading.SliceReader(shop.directory, build_unfinished_backup(shop.directory, 1, ORDERS), TaskQueue([]), {})
+    reader = reading.SliceReader(shop.directory, build_unfinished_backup(shop.directory, 1, ORDERS), {})
     with RetryingSession(shop.open_session) as session:
         reader.save_slice(session, slices.Slice(ORDERS).build_slice_after_key(("5",), "db-2"))
     assert shop.addresses == ["db-2"]

@@ -6,7 +6,7 @@ import time
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run, take
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
 from .factories import HOUR, create_backup, read_all_backups
@@ -26,7 +26,7 @@ OPTIONS = {**run.DEFAULTS, "name": "orders", "namespace": "shop"}
 )
 def test_new_backup_deletes_those_beyond_keep_or_keep_for(directory, monkeypatch, options, is_begun, removed):
     *older, new = (create_backup(directory, int(time.time() / HOUR) - 24 * days) for days in (30, 1, 0))
-    monkeypatch.setattr(take, "plan_backup", Mock(return_value=(new, is_begun)))
+    monkeypatch.setattr(planning, "plan_backup", Mock(return_value=(new, is_begun)))
     monkeypatch.setattr(take, "save_planned_backup", Mock(return_value=new))
     lines = list[str]()
     result = run.make_backup(directory, Mock(), OPTIONS | options, lines.append)
@@ -52,7 +52,7 @@ def make_steps(directory, monkeypatch, *reaches):
     steps = (
         create_backup(directory, int(time.time() / HOUR) + hour, reaches=each) for hour, each in enumerate(reaches)
     )
-    monkeypatch.setattr(take, "plan_backup", lambda *_arguments: (next(steps), True))
+    monkeypatch.setattr(planning, "plan_backup", lambda *_arguments: (next(steps), True))
     monkeypatch.setattr(take, "save_planned_backup", lambda *arguments: arguments[2])
     return run.make_backup(directory, Mock(), OPTIONS, print)
 

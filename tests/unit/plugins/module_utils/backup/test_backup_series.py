@@ -22,16 +22,17 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
     slices,
     table_csv,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
-    RetryingSession,
-    run_in_parallel_sessions,
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import (
+    planning,
+    series,
+    take,
+    unchanged_slices,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import series, take, unchanged_slices
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.reading import SliceReader
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import tags
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import times
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import FakeDatabase, build_backup, build_part, build_unfinished_backup
@@ -110,7 +111,7 @@ def database(monkeypatch):
 
 
 def back_up(directory, database, hour, older=None, warn=pytest.fail):
-    backup = take._add_reusable_parts(build_unfinished_backup(directory, hour + 0.0001, METERS), older)
+    backup = planning._add_reusable_parts(build_unfinished_backup(directory, hour + 0.0001, METERS), older)
     database.statements = []
     backup_files.mark_as_begun(directory, backup)
     return take.save_planned_backup(database.open_session, directory, backup, 1, print, warn)
@@ -189,8 +190,8 @@ def test_time_series_backup_resumed_after_a_killed_run_has_all_rows(directory, d
     backup = build_unfinished_backup(directory, 48, METERS)
 
     def save_parts():
-        reader = SliceReader(directory, backup, TaskQueue([slices.Slice(MEASUREMENTS)]), {})
-        run_in_parallel_sessions(database.open_session, reader.queue, 1, reader.save_slice, lambda: None)
+        reader = SliceReader(directory, backup, {})
+        reader.save_slices(database.open_session, [slices.Slice(MEASUREMENTS)], 1, lambda: None)
         return [part for _number, part in sorted(reader.parts[80].items())]
 
     interrupted = save_parts()
@@ -309,7 +310,7 @@ def test_aggregates_query_of_time_series_weights_sums_by_device_but_not_minimum_
 
 def test_size_of_a_time_series_is_estimated_from_the_rows_read_so_far(directory, database):
     database.rows = {(second, 1): 0 for second in range(1000, 1300)}
-    reader = SliceReader(directory, build_unfinished_backup(directory, 48, METERS), TaskQueue([]), {})
+    reader = SliceReader(directory, build_unfinished_backup(directory, 48, METERS), {})
     assert reader.estimate_series_size(300) == 0
     with RetryingSession(database.open_session) as session:
         reader.save_slice(session, slices.Slice(MEASUREMENTS))

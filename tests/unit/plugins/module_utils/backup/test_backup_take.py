@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import take, unchanged_slices
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, take, unchanged_slices
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.unchanged_slices import WrittenKeyRanges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column
 
@@ -27,8 +27,8 @@ def test_backup_as_of_a_past_moment_reuses_only_files_of_older_backups(directory
     """The cleanup relies on this if a manifest is damaged."""
     one, two, three, four = create_backup_chain(directory)
     past = replace(four, seconds=2.5 * HOUR, finished=None, parts={})
-    assert take._find_backup_to_reuse(directory, past, [four, three, two, one]) == two
-    assert take._find_backup_to_reuse(directory, two, [four, three, two, one]) == two
+    assert planning._find_backup_to_reuse(directory, past, [four, three, two, one]) == two
+    assert planning._find_backup_to_reuse(directory, two, [four, three, two, one]) == two
 
 
 def test_backup_reuses_the_last_one_with_the_same_databases(directory):
@@ -36,8 +36,8 @@ def test_backup_reuses_the_last_one_with_the_same_databases(directory):
     selection = {"databases": ["shop"], "tables": None}
     finished = [replace(partial, asked=selection), full]
     new = replace(full, seconds=3 * HOUR)
-    assert take._find_backup_to_reuse(directory, new, finished) == full
-    assert take._find_backup_to_reuse(directory, replace(new, asked=selection), finished) == partial
+    assert planning._find_backup_to_reuse(directory, new, finished) == full
+    assert planning._find_backup_to_reuse(directory, replace(new, asked=selection), finished) == partial
 
 
 @pytest.mark.parametrize(
@@ -52,8 +52,8 @@ def test_backup_reuses_the_last_one_with_the_same_databases(directory):
 def test_new_backup_reuses_nothing_of_a_table_that_was_created_again_or_changed(directory, item, reused):
     last = create_backup(directory, 1, build_part("1"), build_part(None))
     new = replace(last, catalogue=replace(last.catalogue, items=(item,)))
-    assert list(take._add_reusable_parts(new, last).before) == [item.id] * reused
-    assert not take._add_reusable_parts(new, replace(last, parts={54: ()})).before
+    assert list(planning._add_reusable_parts(new, last).before) == [item.id] * reused
+    assert not planning._add_reusable_parts(new, replace(last, parts={54: ()})).before
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_files_of_a_time_series_stay_valid_only_if_columns_were_added(columns, f
     def build(columns):
         return replace(TABLE, series=True, columns=tuple(Column(name, "INT8", id=id) for name, id in columns))
 
-    assert take._do_saved_rows_fit(build([("ts", 1), ("a", 2)]), build(columns)) == fits
+    assert planning._do_saved_rows_fit(build([("ts", 1), ("a", 2)]), build(columns)) == fits
 
 
 def test_expected_size_of_a_backup_is_that_of_its_tables():

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The Job that loads time series: its objects, its state, and when it is used.
+"""The Job that saves or loads time series: its objects, its state, and when it is used.
 
 Tests with pods: tests/integration/kind/test_workers.py.
 """
@@ -11,8 +11,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_plan import plan_restore
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.shares import WorkOrder
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.shares import Work, WorkOrder
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.workers import build_worker_objects
@@ -20,13 +19,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     WorkerState,
     read_worker_state,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import workers
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-
-from ..backup.factories import build_backup, build_part, build_table
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import job, workers
+from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
 NAMES = Names("orders", "shop")
-ORDER = WorkOrder("orders-1/a", False, ((54, "shop", "public", "t"),), 0, 30, 3)
+ORDER = WorkOrder("orders-1/a", Work.RESTORE, ((54, "shop", "public", "t"),), 0, 30, 3)
+BACKUP_ORDER = WorkOrder("orders-1/a", Work.BACKUP, shares=3)
 
 
 @pytest.mark.parametrize(
@@ -61,23 +59,57 @@ def test_job_tells_which_shares_are_whole_even_if_their_pods_are_gone(status, te
 
 
 @pytest.mark.parametrize(
-    ("requested", "rows", "count"), [(None, 24_999_999, 0), (None, 25_000_000, 4), (0, 10**9, 0), (2, 1, 2), (2, 0, 0)]
+    ("status", "text"),
+    [
+        ({"completedIndexes": "1-2"}, "is being saved; 5 rows, back to May"),
+        ({"completedIndexes": "0"}, "is saved; playbook backup has to do the rest"),
+        ({"failedIndexes": "0"}, "is not finished; playbook backup has to do the rest"),
+        ({"failedIndexes": "1,2"}, "is being saved; 5 rows, back to May"),
+    ],
 )
-def test_large_time_series_get_workers_unless_the_user_chooses(requested, rows, count):
-    tables = (build_table(series=True), replace(build_table("relational"), id=55))
-    backup = build_backup(*tables, parts_of={54: (build_part(None, rows),), 55: (build_part(None, 10**9),)})
-    plan = plan_restore(backup, None, None, ())
-    assert workers.choose_worker_count(requested, plan) == count
+def test_backup_depends_only_on_its_first_worker(status, text):
+    index = "1" if "0" in str(status) else "0"
+    metadata = {"name": "pod", "annotations": {"batch.kubernetes.io/job-completion-index": index}}
+    client = Mock(get=lambda *_names: {"status": status}, logs=Mock(return_value="5 rows, back to May\n"))
+    client.list.return_value = [{"metadata": metadata, "status": {"phase": "Running"}}], ""
+    assert read_worker_state(client, NAMES, BACKUP_ORDER).describe() == f"backup orders-1/a {text}"
+
+
+@pytest.mark.parametrize(
+    ("requested", "values", "count"),
+    [(None, 49_999_999, 0), (None, 50_000_000, 4), (0, 10**9, 0), (2, 1, 2), (2, 0, 0)],
+)
+def test_large_time_series_get_workers_unless_the_user_chooses(requested, values, count):
+    assert workers.choose_worker_count(requested, values) == count
+
+
+def test_more_workers_than_the_limit_are_refused():
     with refuses_option("workers", "33"):
-        workers.choose_worker_count(33, plan)
+        workers.refuse_invalid_worker_count(33)
+
+
+def build_job_with_earlier_work(order):
+    return Mock(names=NAMES, read_earlier_state=lambda: WorkerState(order, False, frozenset(), 1, ""))
+
+
+def test_restore_does_not_wait_for_the_workers_of_a_backup():
+    busy = build_job_with_earlier_work(BACKUP_ORDER)
+    workers._load(busy, 2, ORDER, pytest.fail, pytest.fail)
+    assert [call[0] for call in busy.method_calls] == ["explain_work_without_workers"]
+
+
+def test_restore_names_the_backup_that_other_workers_load():
+    busy = build_job_with_earlier_work(replace(ORDER, backup="orders-1/b"))
+    with fails_with("locked", "backup=b"):
+        workers._load(busy, 2, ORDER, pytest.fail, pytest.fail)
 
 
 def test_run_says_why_no_worker_runs_while_it_waits(monkeypatch):
     waiting = WorkerState(ORDER, False, frozenset(), 0, "ImagePullBackOff")
-    monkeypatch.setattr(workers, "read_worker_state", Mock(side_effect=[waiting, waiting._replace(has_ended=True)]))
-    monkeypatch.setattr(workers, "_POLL_SECONDS", 0)
+    monkeypatch.setattr(job, "read_worker_state", Mock(side_effect=[waiting, waiting._replace(has_ended=True)]))
+    monkeypatch.setattr(job, "_POLL_SECONDS", 0)
     monkeypatch.setattr(pace, "MESSAGE_INTERVAL", 0)
     lines = []
-    job = workers.WorkerJob(client=Mock(), names=NAMES, options={}, count=2, say=lines.append, warn=pytest.fail)
-    job._watch(ORDER, pytest.fail, lambda: None)
+    watched = job.WorkerJob(client=Mock(), names=NAMES, options={}, say=lines.append, warn=pytest.fail)
+    watched._watch(ORDER, pytest.fail, lambda: None)
     assert lines == ["no worker runs: ImagePullBackOff"]

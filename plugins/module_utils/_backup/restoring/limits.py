@@ -1,0 +1,43 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The limits of a drill: the space that it leaves on its disk, and the time after which it loads no more time series."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..._common.errors import Reason, TaskError
+from ..._common.quantities import format_bytes
+from ..reconnecting_session import RetryingSession
+
+
+class Limits(t.NamedTuple):
+    """The limits of a restore. By default it has none."""
+
+    reserved_bytes: int = 0  # that must stay free
+    deadline: float | None = None  # by `time.monotonic`; with one, the time series get a sample of their periods
+
+
+NO_LIMITS = Limits()
+
+
+class Disk(t.NamedTuple):
+    """The file system of a single node's store, in bytes."""
+
+    capacity: int
+    available: int
+
+    @property
+    def reserve(self) -> int:
+        """The bytes to leave free: a tenth of an empty disk, and up to half of what is free if others use it."""
+        return min(self.available // 2, max(self.capacity - self.available, self.capacity // 10))
+
+
+def read_disk(session: RetryingSession) -> Disk:
+    return Disk(**session.run_sql("SELECT capacity, available FROM kwdb_internal.kv_store_status")[0])
+
+
+def raise_if_disk_is_full(session: RetryingSession, limits: Limits) -> None:
+    if limits.reserved_bytes and read_disk(session).available < limits.reserved_bytes:
+        problem = f"the test cluster's disk is full but for {format_bytes(limits.reserved_bytes)}, which stay free"
+        raise TaskError(problem, Reason.DISK_FULL, resumable=False)

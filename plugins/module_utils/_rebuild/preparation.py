@@ -1,0 +1,170 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Prepares a rebuild: chooses its backup and logins, and checks all that can be checked before the first change."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+from dataclasses import replace
+from functools import partial
+
+from .._backup.format import backup_files, identity, retention
+from .._backup.format.backup_files import Backup
+from .._backup.format.identity import Identity
+from .._backup.format.summary import backup_to_dict
+from .._backup.restoring import choice, restore, restore_plan, users_and_settings
+from .._backup.storage.destination import Destination
+from .._cluster.spec import manifests
+from .._cluster.spec.options import Options
+from .._cluster.state import look
+from .._cluster.state.observed import Observed
+from .._cluster.state.rebuild import Phase, Rebuild
+from .._cluster.steps.objects import refuse_foreign_object
+from .._common.errors import InputError, Reason, Refusal, TaskError
+from .._common.times import format_duration
+from .._common.wording import pluralize, user_option_name
+from .._sql.objects.declared import parse_declared_objects
+from . import old_cluster, workers
+from .logins import plan_logins
+from .run import RebuildRun
+from .task import BackupTask, ChangeCluster, Result
+
+
+def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Result:
+    """Rebuild a cluster with these options, or continue its rebuild. Return the result of kaiwudb_rebuild."""
+    params, names, client, call, location = task.params, task.names, task.client, task.call, task.location
+    observed = look.read_cluster_objects(client, names, requested, needs_volumes=None)
+    state = _find_rebuild_to_continue(observed)
+    if state and state.phase is Phase.DONE:
+        return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
+    backup = _choose_backup(task, state)
+    if state is None:
+        old_cluster.refuse_answering_old_cluster(client, backup, requested)
+    saved_identity = _open_identity(location, backup, params)
+    if saved_identity:
+        backup = saved_identity.add_to(backup)
+    kept_passwords = {} if state else observed.decoded_secret_data(names.users)
+    plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
+    run = RebuildRun(
+        client=client,
+        names=names,
+        call=call,
+        state=state or Rebuild(backup.folder),
+        location=location,
+        plan=plan,
+        run_workers=workers.prepare_loading(task, plan),
+        logins=plan_logins(names, requested, backup, saved_identity or Identity(), kept_passwords),
+        root_hash=saved_identity.hashes.get("root") if saved_identity else None,
+        deploy=partial(deploy, requested, call),
+        connect=partial(task.connect, names),
+        session_count=params["parallel"],
+        accept_differences=params["accept_differences"],
+    )
+    checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
+    _check_secrets_and_files(run, observed)
+    if call.check:
+        result = _describe(run, "would continue the rebuild" if state else "would rebuild")
+        warnings = [*restore.format_not_restored_warnings(run.left_out), *run.damage_warnings]
+        return result | {
+            "did": f"would: {result['did']}",
+            "diff": checked["diff"],
+            "plan_lines": [result["msg"]],
+            "warnings": warnings,
+        }
+    if observed.namespace is None:
+        client.create(manifests.build_namespace(names))
+    elif state is None:
+        for name in (names.workers, names.rebuild):  # those of an earlier cluster
+            if name in observed.objects["ConfigMap"]:
+                client.delete("ConfigMap", name, names.namespace)
+    return _run_phases(run, task.warn)
+
+
+def _check_secrets_and_files(run: RebuildRun, observed: Observed) -> None:
+    if observed.namespace is not None:
+        for secret in run.logins.secrets:
+            refuse_foreign_object(run.client, run.names, secret)
+    run.check_files()
+    for change in run.logins.changes:
+        run.call.show(change)
+
+
+def _describe(run: RebuildRun, verb: str) -> Result:
+    """Return the fields of the result that check mode and the real run share."""
+    backup = run.plan.backup
+    content = f"{pluralize(len(run.plan.tables), 'table')}, {pluralize(backup.row_count, 'row')}"
+    clients = "some logins change" if run.logins.changes else "clients need no change"
+    return {
+        "backup": backup_to_dict(backup.summary),
+        "changed": True,
+        "did": content,
+        "left_out": run.left_out,
+        "logins": run.logins.changes,
+        "msg": f"{run.names.name}: {verb} from backup {backup.folder}, as of {backup.formatted_time}: {content}; {clients}",
+    }
+
+
+def _adapt_to_empty_cluster(requested: Options, backup: Backup) -> Options:
+    """Return the options that can be checked before the restore. The others may name what only the backup has."""
+    options = {name: value for name, value in requested.items() if name not in ("grants", "zones", "streams")}
+    declared = parse_declared_objects(requested).users
+    undeclared_roles = {role for user in declared for role in user.member_of or ()} - {user.name for user in declared}
+    restored_roles = [{"name": user["name"]} for user in backup.catalogue.users if user["name"] in undeclared_roles]
+    return options | {"users": (*restored_roles, *requested.get("users", ()))}
+
+
+def _run_phases(run: RebuildRun, warn: t.Callable[[str], None]) -> Result:
+    try:
+        with retention.protect_from_removal(run.location, run.plan.backup, f"{run.names.namespace}-{run.names.name}"):
+            deployed = run.run()
+    except TaskError as error:
+        error.facts["changed"] = True
+        raise
+    finally:
+        for warning in restore.format_not_restored_warnings(run.left_out):
+            warn(warning)
+    result = _describe(run, "rebuilt")
+    prefix = f"{run.names.name}: "
+    run.call.show(result["msg"].removeprefix(prefix))
+    return result | {
+        "cluster": deployed["cluster"],
+        "took": format_duration(time.time() - run.call.handover.began),
+        "warnings": [*deployed["warnings"], *(prefix + change for change in run.logins.changes)],
+    }
+
+
+def _find_rebuild_to_continue(observed: Observed) -> Rebuild | None:
+    """Return the record of this cluster's rebuild; None if there is no cluster. Raise Refusal for any other cluster."""
+    state = Rebuild.from_configmap(observed.objects["ConfigMap"].get(observed.names.rebuild))
+    if state and state.cluster_id in ("", observed.cluster_id):
+        is_lost_again = state.phase is Phase.DONE and not observed.ready_pods
+        if not is_lost_again:
+            return state
+    old_cluster.refuse_existing_cluster(observed)
+    return None
+
+
+def _choose_backup(task: BackupTask, state: Rebuild | None) -> Backup:
+    """Return the backup that the user has chosen. An interrupted rebuild keeps its own."""
+    cluster, name = choice.choose_cluster_and_backup(task.params)
+    if state:
+        cluster, _slash, begun = state.backup.partition("/")
+        if name != choice.LATEST and not begun.startswith(name.rstrip("/").rpartition("/")[2]):
+            problem = f"the unfinished rebuild uses backup {begun}, not {name}"
+            raise InputError("backup", f"{problem}. Leave it out to continue, or remove the cluster to begin again.")
+        name = begun
+    return choice.read_chosen_backup(task.location, cluster, name, task.warn, "")
+
+
+def _open_identity(location: Destination, backup: Backup, params: t.Mapping[str, t.Any]) -> Identity | None:
+    """Return the cluster's newest saved identity. That is what clients have, whichever backup is restored."""
+    folders = (other.folder for other in backup_files.list_backups(location, backup.cluster_folder).backups)
+    folder = next((folder for folder in folders if identity.has_identity(location, folder)), None)
+    if folder and params["key"]:
+        return identity.read_identity(location, folder, params["key"])
+    if folder and params["confirm"] != params["name"]:
+        problem = f"backup {folder} has the CA and the passwords, but {user_option_name('key')} is not set"
+        remedy = f"Set it. If it is lost, accept new logins with {user_option_name('confirm')}={params['name']}."
+        raise Refusal(problem, Reason.WRONG_KEY, remedy, resumable=False)
+    return None

@@ -1,0 +1,186 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Restores a backup into an existing cluster, under its lock, and records whether the backup is verified."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+from contextlib import nullcontext, suppress
+from dataclasses import replace
+
+from .._backup.format import backup_files, identity, retention
+from .._backup.format.backup_files import Backup
+from .._backup.format.summary import backup_to_dict
+from .._backup.reconnecting_session import OpenSession, RetryingSession
+from .._backup.restoring import choice, damaged_files, restore_obstacles
+from .._backup.restoring.limits import NO_LIMITS, Limits
+from .._backup.restoring.restore import RestoreResult, format_not_restored_warnings, restore_backup
+from .._backup.restoring.restore_plan import RestorePlan
+from .._backup.restoring.shares import RunWorkers
+from .._cluster.run.lock import Lock, wrap_show_with_lock_check
+from .._cluster.spec.names import PROVED, Names
+from .._cluster.state.journal import Journal
+from .._common.errors import Reason, Refusal, TaskError
+from .._common.times import format_duration, format_utc
+from .._common.wording import pluralize
+from .._kube.client import Client
+from .._kube.errors import KubeError
+from . import workers
+from .task import BackupTask, Result
+
+
+def restore(
+    task: BackupTask,
+    backup: Backup,
+    *,
+    databases: dict[str, str] | None = None,
+    tables: dict[str, str] | None = None,
+    limits: Limits = NO_LIMITS,
+) -> Result:
+    """Restore a backup, or some of its databases or tables under these names. Return the result of kaiwudb_restore."""
+    location, names = task.location, task.names
+    saved_identity = _open_identity(task, backup)
+    if saved_identity:
+        backup = saved_identity.add_to(backup)
+    plan = replace(choice.plan_restore(location, backup, databases, tables, task.params["include"]), limits=limits)
+    open_session = task.connect(names)
+    with RetryingSession(open_session) as session:
+        leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
+    target_cluster = f"{names.namespace}-{names.name}"
+    with nullcontext() if task.call.check else retention.protect_from_removal(location, backup, target_cluster):
+        result = _check_files_and_restore(task, open_session, plan)
+    if leftovers:
+        result["warnings"].append(
+            f"interrupted restores have left the tables {', '.join(leftovers)}. Drop them if nobody needs them."
+        )
+    if saved_identity:
+        return result | {"identity": "opened"}
+    if not identity.has_identity(location, backup.folder):
+        return result | {"identity": "none"}
+    return result | {"identity": "wrong_key" if task.params["key"] else "closed"}
+
+
+def _open_identity(task: BackupTask, backup: Backup) -> identity.Identity | None:
+    """Return the backup's identity if the key opens it. Rows are not encrypted, so they do not need the right key."""
+    params = task.params
+    try:
+        return identity.read_identity(task.location, backup.folder, params["key"]) if params["key"] else None
+    except Refusal as error:
+        if error.reason != Reason.WRONG_KEY or {"users", "settings"} & set(params["include"]):
+            raise
+        task.warn(f"{error.why}. This restore does not need it, but a rebuild from this backup would.")
+        return None
+
+
+def _check_files_and_restore(task: BackupTask, open_session: OpenSession, plan: RestorePlan) -> Result:
+    backup, began = plan.backup, time.monotonic()
+    run_workers = workers.prepare_loading(task, plan)
+    # Then the files of time series are checked when they are loaded.
+    is_large = not task.call.check and (run_workers is not None or plan.limits.deadline is not None)
+    if is_large:
+        damaged_files.refuse_lost_files(task.location, plan)
+    checked = replace(plan, history_later=is_large)
+    damaged_files.refuse_damaged_files(task.location, checked, task.params["parallel"], task.call.show)
+    check_seconds = time.monotonic() - began
+    restored = RestoreResult((), {}) if task.call.check else _restore_under_lock(task, open_session, plan, run_workers)
+    differences = [table.differences for table in restored.tables if not table.same]
+    description = f"{pluralize(len(plan.tables), 'table')} of backup {backup.folder}"
+    result = {
+        "changed": True,
+        "backup": backup_to_dict(backup.summary),
+        "tables": [vars(table) for table in restored.tables],
+        "left_out": plan.left_out | restored.left_out,
+        "warnings": [*format_not_restored_warnings(plan.left_out | restored.left_out), *differences],
+        "server": task.client.server,
+        "took": format_duration(time.monotonic() - began),
+    }
+    if task.call.check:
+        msg = f"{task.names.name}: would restore {description}; all its files are correct"
+        return result | {"status": [msg], "did": "", "msg": msg}
+    rows = pluralize(sum(table.rows for table in restored.tables), "row")
+    outcome = f"rows and checksums are as of {backup.formatted_time}"
+    if differences:
+        outcome = f"found differences from the backup in {pluralize(len(differences), 'table')}"
+    msg = f"{task.names.name}: restored {description}, {rows}; {outcome}"
+    lines = [
+        table.differences or f"{table.table}: {pluralize(table.rows, 'row')}, same as in the backup"
+        for table in restored.tables
+    ]
+    return result | {
+        "status": [msg, *lines],
+        "seconds": round(time.monotonic() - began, 1),
+        "history_seconds": round(check_seconds + restored.history_seconds, 1),
+        "did": f"{pluralize(len(restored.tables), 'table')}, {rows}",
+        "msg": msg,
+    }
+
+
+def _restore_under_lock(
+    task: BackupTask, open_session: OpenSession, plan: RestorePlan, run_workers: RunWorkers | None
+) -> RestoreResult:
+    params = task.params
+    lock = Lock(task.client, task.names, task.call.lock_holder)
+    lock.take(lambda: "", task.call.show)
+    try:
+        show = wrap_show_with_lock_check(lock, task.names.name, task.call.show)
+        restored = restore_backup(
+            open_session, task.location, plan, params["parallel"], show, params["accept_differences"], run_workers
+        )
+    except TaskError as error:
+        if error.reason == Reason.DIFFERS:
+            _record_verification(task, plan, error.facts["tables"])
+        error.facts["changed"] = True
+        raise
+    finally:
+        lock.release()
+    _record_verification(task, plan, [vars(table) for table in restored.tables])
+    return restored
+
+
+def _record_verification(task: BackupTask, plan: RestorePlan, tables: list[dict[str, t.Any]]) -> None:
+    """Save the result of the comparison in the backup, if all its tables were restored.
+
+    Ignore failures to write, because the backup is verified anyway.
+    """
+    backup = plan.backup
+    if backup.reaches or len(tables) != len(plan.tables) or {each.item.id for each in plan.tables} != set(backup.parts):
+        return
+    is_same = all(table["same"] for table in tables)
+    verification = {
+        "good": is_same,
+        "at": format_utc(),
+        "cluster": f"{task.names.name} in {task.names.namespace}",
+        "tables": tables,
+    }
+    if (rows := sum(table["rows"] for table in tables)) < backup.row_count:
+        verification["sample"] = rows
+    with suppress(TaskError):
+        backup_files.save_verification_result(task.location, backup, verification)
+    if is_same:
+        record_verification_in_lease(task.client, backup)
+
+
+def read_cluster_id(client: Client, names: Names) -> str:
+    """Return the database's cluster id from the cluster's journal; an empty text if it is not known."""
+    with suppress(KubeError, TaskError):
+        return Journal.from_configmap(client.get("ConfigMap", names.journal, names.namespace)).cluster_id or ""
+    return ""
+
+
+def record_verification_in_lease(client: Client, backup: Backup) -> None:
+    """Write the time of a backup's verification to the Lease of its cluster, where playbook `status` reads it.
+
+    Do nothing for a backup of single tables. Ignore errors of the API server, because the backup is verified anyway.
+    """
+    if backup_files.find_newest_backup_of_whole_databases([backup]) is None:
+        return  # a backup of single tables does not verify the others
+    names = Names(backup.cluster["name"], backup.cluster["namespace"])
+    if read_cluster_id(client, names) != backup.cluster["id"]:
+        return  # it was deleted, or replaced by another one with its name
+    with suppress(KubeError):
+        lease, note = client.get("Lease", names.backup, names.namespace), {PROVED: format_utc()}
+        if lease is None:
+            client.create(names.build_manifest("Lease", names.backup, annotations=note))
+        else:
+            client.patch("Lease", names.backup, names.namespace, {"metadata": {"annotations": note}})
