@@ -76,7 +76,11 @@ major_changes:
     backup - in format 4, a backup costs by what is new, and a new column of a time series no longer makes it read old rows. A first backup saves the
     newest values first, and keeps its work. Existing files are reused. Earlier releases cannot read the new backups, so update all machines.
   - >-
-    restore, rebuild and verify_backup - large time series are loaded by an Indexed Job (``kaiwudb_restore_workers``), which goes on without the playbook.
+    backup, restore, rebuild and verify_backup - large time series are moved by an Indexed Job (``kaiwudb_backup_workers``, ``kaiwudb_restore_workers``),
+    which goes on without the playbook.
+  - >-
+    verify_backup - with ``kaiwudb_verify_time_limit`` it verifies a sample of the time series. It always leaves a part of its disk free, which may be one of
+    the live cluster. The module ``kaiwudb_backup_verify`` does the same in your own plays.
   - >-
     kaiwudb_cluster - the option ``durability`` says whether time series reach the disk before they are acknowledged. New production clusters get
     ``sync``, also from ``rebuild``. They survive power failures, but write up to ten times slower: set ``fast`` for the former behaviour. Existing

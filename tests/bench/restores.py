@@ -4,13 +4,16 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import re
 import subprocess
 import sys
 import time
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 from backups import back_up, connect, create_series, import_minutes, require_product, time_of
 from bench import Bench
@@ -22,6 +25,7 @@ from table import Figure
 from local.cluster import Cluster, Node
 
 MINUTES = 20_000  # of 100 devices with five values each
+ROWS_PER_DEVICE = 400
 HOURS = 17  # about 100,000 rows
 
 
@@ -75,6 +79,103 @@ def _load_in_subprocess(address: str, way: str, folder: str) -> None:
     print(time.monotonic() - began, re.findall(r"VmHWM:\s+(\d+)", Path("/proc/self/status").read_text())[0])
 
 
+def devices(bench: Bench) -> list[Figure]:
+    """Compare the CPU of three nodes for a restore of 3,000 devices with IMPORT, and that of four workers with one."""
+    with Cluster(require_product(), bench.home / "devices") as cluster:
+        from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
+            loading,
+            restore,
+            restore_plan,
+            table_parts,
+            worker,
+        )
+        from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
+
+        cluster.form(1, 2, 3)
+        side, place = connect(cluster), Directory(str(bench.home / "devices-backup"))
+        columns = ", ".join(f"v{number} FLOAT8" for number in range(10))
+        side.run(
+            "CREATE TS DATABASE big",
+            f"CREATE TABLE big.rows (ts TIMESTAMPTZ(3) NOT NULL, {columns}) TAGS (device INT4 NOT NULL) PRIMARY TAGS (device)",
+        )
+        _write_rows_by_device(cluster.nodes[1].store / "extern" / "rows" / "rows.csv")
+        began = _read_cpu_seconds(cluster)
+        cluster.sql("IMPORT INTO big.rows CSV DATA ('nodelocal://1/rows')", seconds=3600)
+        raw = {"import": _read_cpu_seconds(cluster) - began}
+        backup = side.back_up(place, databases=("big",))
+        loader, rows_by_share = loading.TableLoader(side.session, place, backup, 2, print), []
+
+        def run_workers(count: int, order: Any, record_share: Any, _report: Any) -> None:
+            order = order.divide(count)
+            parts = table_parts.NumberedParts(
+                place, backup, table_parts.list_table_parts(backup, order.list_tables(backup))
+            )
+            rows_by_share[:] = [parts.count_rows(order.list_parts(share)) for share in range(order.shares)]
+            for share in range(order.shares):
+                assert worker.load_share(loader, order, share)
+                record_share(order.list_parts(share))
+
+        for count in (1, 4):
+            began, own = _read_cpu_seconds(cluster), time.process_time()
+            plan = restore_plan.plan_restore(backup, {"big": f"copy{count}"}, None, ())
+            restore.restore_backup(side.session, place, plan, 2, print, False, partial(run_workers, count))
+            raw |= {f"nodes {count}": _read_cpu_seconds(cluster) - began, f"workers {count}": time.process_time() - own}
+    one, four = (raw[f"nodes {count}"] + raw[f"workers {count}"] for count in (1, 4))
+    busiest = max(sum(rows_by_share[number::4]) for number in range(4)) / backup.row_count
+    return [
+        Figure(
+            "devices",
+            "restore of 3,000 devices: CPU of three nodes, × IMPORT",
+            raw["nodes 1"] / raw["import"],
+            "≤",
+            1.2,
+            raw=raw,
+        ),
+        Figure("devices", "the shares of four workers, without pods: CPU in all, × one", four / one, "≤", 1.2),
+        Figure("devices", "rows of the busiest of them, × all", busiest, "≤", 0.3),
+    ]
+
+
+def tables(bench: Bench) -> list[Figure]:
+    """Compare the time until one node is open for clients, for 200 time series and for 20."""
+    seconds = {}
+    for count in (20, 200):
+        with Cluster(require_product(), bench.home / f"tables-{count}", join=(1,)) as cluster:
+            from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
+
+            cluster.form(1)
+            side, place = connect(cluster), destination.Directory(str(bench.home / f"tables-{count}-backup"))
+            side.run("CREATE TS DATABASE big")
+            for number in range(count):
+                side.run(
+                    f"CREATE TABLE big.t{number} (ts TIMESTAMPTZ NOT NULL, v FLOAT8) TAGS (device INT4 NOT NULL) PRIMARY TAGS (device)",
+                    f"INSERT INTO big.t{number} VALUES (now(), 1, 1)",
+                )
+            backup = side.back_up(place)
+        with Cluster(require_product(), bench.home / f"tables-{count}-new", join=(1,)) as cluster:
+            cluster.form(1)
+            seconds[str(count)] = time_of(partial(connect(cluster).open_without_history, place, backup, big="big"))
+    what = "restoring the schema of a rebuild, 200 tables: time, × 20 tables"
+    return [Figure("tables", what, seconds["200"] / seconds["20"], "≤", 10, raw=seconds)]
+
+
+def _write_rows_by_device(file: Path) -> None:
+    file.parent.mkdir(parents=True)
+    start = int(time.time()) - 86400
+    times = [time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(start + 10 * number)) for number in range(ROWS_PER_DEVICE)]
+    with file.open("w") as rows:
+        for device, (number, moment) in itertools.product(range(3000), enumerate(times)):
+            values = ",".join(str((device * 7 + number * column) % 9973 / 100) for column in range(1, 11))
+            rows.write(f"{moment},{values},{device}\n")
+
+
+def _read_cpu_seconds(cluster: Cluster) -> float:
+    stats = (
+        Path(f"/proc/{node.process.pid}/stat").read_text().split() for node in cluster.nodes.values() if node.process
+    )
+    return sum(int(stat[13]) + int(stat[14]) for stat in stats) / os.sysconf("SC_CLK_TCK")
+
+
 def rebuild(bench: Bench) -> list[Figure]:
     """Compare the time until a device writes into a rebuilt cluster with a first deploy, and with more history."""
     if why := "needs the product: KAIWUDB_IMAGE names it" if STANDIN else explain_unusable_cluster():
@@ -101,7 +202,7 @@ def rebuild(bench: Bench) -> list[Figure]:
     ]
 
 
-ROWS = {"restore": restore, "rebuild": rebuild}
+ROWS = {"restore": restore, "devices": devices, "tables": tables, "rebuild": rebuild}
 
 if __name__ == "__main__":
     _load_in_subprocess(*sys.argv[1:])
