@@ -171,10 +171,9 @@ class Drill:
         """Remove the test cluster, unless its workers go on, or another run uses it."""
         names = self._test_names
         if error.reason == Reason.DISK_FULL:
-            error.add_remedy(
-                f"Verify a sample with {user_option_name('time_limit')}=1h, or raise {user_option_name('storage_size')} "
-                "if a storage class provides the disk."
-            )
+            error.add_remedy(f"If a storage class provides the disk, raise {user_option_name('storage_size')}.")
+            if self.time_limit is None:
+                error.add_remedy(f"Or verify a sample, with {user_option_name('time_limit')}=1h.")
         if self.task.client.get("ConfigMap", names.workers, names.namespace):
             error.add_remedy(f"Test cluster {names.name} stays, and the next run continues there.")
             return

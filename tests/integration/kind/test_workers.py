@@ -3,6 +3,7 @@
 """Workers save and load time series inside Kubernetes. Each test continues where the last one ended."""
 
 import ipaddress
+import re
 import socket
 
 import pytest
@@ -83,7 +84,7 @@ def test_backup_goes_on_without_its_playbook_and_after_the_loss_of_a_worker(plan
 
 def test_drill_proves_a_sample_within_its_time(plant, place):
     said = plant.play("verify_backup", verify_namespace=place.namespace, verify_time_limit="1s")
-    assert "and a sample of" in said
+    assert re.search(r"and a sample of [1-9]\d* of 24000 rows", said)
     assert "a sample" in plant.play("backups")
     assert place.get("statefulset", f"{NAME}-verify") is None
 

@@ -170,9 +170,15 @@ def test_sample_has_the_newest_rows_and_as_many_others_as_its_time_allows(other,
     assert other.value(f"SELECT max(watt) FROM {name}_sample.meters") == 59
 
 
-def test_full_disk_stops_a_restore_and_ends_a_sample(other, place, name, plan):
+def test_full_disk_fails_a_restore_and_ends_a_sample(other, place, name, plan, monkeypatch):
     plan = restore_plan.plan_restore(plan.backup, {name: f"{name}_full"}, None, ())
-    with fails_with("disk_full", "stay free"):
-        restore.restore_backup(other.session, place, replace(plan, limits=limits.Limits(2**60)), 2, print)
-    plan = replace(plan, limits=limits.Limits(2**60, time.monotonic() + 600))
-    assert [table.rows for table in restore.restore_backup(other.session, place, plan, 2, print).tables] == [0]
+    for deadline in (None, time.monotonic() + 600):
+        with fails_with("disk_full", "stay free"):
+            restore.restore_backup(other.session, place, replace(plan, limits=limits.Limits(2**60, deadline)), 2, print)
+    free = iter([9, 9, 9])
+    monkeypatch.setattr(limits, "read_disk", lambda _session: limits.Disk(10, next(free, 0)))
+    [table] = restore.restore_backup(
+        other.session, place, replace(plan, limits=limits.Limits(1, deadline)), 2, print
+    ).tables
+    assert table.same
+    assert 0 < table.rows < 240

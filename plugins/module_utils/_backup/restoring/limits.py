@@ -4,11 +4,14 @@
 
 from __future__ import annotations
 
+import time
 import typing as t
 
 from ..._common.errors import Reason, TaskError
 from ..._common.quantities import format_bytes
 from ..reconnecting_session import RetryingSession
+
+_LONGEST_WAIT = 120  # seconds
 
 
 class Limits(t.NamedTuple):
@@ -34,7 +37,12 @@ class Disk(t.NamedTuple):
 
 
 def read_disk(session: RetryingSession) -> Disk:
-    return Disk(**session.run_sql("SELECT capacity, available FROM kwdb_internal.kv_store_status")[0])
+    """Return the figures of the node's disk. Wait for them if it has just started."""
+    for _second in range(_LONGEST_WAIT):
+        if rows := session.run_sql("SELECT capacity, available FROM kwdb_internal.kv_store_status WHERE capacity > 0"):
+            return Disk(**rows[0])
+        time.sleep(1)
+    raise TaskError("the test cluster does not tell the size of its disk", Reason.STALLED, "Run again.")
 
 
 def raise_if_disk_is_full(session: RetryingSession, limits: Limits) -> None:

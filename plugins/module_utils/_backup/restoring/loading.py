@@ -137,19 +137,23 @@ class TableLoader:
         differences, rows = defaultdict[int, Differences](Differences), Counter[int]()
         sample, reporter = samples.walk_sample(self.destination, self.backup, tables), ProgressReporter(self.say)
         quiet = replace(self, say=lambda _line: None)
-        with ignore_failures(Reason.DISK_FULL):
-            while batch := list(itertools.islice(sample, self.session_count)):
-                parts = NumberedParts(self.destination, self.backup, batch)
-                for table_id, found in quiet.load_parts(
-                    parts, [range(parts.count)], (), are_files_checked=False
-                ).items():
-                    differences[table_id] += found
-                for each in batch:
-                    rows[each.table.item.id] += each.part.rows
-                if time.monotonic() >= deadline:
-                    break
-                left = format_rounded_duration(deadline - time.monotonic())
-                reporter.report_if_due(f"{pluralize(rows.total(), 'row')} of the sample compared, {left} left", 0, 0)
+        while batch := list(itertools.islice(sample, self.session_count)):
+            parts = NumberedParts(self.destination, self.backup, batch)
+            try:
+                compared = quiet.load_parts(parts, [range(parts.count)], (), are_files_checked=False)
+            except TaskError as error:
+                if error.reason != Reason.DISK_FULL or not rows:
+                    raise
+                self.say(f"the sample ends here: {error.why}")
+                break
+            for table_id, found in compared.items():
+                differences[table_id] += found
+            for each in batch:
+                rows[each.table.item.id] += each.part.rows
+            if time.monotonic() >= deadline:
+                break
+            left = format_rounded_duration(deadline - time.monotonic())
+            reporter.report_if_due(f"{pluralize(rows.total(), 'row')} of the sample compared, {left} left", 0, 0)
         return differences, rows
 
     def _load_with_workers(
