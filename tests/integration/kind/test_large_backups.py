@@ -65,9 +65,12 @@ def acknowledged(plant):
     values = []
 
     def write(over):
-        while not over.wait(1):
-            assert plant.try_to_write(f"now(), {len(values)}, 'pump'")
-            values.append(len(values))
+        with plant.connect() as connection:
+            while not over.wait(1):
+                connection.execute(
+                    f"INSERT INTO measurements (ts, temperature, device) VALUES (now(), {len(values)}, 'pump')"
+                )
+                values.append(len(values))
 
     with in_background(write):
         yield values
@@ -96,6 +99,7 @@ def test_workers_save_everything(plant, place, acknowledged):
 def test_workers_restore_every_value(plant, place, acknowledged):
     kill_playbook_and_worker(plant, place, "restore", restore_databases={NAME: "copy"})
     assert "moves rows itself" not in plant.play("restore", restore_databases={NAME: "copy"})
+    assert len(acknowledged) > len(plant.before_backup) > 0
     plant.sql("GRANT SELECT ON copy.* TO writer")
     pump = plant.query("SELECT temperature FROM copy.measurements WHERE device = 'pump'")
     assert {value for (value,) in pump} >= {*plant.before_backup}
