@@ -32,7 +32,7 @@ from .._cluster.state.no_cluster import explain_missing_cluster
 from .._cluster.state.workers import parse_order
 from .._common.errors import Reason, Refusal, TaskError
 from .._common.quantities import format_bytes
-from .._common.times import format_duration, format_rounded_duration
+from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
 from . import restoration
 from .task import BackupTask, ChangeCluster, Result
@@ -218,20 +218,26 @@ def describe_proof(name: str, backup: Backup, restored: Result, creation_seconds
     sampled, total = sum(sample.values()), sum(series[table] for table in sample)
     extent = f"{pluralize(len(tables), 'table')}, {pluralize(sum(table['rows'] for table in tables), 'row')}"
     if sampled < total:
+        others = f", {pluralize(len(tables) - len(sample), 'relational table')}," if len(tables) > len(sample) else ""
         extent = (
-            f"the schema, {pluralize(len(tables) - len(sample), 'relational table')}, and a sample of {sampled} of "
-            f"{pluralize(total, 'row')} of time series. Their other files exist, but were not read"
+            f"the schema{others} and a sample of {sampled} of {pluralize(total, 'row')} of time series. "
+            "Their other files exist, but were not read"
         )
     msg = f"{name}: verified backup {backup.folder}, as of {backup.formatted_time}: {extent}"
     lines.append(_IDENTITY_LINES[restored["identity"]].format(key=key))
     if creation_seconds is not None and (sampled or not total):
         opening = creation_seconds + restored["seconds"] - restored["history_seconds"]
         whole = opening + restored["history_seconds"] * max(1, total) / max(1, sampled)
-        opening_time, whole_time = (format_rounded_duration(60 * math.ceil(each / 60)) for each in (opening, whole))
+        opening_time, whole_time = map(_format_rounded_up, (opening, whole))
         lines.append(
             f"rebuild: at the speed of this single node, open for clients within {opening_time}, and complete within {whole_time}"
         )
     return facts | {"msg": msg, "status": [msg, *lines], "sample": sampled < total}
+
+
+def _format_rounded_up(seconds: float) -> str:
+    minutes = math.ceil(seconds / 60)
+    return f"{minutes} min" if minutes < 120 else f"{math.ceil(minutes / 60)} h"
 
 
 def _describe_table(name: str, rows: int, series_rows: int) -> str:

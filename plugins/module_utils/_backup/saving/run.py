@@ -56,6 +56,10 @@ class Workers(t.NamedTuple):
     # Lets them finish a begun backup and all its steps, and returns whether they have tried. None in their own pods.
     save: t.Callable[[Backup], bool] | None = None
 
+    @property
+    def is_own_pod(self) -> bool:
+        return self.choose_count is not None and self.save is None
+
 
 NO_WORKERS = Workers()
 
@@ -155,10 +159,10 @@ def _make_one_backup(
     _refuse_half_rebuilt_databases(backup)
     if check_mode:
         return BackupResult(backup, is_begun, [], [])
-    if is_begun:
-        say(f"continuing the interrupted backup of {backup.formatted_time}")
-    else:
+    if not is_begun:
         mark_as_begun(destination, backup)
+    elif not workers.is_own_pod:  # for which the run has begun it
+        say(f"continuing the interrupted backup of {backup.formatted_time}")
 
     def save_identity(folder: str) -> None:
         if params["key"]:

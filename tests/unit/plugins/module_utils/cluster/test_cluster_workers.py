@@ -61,10 +61,10 @@ def test_job_tells_which_shares_are_whole_even_if_their_pods_are_gone(status, te
 @pytest.mark.parametrize(
     ("status", "text"),
     [
-        ({"completedIndexes": "1-2"}, "is being saved; 5 rows, back to May"),
+        ({"completedIndexes": "1-2"}, "is being saved; first of 3 workers: 5 rows, back to May"),
         ({"completedIndexes": "0"}, "is saved; playbook backup has to do the rest"),
         ({"failedIndexes": "0"}, "is not finished; playbook backup has to do the rest"),
-        ({"failedIndexes": "1,2"}, "is being saved; 5 rows, back to May"),
+        ({"failedIndexes": "1,2"}, "is being saved; first of 3 workers: 5 rows, back to May"),
     ],
 )
 def test_backup_depends_only_on_its_first_worker(status, text):
