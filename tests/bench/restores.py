@@ -76,7 +76,11 @@ def _load_in_subprocess(address: str, way: str, folder: str) -> None:
         side.restore(place, backup, databases={"big": name})
     else:
         assert not side.load_history(place, side.open_without_history(place, backup, big=name)).failed
-    print(time.monotonic() - began, re.findall(r"VmHWM:\s+(\d+)", Path("/proc/self/status").read_text())[0])
+    print(time.monotonic() - began, _read_peak_kib())
+
+
+def _read_peak_kib() -> int:
+    return int(re.findall(r"VmHWM:\s+(\d+)", Path("/proc/self/status").read_text())[0])
 
 
 def devices(bench: Bench) -> list[Figure]:
@@ -132,6 +136,14 @@ def devices(bench: Bench) -> list[Figure]:
             raw=raw,
         ),
         Figure("devices", "the shares of four workers, without pods: CPU in all, × one", four / one, "≤", 1.2),
+        Figure(
+            "devices",
+            "memory of the process that made the backup and the restores",
+            _read_peak_kib() / 1024,
+            "≤",
+            256,
+            "MiB",
+        ),
         Figure("devices", "rows of the busiest of them, × all", busiest, "≤", 0.3),
     ]
 

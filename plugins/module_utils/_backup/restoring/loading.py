@@ -326,7 +326,9 @@ def _group_by_device(rows: t.Iterator[Row], tag_positions: t.Sequence[int], most
     A cluster with `durability=sync` syncs its disks for each device in a statement.
     """
     while chunk := list(itertools.islice(rows, most_rows)):
-        yield from sorted(chunk, key=lambda row: [row[position] or "" for position in tag_positions])
+        chunk.sort(key=lambda row: [row[position] or "" for position in tag_positions])
+        yield from chunk
+        chunk.clear()  # before the next one is read
 
 
 def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, explanation: str) -> TableComparison:
