@@ -150,7 +150,7 @@ def devices(bench: Bench) -> list[Figure]:
 
 def tables(bench: Bench) -> list[Figure]:
     """Compare the time until one node is open for clients, for 200 time series and for 20."""
-    seconds = {}
+    seconds, creation = {}, {}
     for count in (20, 200):
         with Cluster(require_product(), bench.home / f"tables-{count}", join=(1,)) as cluster:
             from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
@@ -158,17 +158,18 @@ def tables(bench: Bench) -> list[Figure]:
             cluster.form(1)
             side, place = connect(cluster), destination.Directory(str(bench.home / f"tables-{count}-backup"))
             side.run("CREATE TS DATABASE big")
-            for number in range(count):
-                side.run(
-                    f"CREATE TABLE big.t{number} (ts TIMESTAMPTZ NOT NULL, v FLOAT8) TAGS (device INT4 NOT NULL) PRIMARY TAGS (device)",
-                    f"INSERT INTO big.t{number} VALUES (now(), 1, 1)",
-                )
+            columns = "(ts TIMESTAMPTZ NOT NULL, v FLOAT8) TAGS (device INT4 NOT NULL) PRIMARY TAGS (device)"
+            creation[count] = time_of(partial(side.run, *(f"CREATE TABLE big.t{n} {columns}" for n in range(count))))
+            side.run(*(f"INSERT INTO big.t{number} VALUES (now(), 1, 1)" for number in range(count)))
             backup = side.back_up(place)
         with Cluster(require_product(), bench.home / f"tables-{count}-new", join=(1,)) as cluster:
             cluster.form(1)
             seconds[str(count)] = time_of(partial(connect(cluster).open_without_history, place, backup, big="big"))
     what = "restoring the schema of a rebuild, 200 tables: time, × 20 tables"
-    return [Figure("tables", what, seconds["200"] / seconds["20"], "≤", 10, raw=seconds)]
+    return [
+        Figure("tables", what, seconds["200"] / seconds["20"], "≤", 10, raw=seconds),
+        Figure("tables", "the same for the engine's CREATE TABLE alone", creation[200] / creation[20], "≤", 10),
+    ]
 
 
 def _write_rows_by_device(file: Path) -> None:
