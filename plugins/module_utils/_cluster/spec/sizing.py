@@ -32,7 +32,7 @@ BACKUP_ROWS_PER_SECOND = {
     "default": 25_000,
     "binary": 68_000,
 }  # by psycopg; with the latter, two sessions set the limit
-RESTORE_ROWS_PER_CORE = 14_000
+RESTORE_ROWS_PER_CORE = 16_000
 # Assumptions.
 WRITE_SHARE = 0.25  # share of the cores for writes; the rest is for queries, and for the work of a node that is down
 DATA_SHARE = 2 / 3  # share of a disk for data; the rest is for the data of a node that leaves
