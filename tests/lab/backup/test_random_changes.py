@@ -12,6 +12,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_identifier
 
+from local.cluster import until
+
 HOURS = int(os.environ.get("BACKUP_HOURS", "12"))
 SEED = int(os.environ.get("BACKUP_SEED", "1"))
 _COLUMNS = "n INT8 NOT NULL, a STRING, b INT8, c DECIMAL"
@@ -175,11 +177,9 @@ def test_backup_is_complete_after_a_primary_key_was_changed_and_changed_back(liv
         "SELECT pg_sleep(1.1)",
     )
     live.back_up(place, databases=(name,))
-    live.run(
-        f"ALTER TABLE {table} ALTER PRIMARY KEY USING COLUMNS (id, n)",
-        f"UPDATE {table} SET n = 1 WHERE id = 7",
-        f"ALTER TABLE {table} ALTER PRIMARY KEY USING COLUMNS (id)",
-        f"ALTER TABLE {table} SPLIT AT VALUES (100)",
-    )
+    live.run(f"ALTER TABLE {table} ALTER PRIMARY KEY USING COLUMNS (id, n)", f"UPDATE {table} SET n = 1 WHERE id = 7")
+    cleanups = "SELECT count(*) FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND status IN ('pending', 'running')"
+    until("the engine has dropped the old key", lambda: not live.value(cleanups), 120)
+    live.run(f"ALTER TABLE {table} ALTER PRIMARY KEY USING COLUMNS (id)", f"ALTER TABLE {table} SPLIT AT VALUES (100)")
     backup = live.back_up(place, databases=(name,))
     assert read_rows_of_backup(place, backup) == read_rows_of_cluster(live, backup)
