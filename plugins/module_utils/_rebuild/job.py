@@ -32,7 +32,7 @@ from .._kube.secrets import decode_secret
 LOCAL_DIRECTORY = "pods cannot reach a local directory"
 _POLL_SECONDS = 2
 _MOST_IDLE_SECONDS = 420  # without a running pod; Kubernetes waits up to six minutes before it retries one
-_MOST_FAILURES_AT_FIRST = 12  # pods, before any share is whole
+_MOST_FAILURES_AT_FIRST = 12  # pods, before any share is whole; such as with keys that pods cannot use
 _DELETION_SECONDS = 120
 
 
@@ -49,7 +49,8 @@ class WorkerJob:
     def find_obstacle(self) -> str:
         """Return why the existing cluster cannot have workers; "" if nothing is known against it."""
         try:
-            self._read_spec()
+            if not fallback_if_forbidden(self._read_spec, None):
+                return "this account may not read the cluster's objects"
         except Refusal as error:
             return error.why
         may_create = self.client.can_i("create", "jobs", "batch", self.names.namespace)
@@ -57,7 +58,7 @@ class WorkerJob:
 
     def read_earlier_state(self) -> WorkerState | None:
         """Return the state of the Job that an earlier run has left; None if there is none."""
-        order = parse_order(self._read_own_configmap())
+        order = parse_order(fallback_if_forbidden(self._read_own_configmap, None))
         if order is None or not fallback_if_forbidden(self._read_job, None):
             return None
         return read_worker_state(self.client, self.names, order)
@@ -165,9 +166,7 @@ class WorkerJob:
             if state.running or state.whole_shares - whole:
                 last_activity = time.monotonic()
             whole |= state.whole_shares
-            is_hopeless = (
-                not whole and state.failures > _MOST_FAILURES_AT_FIRST
-            )  # such as with keys that pods cannot use
+            is_hopeless = not whole and state.failures > _MOST_FAILURES_AT_FIRST
             if state.has_ended or is_hopeless or time.monotonic() - last_activity > _MOST_IDLE_SECONDS:
                 return state._replace(whole_shares=whole)
             if state.problem and not state.running:

@@ -125,7 +125,9 @@ def prepare_saving(task: BackupTask) -> run.Workers:
 
 def _build_job(task: BackupTask, option_names: t.Iterable[str]) -> WorkerJob:
     params = task.params
-    options = read_ca_file({name: params[name] for name in option_names if params[name] is not None})
+    options = {name: params[name] for name in option_names if params[name] is not None}
+    if "://" in params["location"]:
+        options = read_ca_file(options)
     if variables := (params.get("backup_options") or {}).get("env"):  # a rebuilt cluster has no schedule yet
         options |= backup_schedule.parse_backup_options({"env": variables}, ())
     return WorkerJob(client=task.client, names=task.names, options=options, say=task.call.show, warn=task.warn)

@@ -19,6 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     WorkerState,
     read_worker_state,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import job, workers
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
@@ -86,6 +87,16 @@ def test_large_time_series_get_workers_unless_the_user_chooses(requested, values
 def test_more_workers_than_the_limit_are_refused():
     with refuses_option("workers", "33"):
         workers.refuse_invalid_worker_count(33)
+
+
+def test_account_that_may_only_use_the_database_makes_backups_without_workers():
+    forbidden = Mock(side_effect=KubeError(403, "Forbidden", "no"))
+    options = {"location": "s3://backups"}
+    unusable = job.WorkerJob(
+        client=Mock(get=forbidden, list=forbidden), names=NAMES, options=options, say=print, warn=print
+    )
+    assert unusable.read_earlier_state() is None
+    assert "may not read" in unusable.find_obstacle()
 
 
 def build_job_with_earlier_work(order):
