@@ -224,7 +224,11 @@ def test_collection_knows_exactly_what_the_table_of_releases_says():
     assert rows and proven == release_pairs.PROVEN
 
 
-def test_changelog_lists_every_module():
+def test_changelog_lists_every_released_module():
     releases = yaml.safe_load(read(ROOT / "changelogs/changelog.yaml"))["releases"]
     told = {module["name"] for release in releases.values() for module in release.get("modules", ())}
-    assert told == {path.stem for path in (ROOT / "plugins/modules").glob("*.py")}
+    added = {
+        path.stem: re.findall(r"(?m)^version_added: (\S+)", read(path))[0]
+        for path in (ROOT / "plugins/modules").glob("*.py")
+    }
+    assert told == {name for name, version in added.items() if version in releases}  # its release adds a new one
