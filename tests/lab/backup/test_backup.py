@@ -360,3 +360,20 @@ def test_backup_can_be_read_without_the_collection(live, place, name):
     part = next(iter(backup.parts.values()))[0]
     text = gzip.decompress(Path(place.url, backup.path_of_data_file(part)).read_bytes()).decode()
     assert list(csv.reader(io.StringIO(text))) == [["id", "text"], ["1", "a,b"], ["2", 'say "hi"']]
+
+
+def test_backup_names_the_cure_for_the_comment_of_a_replaced_index(alone, place):
+    alone.require_product("changes of primary keys")
+    alone.run(
+        "CREATE DATABASE shop",
+        "CREATE TABLE shop.notes (k INT4 NOT NULL)",
+        "CREATE TABLE shop.items (k INT4 PRIMARY KEY)",
+        """COMMENT ON INDEX shop.notes@"primary" IS 'orphaned'""",
+        """COMMENT ON INDEX shop.items@"primary" IS 'kept'""",
+        "ALTER TABLE shop.notes ADD PRIMARY KEY (k)",
+    )
+    with pytest.raises(TaskError, match="back up again: ") as error:
+        for _attempt in range(100):  # until the engine has dropped the old index
+            alone.back_up(place)
+    alone.run(error.value.msg.partition("back up again: ")[2])
+    assert ["'kept'" in table.create for table in alone.back_up(place).catalogue.tables] == [False, True]

@@ -9,6 +9,7 @@ import re
 import typing as t
 from dataclasses import dataclass, replace
 
+from ..._common.errors import TaskError
 from ..._sql.objects.change import quote_literal
 from ..._sql.psycopg_session import WireSession
 from ..format import backup_files
@@ -25,6 +26,11 @@ from . import gaps
 
 _DAY = 86400
 UNREADABLE = "no query can read it"  # begins the reason in `left_out`
+_MISSING_INDEX = re.compile(r'index in GC mutations list|index-id "\d+" does not exist')
+_DELETE_ORPHANED_COMMENTS = (
+    "DELETE FROM system.comments WHERE type = 3 AND (object_id, sub_id) NOT IN "
+    '(SELECT descriptor_id, index_id FROM "".kwdb_internal.table_indexes)'
+)
 
 
 @dataclass(frozen=True)
@@ -128,7 +134,15 @@ def _plan_new_backup(
         backup = replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue)
         return _add_reusable_parts(backup, previous), previous_catalogue
 
-    backup, previous_catalogue = retrying_session.run_with_retries(plan_in_one_transaction)
+    try:
+        backup, previous_catalogue = retrying_session.run_with_retries(plan_in_one_transaction)
+    except TaskError as error:
+        if _MISSING_INDEX.search(error.why):
+            error.add_remedy(
+                "A new primary key can leave the comment of a replaced index behind, and the database then shows no "
+                f"definitions. Run this as root, and back up again: {_DELETE_ORPHANED_COMMENTS}"
+            )
+        raise
     if request.as_of:  # the engine tells only what works now
         return backup
     unreadable = find_unreadable_tables(retrying_session, backup.catalogue)
