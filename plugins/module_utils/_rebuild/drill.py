@@ -111,7 +111,7 @@ class Drill:
         return result | {"took": format_duration(time.monotonic() - began)}
 
     def _read_live_cluster(self) -> tuple[Options, str]:
-        """Return its options and its id."""
+        """Return the options and the id of the live cluster."""
         client, names = self.task.client, self.task.names
         observed = look.read_cluster_objects(client, names, needs_volumes=False)
         if observed.statefulset is None:
