@@ -362,7 +362,7 @@ def test_backup_can_be_read_without_the_collection(live, place, name):
     assert list(csv.reader(io.StringIO(text))) == [["id", "text"], ["1", "a,b"], ["2", 'say "hi"']]
 
 
-def test_backup_names_the_cure_for_the_comment_of_a_replaced_index(alone, place):
+def test_comment_of_a_replaced_index_does_not_stop_a_backup_and_stays(alone, place):
     alone.require_product("changes of primary keys")
     alone.run(
         "CREATE DATABASE shop",
@@ -372,8 +372,8 @@ def test_backup_names_the_cure_for_the_comment_of_a_replaced_index(alone, place)
         """COMMENT ON INDEX shop.items@"primary" IS 'kept'""",
         "ALTER TABLE shop.notes ADD PRIMARY KEY (k)",
     )
-    with pytest.raises(TaskError, match="back up again: ") as error:
-        for _attempt in range(100):  # until the engine has dropped the old index
-            alone.back_up(place)
-    alone.run(error.value.msg.partition("back up again: ")[2])
+    with pytest.raises(TaskError, match="index"):
+        for _attempt in range(1000):  # until the engine has dropped the old index
+            alone.run("SHOW CREATE shop.notes")
     assert ["'kept'" in table.create for table in alone.back_up(place).catalogue.tables] == [False, True]
+    assert alone.run("SELECT count(*) AS n FROM system.comments WHERE type = 3") == [{"n": 2}]

@@ -8,6 +8,7 @@ import itertools
 import re
 import typing as t
 from dataclasses import dataclass, replace
+from functools import partial
 
 from ..._common.errors import TaskError
 from ..._sql.objects.change import quote_literal
@@ -27,6 +28,7 @@ from . import gaps
 _DAY = 86400
 UNREADABLE = "no query can read it"  # begins the reason in `left_out`
 _MISSING_INDEX = re.compile(r'index in GC mutations list|index-id "\d+" does not exist')
+# A new primary key leaves the comment of the replaced index behind. The engine then shows no definition of that database.
 _DELETE_ORPHANED_COMMENTS = (
     "DELETE FROM system.comments WHERE type = 3 AND (object_id, sub_id) NOT IN "
     '(SELECT descriptor_id, index_id FROM "".kwdb_internal.table_indexes)'
@@ -98,7 +100,7 @@ def _plan_new_backup(
 ) -> Backup:
     """Plan a new backup: choose its moment, and read the definitions of all tables."""
 
-    def plan_in_one_transaction(session: WireSession) -> tuple[Backup, Catalogue]:
+    def plan_in_one_transaction(session: WireSession, hide_comments: bool = False) -> tuple[Backup, Catalogue]:
         def run_query(statement: str) -> list[dict[str, t.Any]]:
             return execute_sql(session, statement).rows or []
 
@@ -107,10 +109,12 @@ def _plan_new_backup(
 
         moment = request.as_of or query_current_timestamp()
         unsaved = {} if request.tables else read_unsaved_pipes_and_publications(run_query)
-        run_query(f"BEGIN AS OF SYSTEM TIME {quote_literal(moment)}")
+        run_query("BEGIN" if hide_comments else f"BEGIN AS OF SYSTEM TIME {quote_literal(moment)}")
         try:
             # Use a fixed moment, because an interval such as `-2h` means another moment in every statement.
             moment = query_current_timestamp()
+            if hide_comments:
+                run_query(_DELETE_ORPHANED_COMMENTS)  # for this transaction alone, which is rolled back
             seconds = int(moment.partition(".")[0]) / 1e9
             folder = backup_files.choose_new_folder(destination, cluster, seconds, request.stored_options)
             backup = Backup(
@@ -137,12 +141,10 @@ def _plan_new_backup(
     try:
         backup, previous_catalogue = retrying_session.run_with_retries(plan_in_one_transaction)
     except TaskError as error:
-        if _MISSING_INDEX.search(error.why):
-            error.add_remedy(
-                "A new primary key can leave the comment of a replaced index behind, and the database then shows no "
-                f"definitions. Run this as root, and back up again: {_DELETE_ORPHANED_COMMENTS}"
-            )
-        raise
+        if request.as_of or not _MISSING_INDEX.search(error.why):
+            raise
+        plan_without_comments = partial(plan_in_one_transaction, hide_comments=True)
+        backup, previous_catalogue = retrying_session.run_with_retries(plan_without_comments)
     if request.as_of:  # the engine tells only what works now
         return backup
     unreadable = find_unreadable_tables(retrying_session, backup.catalogue)

@@ -25,6 +25,10 @@ MOVES = st.builds(
 )
 FOUND = {
     "later primary key": ["ALTER TABLE notes ADD PRIMARY KEY (k)"],
+    "comment of a replaced index": [
+        """COMMENT ON INDEX notes@"primary" IS 'orphaned'""",
+        "ALTER TABLE notes ADD PRIMARY KEY (k)",
+    ],
     "later defaults": [
         "ALTER TABLE items ADD COLUMN created TIMESTAMPTZ DEFAULT now()",
         "ALTER TABLE items ADD COLUMN seen TIMESTAMP(0) DEFAULT now()",
