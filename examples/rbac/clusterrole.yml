@@ -21,6 +21,10 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
+  # Optional: whether upgrade_snapshot can use VolumeSnapshots.
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshotclasses]
+    verbs: [list]
   # Only for create_namespace.
   - apiGroups: [""]
     resources: [namespaces]

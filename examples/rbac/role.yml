@@ -80,6 +80,10 @@ rules:
   - apiGroups: [monitoring.coreos.com]
     resources: [podmonitors, prometheusrules]
     verbs: [get, list, create, patch, delete]
+  # Optional: without it, upgrade_snapshot copies files.
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshots]
+    verbs: [get, create, delete]
   # Only for the maintenance of a Kubernetes node.
   - apiGroups: [""]
     resources: [pods/eviction]

@@ -512,6 +512,7 @@ options:
     description:
       - Options of M(kaiwudb.kubernetes.kaiwudb_backup) for scheduled backups, such as C(location) and C(keep_for).
         Kept in the Secret C(NAME-backups).
+      - A rollback to a snapshot writes its backup to the same location.
     type: raw
   users:
     description:
@@ -567,8 +568,9 @@ options:
     type: str
   confirm:
     description:
-      - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, removes the
-        cluster, opens an insecure one to the outside, or shortens the C(retentions) of a database.
+      - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, rolls back to
+        a snapshot, removes the cluster, opens an insecure one to the outside, or shortens the C(retentions) of
+        a database.
       - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
         To shorten the C(retentions) of one database, you can also give the name of this database.
     type: str
@@ -640,6 +642,14 @@ options:
         the database meanwhile.
       - So nodes of the old and the new release never run at the same time. A cluster with time series needs this,
         unless the two releases are proven to run together.
+      - 'Default: V(false).'
+    type: str
+  upgrade_snapshot:
+    description:
+      - 'Upgrade offline, and take a snapshot of all stores while the nodes are stopped: with VolumeSnapshots, with
+        reflinks, or as a copy.'
+      - A failed upgrade then returns by itself. Later, an upgrade to the old image is a rollback that keeps the
+        rows of time series. The operation V(finalize) and the next upgrade delete the snapshot.
       - 'Default: V(false).'
     type: str
   on_failure:
@@ -780,8 +790,9 @@ options:
     type: str
   confirm:
     description:
-      - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, removes the
-        cluster, opens an insecure one to the outside, or shortens the C(retentions) of a database.
+      - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, rolls back to
+        a snapshot, removes the cluster, opens an insecure one to the outside, or shortens the C(retentions) of
+        a database.
       - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
         To shorten the C(retentions) of one database, you can also give the name of this database.
     type: str

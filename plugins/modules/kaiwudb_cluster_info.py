@@ -344,6 +344,13 @@ rebuild:
   returned: success
   type: dict
   version_added: 1.3.0
+snapshot:
+  description:
+    - The snapshot from before the last upgrade; V(null) if there is none.
+    - Has its C(image), C(since) when it exists, its C(method), the C(size) of its largest store in bytes, and whether it is C(usable) for a rollback.
+  returned: success
+  type: dict
+  version_added: 1.4.0
 backup:
   description: >-
     The backups that the cluster knows of. C(schedule) is the schedule. C(last) is the last backup, with its time C(at), C(where) it is stored, C(rows) and

@@ -217,6 +217,7 @@ KNOWN = frozenset(
         "kaiwudb_ui_port",
         "kaiwudb_ui_seconds",
         "kaiwudb_upgrade_offline",
+        "kaiwudb_upgrade_snapshot",
         "kaiwudb_users",
         "kaiwudb_validate_certs",
         "kaiwudb_verify_namespace",

@@ -111,6 +111,13 @@ class VariableReader:
         """Return the values of the options whose variables have one."""
         return {option: value for option, name in variable_by_option.items() for value in self.read(name).values()}
 
+    def read_options_if_possible(self, variable_by_option: t.Mapping[str, str]) -> dict[str, t.Any]:
+        """Return the values of options that may not be needed, so that a variable without a value is no failure."""
+        try:
+            return VariableReader(self._variables, self._templar).read_options(variable_by_option)
+        except errors.AnsibleError:
+            return {}
+
     def _render(self, name: str) -> Values:
         try:
             rendered = self._templar.template({name: self._variables[name]})
@@ -141,6 +148,8 @@ def read_options_from_variables(read: t.Mapping[str, str], reader: VariableReade
         values["backup_options"] = reader.read_options(BACKUP)
     elif "backup_options" in read and any(map(reader.is_defined, BACKUP.values())):
         values["backup_options"] = {}  # only a warning depends on them, so their vault need not be open
+        if values.get("confirm") and values.get("image"):  # it may be a rollback
+            values["backup_options"] = reader.read_options_if_possible(BACKUP)
     return {option: value for option, value in values.items() if _counts_as_given(option, value)}
 
 

@@ -120,6 +120,7 @@ class Reason(StrEnum):
     SEVERAL_PODS = "several_pods"
     SINGLE_NODE = "single_node"
     SINGLE_REPLICA = "single_replica"
+    SNAPSHOT = "snapshot"
     SQL = "sql"
     STALLED = "stalled"
     START_MODE = "start_mode"

@@ -18,6 +18,8 @@ from typing import NamedTuple, TypeVar
 Version = tuple[int, ...]
 
 START_SINGLE_REPLICA = "start-single-replica"  # the subcommand for several nodes without replication
+# Lets every node refuse all writes and other settings, in all sessions (KWDB/KWDB, conn_executor_exec.go of V3.2.2).
+READ_ONLY_SETTING = "default_transaction_read_only.enabled"
 START_MODE_FILE = "kwbase.start_mode"  # file in the store with the subcommand that created it; not in all releases
 
 

@@ -57,6 +57,9 @@ KINDS: dict[str, ObjectKind] = {
     "Issuer": ObjectKind("/apis/cert-manager.io/v1", "issuers"),
     "Certificate": ObjectKind("/apis/cert-manager.io/v1", "certificates"),
     "CertificateRequest": ObjectKind("/apis/cert-manager.io/v1", "certificaterequests"),
+    # Only where the snapshot controller is installed.
+    "VolumeSnapshot": ObjectKind("/apis/snapshot.storage.k8s.io/v1", "volumesnapshots"),
+    "VolumeSnapshotClass": ObjectKind("/apis/snapshot.storage.k8s.io/v1", "volumesnapshotclasses", False),
     "Role": ObjectKind("/apis/rbac.authorization.k8s.io/v1", "roles"),
     "RoleBinding": ObjectKind("/apis/rbac.authorization.k8s.io/v1", "rolebindings"),
     "ClusterRole": ObjectKind("/apis/rbac.authorization.k8s.io/v1", "clusterroles", False),

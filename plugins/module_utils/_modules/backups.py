@@ -32,7 +32,7 @@ LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required":
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
 KEY: dict[str, dict[str, t.Any]] = {"key": {"type": "str", "no_log": True}}
 _MAX_PARALLEL = 32
-_ROOT_LOGIN = {name: facts.get("default") for name, facts in sql_objects.LOGIN_ARGUMENTS.items()}
+ROOT_LOGIN = {name: facts.get("default") for name, facts in sql_objects.LOGIN_ARGUMENTS.items()}
 
 
 def refuse_invalid_session_count(count: int) -> None:
@@ -78,7 +78,7 @@ def build_backup_task(module: AnsibleModule, call: ModuleCall) -> BackupTask:
     client = Client(read_connection_options(module))
 
     def connect(names: Names) -> OpenSession:
-        return build_session_opener(client, _ROOT_LOGIN | params | {"name": names.name, "namespace": names.namespace})
+        return build_session_opener(client, ROOT_LOGIN | params | {"name": names.name, "namespace": names.namespace})
 
     names = Names(params["name"], params["namespace"])
     return BackupTask(

@@ -19,6 +19,8 @@ from .._backup.saving.run import parse_backup_request, parse_duration_option
 from .._cluster.spec import manifests
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
+from .._cluster.state.journal import Journal
+from .._cluster.state.snapshot import Snapshot
 from .._common import identity_secrets
 from .._common.call import ModuleCall
 from .._common.errors import Reason, Refusal
@@ -28,7 +30,7 @@ from .._common.times import format_duration
 from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
-from .._kube.errors import KubeError
+from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
 from .._rebuild.workers import prepare_saving
 from .backups import CLUSTER, KEY, LOCATION, build_backup_task
@@ -59,6 +61,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     refuse_path_in_installed_collection("location", location.url)
     if not (params["tables"] or params["as_of"]):  # these are for recovering a table, which must not wait
         refuse_during_scheduled_backup(client, names)
+        _refuse_during_rollback(client, names)
     open_session = task.connect(names)
     secrets = _read_identity_secrets(client, names) if params["key"] else {}
     backup, was_continued, removed, warnings = run.make_backup(
@@ -103,6 +106,14 @@ def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
     if busy_pod:
         explanation = f"a scheduled backup of {names.name} is running since {busy_pod['creationTimestamp']}"
         raise Refusal(explanation, Reason.BACKUP_RUNNING, "Wait until playbook status shows that it is complete.")
+
+
+def _refuse_during_rollback(client: Client, names: Names) -> None:
+    configmap = fallback_if_forbidden(lambda: client.get("ConfigMap", names.journal, names.namespace), None)
+    snapshot = Snapshot.from_journal(Journal.from_configmap(configmap).snapshot)
+    if snapshot and snapshot.is_rolling_back:
+        problem = f"{names.name} is being rolled back, so a backup would lack the newest rows"
+        raise Refusal(problem, Reason.REBUILDING, "Wait for playbook upgrade, or run it again if it was interrupted.")
 
 
 def _record_backup_in_lease(

@@ -9,6 +9,7 @@ import os
 import typing as t
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -30,6 +31,7 @@ from .._common.call import Handover, ModuleCall
 from .._common.wording import user_option_name
 from .._kube.client import Client
 from .backups import prepare_options_for_backup_pods
+from .rollback_backup import open_newer_rows
 from .task_module import build_task_module
 
 _SLEEP_OPTIONS = ("name", "namespace", "waive", "max_runtime", "wait_timeout")
@@ -46,12 +48,13 @@ class ClusterTask(Task):
         requested: Options,
         *,
         volumes_only: bool = False,
-        has_backup_options: bool = False,
+        backup_options: Options | None = None,
         role_call: RoleCall | None = None,
     ) -> None:
         super().__init__(requested)
         self.role_call = role_call
-        self.omits_backup_options = has_backup_options and "backup_schedule" not in requested
+        self.backup_options = backup_options
+        self.omits_backup_options = backup_options is not None and "backup_schedule" not in requested
         self.volumes_only = volumes_only
         self.may_create = volumes_only or "create" in requested.get("operations", BY_NAME["operations"].default)
         self.writes_journal = self.continues_rollback = self.returns_differences = self.grows_volumes = not volumes_only
@@ -70,6 +73,7 @@ class ClusterTask(Task):
         return planning.fill_in_automatic_options(client, spec, observed, volumes_only=self.volumes_only)
 
     def plan(self, ctx: Context, *, is_first: bool) -> Plan:
+        ctx.open_newer_rows = partial(open_newer_rows, self.backup_options)
         if ctx.observed.stopped_since:
             plan = planning.plan_while_stopped(ctx, is_first=is_first)
         else:
@@ -146,9 +150,9 @@ def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
     if state == "absent":
         refuse_unconfirmed_removal(requested)
         return RemovalTask(requested, volumes_only=volumes_only)
-    has_backup_options = module.params.get("backup_options") is not None
+    backup_options = module.params.get("backup_options")
     role_call = RoleCall(**json.loads(os.environ[ROLE_CALL])) if ROLE_CALL in os.environ else None
-    return ClusterTask(requested, volumes_only=volumes_only, has_backup_options=has_backup_options, role_call=role_call)
+    return ClusterTask(requested, volumes_only=volumes_only, backup_options=backup_options, role_call=role_call)
 
 
 def deploy_cluster(client: Client, requested: Options, call: ModuleCall) -> Result:

@@ -4,5 +4,6 @@
 
 - `restoration` restores into an existing cluster, and `drill` into one that it creates and removes.
 - `preparation` checks and plans the rebuild of a lost cluster, and `run` does its phases.
+- `rollback` carries time series over the return to a snapshot.
 - `workers` moves the rows with an Indexed Job (`job`).
 """

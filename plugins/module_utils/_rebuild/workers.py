@@ -38,11 +38,12 @@ def refuse_invalid_worker_count(count: int | None) -> None:
         raise InputError("workers", f"{count} is not allowed. Use 1 to {_MOST_WORKERS} workers, or 0 for none.")
 
 
-def prepare_loading(task: BackupTask, plan: RestorePlan) -> RunWorkers | None:
-    """Return the function that lets workers load the time series of a plan; None if the run does it."""
+def prepare_loading(task: BackupTask, plan: RestorePlan, values: int | None = None) -> RunWorkers | None:
+    """Return the function that lets workers load a plan's time series, or so many values; None if the run does it."""
     params = task.params
-    series = (table.item for table in plan.tables if table.item.series)
-    values = sum(plan.backup.count_rows_of(item.id) * len(item.columns) for item in series)
+    if values is None:
+        series = (table.item for table in plan.tables if table.item.series)
+        values = sum(plan.backup.count_rows_of(item.id) * len(item.columns) for item in series)
     count = choose_worker_count(params["workers"], values)
     if not count or plan.limits.deadline is not None:
         return None

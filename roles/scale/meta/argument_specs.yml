@@ -26,8 +26,9 @@ argument_specs:
         type: str
       kaiwudb_confirm:
         description:
-          - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, removes
-            the cluster, opens an insecure one to the outside, or shortens the C(retentions) of a database.
+          - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, rolls back
+            to a snapshot, removes the cluster, opens an insecure one to the outside, or shortens the C(retentions)
+            of a database.
           - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
             To shorten the C(retentions) of one database, you can also give the name of this database.
         type: str

@@ -22,6 +22,11 @@ PROMETHEUS_OPERATOR = (
     "example/prometheus-operator-crd/monitoring.coreos.com_",
     ("podmonitors", "prometheusrules"),
 )
+SNAPSHOTS = (
+    "github.com/kubernetes-csi/external-snapshotter/client/v8@v8.7.0",
+    "config/crd/snapshot.storage.k8s.io_",
+    ("volumesnapshotclasses", "volumesnapshotcontents", "volumesnapshots"),
+)
 
 
 def custom_kinds(module: str, path: str, names: tuple[str, ...]) -> dict[str, Any]:

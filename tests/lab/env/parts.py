@@ -42,6 +42,7 @@ ELSEWHERE = (
     "power_failure",
     "damaged_store",
     "large_backups",
+    "snapshots",
 )
 COMPILES = "the first run compiles for 10 to 30 minutes"
 PRODUCT = "needs the product's images"
@@ -134,6 +135,12 @@ PARTS = (
     on_cluster("power", partial(stages.on_product, name="power_failure"), not_by_commit=PRODUCT),
     on_cluster("damaged-stores", partial(stages.on_product, name="damaged_store"), not_by_commit=PRODUCT),
     on_cluster("failing-pair", partial(stages.on_product, name="failing_pair"), not_by_commit=PRODUCT),
+    on_cluster("snapshots-kills", partial(stages.snapshots, words="killed or damaged"), not_by_commit=COMPILES),
+    on_cluster(
+        "snapshots-product",
+        partial(stages.snapshots, words="not (killed or damaged)", needs_product=True),
+        not_by_commit=PRODUCT,
+    ),
     on_cluster("large-backups", stages.large_backups, not_by_commit=PRODUCT),
     on_cluster("rebuild-devices", stages.rebuild_with_devices, not_by_commit=PRODUCT),
     on_cluster("devices", stages.devices, not_by_commit=PRODUCT),

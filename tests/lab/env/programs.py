@@ -45,6 +45,7 @@ PACKAGES: dict[str, dict[Source, str]] = {
     "jq": {CONDA: "jq", DEBIAN: "jq"},
     "kind": {CONDA: "kubernetes-kind=0.31", GO: "sigs.k8s.io/kind@v0.31.0"},
     "local-path-provisioner": {GO: "github.com/rancher/local-path-provisioner@v0.0.37"},
+    "mkfs.xfs": {DEBIAN: "xfsprogs"},
     "mmdebstrap": {DEBIAN: "mmdebstrap debian-archive-keyring"},
     "mosquitto": {DEBIAN: "mosquitto"},
     "mvn": {DEBIAN: "maven"},

@@ -34,7 +34,7 @@ FILE_BY_FILE = ("--dist", "loadfile", "--no-loadscope-reorder")
 LONG_MODULES = ("both_ways", "cluster_modules", "inventory", "fleet", "rollout")
 LONG_BEHAVIOUR = (
     "docs", "rollout", "secure", "replace_node", "check_mode", "upgrades", "no_secret", "backup", "awx", "volumes",
-    "highest_pod", "two_runs", "failing_pair",
+    "highest_pod", "two_runs", "failing_pair", "snapshots",
 )  # fmt: skip
 ALONE = ("zones", "maintain_node", "lost_worker")  # they label Kubernetes nodes or remove them, which disturbs others
 
@@ -358,6 +358,16 @@ def on_product(job: Job, name: str, words: str = "") -> None:
 def rebuild_with_devices(job: Job) -> None:
     programs.install([*GATEWAY, "versitygw"])
     on_product(job, "rebuild_with_devices")
+
+
+def snapshots(job: Job, words: str, *, needs_product: bool = False) -> None:
+    """Test upgrades with snapshots, on XFS and with the real snapshot controller too. That needs root."""
+    programs.install(["mkfs.xfs"])
+    job.build_go_program("snapshot-driver", LAB / "snapshots", ".")
+    controller = "github.com/kubernetes-csi/external-snapshotter/v8/cmd/snapshot-controller"
+    job.build_go_program("snapshot-controller", LAB / "snapshots", controller)
+    env = _load_product(job) if needs_product else ws.cluster_env()
+    job.pytest(KIND_TESTS / "test_snapshots.py", "-rP", "-k", words, env=env, seconds=3600)
 
 
 def large_backups(job: Job) -> None:

@@ -347,6 +347,17 @@ def _parse_complete_csv_lines(text: str) -> Iterator[list[str | None]]:
         raise ValueError("the CSV file ends within a value")
 
 
+def build_tag_update(devices: Item, table_name: str, row: Sequence[str | None]) -> str:
+    """Return the UPDATE that gives a device the tags in this row of `tags.build_device_table`."""
+    terms = [
+        f"{quote_identifier(column.name)} = "
+        + ("NULL" if value is None else value if _NUMBER.fullmatch(column.type) else quote_literal(value))
+        for column, value in zip(devices.columns, row, strict=True)
+    ]
+    primary = len(devices.key)
+    return f"UPDATE {table_name} SET {', '.join(terms[primary:])} WHERE {' AND '.join(terms[:primary])}"
+
+
 def build_insert_statements(
     table: Item, table_name: str, values: Iterable[Sequence[str | None]]
 ) -> Iterator[tuple[str, list[Sequence[str | None]]]]:

@@ -17,7 +17,7 @@ from operator import itemgetter
 
 from ..._common.errors import Reason, TaskError
 from ..._common.parallel import TaskQueue
-from ..._common.times import format_utc
+from ..._common.times import format_utc, to_unix_time
 from ..._common.wording import pluralize
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..format import part_files, table_csv
@@ -118,7 +118,7 @@ class History:
     def _try_part(self, session: RetryingSession, numbered_part: tuple[int, TablePart]) -> None:
         number, table_part = numbered_part
         try:
-            problem = self._load_part(session, table_part)
+            problem = load_missing_rows(self._loader, session, table_part)
         except TaskError as error:
             if error.reason not in (*REFUSAL_REASONS, Reason.DAMAGED):
                 raise
@@ -134,29 +134,52 @@ class History:
                 has_room = sum(map(bool, self._failed.values())) < _MOST_EXPLAINED_FAILURES
                 self._failed[number] = f"{table_part.table.display_name}: {problem}" if has_room else ""
 
-    def _load_part(self, session: RetryingSession, table_part: TablePart) -> str:
-        """Insert the rows of a part, and read them again. Return why some are not back; "" if all are."""
-        loader = self._loader
-        if table_part.part.period:
-            return f"the index {loader.backup.path_of_data_file(table_part.part)} is missing, archived or changed"
-        if damage := part_files.describe_damaged_files(loader.destination, loader.backup, table_part.part):
-            return damage
-        item, saved = loader.read_rows_to_insert(table_part)
-        table = replace(table_part.table, item=item)
-        primary_tags = tags.parse_tag_columns(item).primary
-        key_of = itemgetter(0, *map(item.columns.index, primary_tags))  # the time is always the first column
-        inserted: set[Row] = set()  # with ts.dedup.rule keep, the next batch can have the same keys again
-        missing = 0
-        while batch := list(itertools.islice(saved, table_csv.count_rows_per_insert(item))):
-            existing = set(map(key_of, _read_rows_in_period_of(session, table, batch))) - inserted
-            new_rows = [row for row in batch if key_of(row) not in existing]
-            inserted = set(map(key_of, new_rows))
-            if new_rows:
-                loader.insert_rows(session, table, new_rows)
-                missing += _count_missing(item, new_rows, _read_rows_in_period_of(session, table, new_rows))
-        if not missing:
-            return ""
-        return f"{pluralize(missing, 'row')} not as saved ({loader.refused.get(item.id, 'a client may have changed them')})"
+
+def load_missing_rows(
+    loader: TableLoader,
+    session: RetryingSession,
+    table_part: TablePart,
+    *,
+    replaces_until: float | None = None,
+    expired_until: float | None = None,
+) -> str:
+    """Insert the rows of a part, and read them again. Return why some are not back; "" if all are.
+
+    Args:
+        replaces_until: Up to this Unix time, a saved row replaces one with other values.
+        expired_until: Rows up to this Unix time are left out.
+    """
+    if table_part.part.period:
+        return f"the index {loader.backup.path_of_data_file(table_part.part)} is missing, archived or changed"
+    if damage := part_files.describe_damaged_files(loader.destination, loader.backup, table_part.part):
+        return damage
+    item, saved = loader.read_rows_to_insert(table_part)
+    if expired_until is not None:
+        saved = (row for row in saved if not _is_until(row, expired_until))
+    table = replace(table_part.table, item=item)
+    primary_tags = tags.parse_tag_columns(item).primary
+    key_of = itemgetter(0, *map(item.columns.index, primary_tags))  # the time is always the first column
+    inserted: set[Row] = set()  # with ts.dedup.rule keep, the next batch can have the same keys again
+    missing = 0
+    while batch := list(itertools.islice(saved, table_csv.count_rows_per_insert(item))):
+        found = _read_rows_in_period_of(session, table, batch)
+        existing = set(map(key_of, found)) - inserted
+        new_rows = [row for row in batch if key_of(row) not in existing]
+        if replaces_until is not None:
+            same = set(found)
+            changed = (row for row in batch if key_of(row) in existing and tuple(row) not in same)
+            new_rows += [row for row in changed if _is_until(row, replaces_until)]
+        inserted = set(map(key_of, new_rows))
+        if new_rows:
+            loader.insert_rows(session, table, new_rows)
+            missing += _count_missing(item, new_rows, _read_rows_in_period_of(session, table, new_rows))
+    if not missing:
+        return ""
+    return f"{pluralize(missing, 'row')} not as saved ({loader.refused.get(item.id, 'a client may have changed them')})"
+
+
+def _is_until(row: Row, seconds: float) -> bool:
+    return (to_unix_time(row[0]) or 0.0) <= seconds
 
 
 def _read_rows_in_period_of(session: RetryingSession, table: RestoredItem, rows: t.Sequence[Row]) -> list[Row]:

@@ -31,6 +31,11 @@ class TablePart(t.NamedTuple):
         return tags.remove_secondary_tags(self.table.item)
 
     @property
+    def start(self) -> float:
+        """The beginning of a time window, as a Unix time."""
+        return parse_time(self.after[0]).timestamp() if self.after else -math.inf
+
+    @property
     def end(self) -> float:
         """The end of a time window, as a Unix time."""
         return parse_time(self.part.last[0]).timestamp() if self.part.last else math.inf
@@ -61,6 +66,10 @@ class NumberedParts:
         """Yield the parts with these numbers. A damaged index is yielded for each of its parts, once with its rows."""
         return self._walk(self._root, 0, range(self.count) if numbers is None else numbers, opens_all=True)
 
+    def walk_chosen(self, is_chosen: t.Callable[[TablePart], bool]) -> t.Iterator[tuple[int, TablePart]]:
+        """Yield the chosen parts. An index that is not chosen stays closed."""
+        return self._walk(self._root, 0, range(self.count), opens_all=True, is_chosen=is_chosen)
+
     def count_rows(self, numbers: range) -> int:
         return sum(each.part.rows for _number, each in self._walk(self._root, 0, numbers, opens_all=False))
 
@@ -71,18 +80,24 @@ class NumberedParts:
         )
 
     def _walk(
-        self, parts: t.Iterable[TablePart], first: int, wanted: range, *, opens_all: bool
+        self,
+        parts: t.Iterable[TablePart],
+        first: int,
+        wanted: range,
+        *,
+        opens_all: bool,
+        is_chosen: t.Callable[[TablePart], bool] = lambda _part: True,
     ) -> t.Iterator[tuple[int, TablePart]]:
         for table_part in parts:
             table, part, after = table_part
             numbers = range(max(first, wanted.start), min(first + part.part_count, wanted.stop))
-            if not numbers:
+            if not numbers or not is_chosen(table_part):
                 pass
             elif part.period is None or (len(numbers) == part.part_count and not opens_all):
                 yield first, table_part
             elif entries := periods.read_index(self._destination, self._backup, part):
                 below = [TablePart(table, entry, start) for start, entry in pair_with_starts(entries, after)]
-                yield from self._walk(reversed(below), first, wanted, opens_all=opens_all)
+                yield from self._walk(reversed(below), first, wanted, opens_all=opens_all, is_chosen=is_chosen)
             else:
                 rowless = table_part._replace(part=replace(part, rows=0))
                 yield from ((number, table_part if number == first else rowless) for number in numbers)

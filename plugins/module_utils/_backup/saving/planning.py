@@ -24,6 +24,7 @@ from ..schema.functions_and_triggers import read_unsaved_pipes_and_publications
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import gaps
+from .rollbacks import may_have_rolled_back_since
 
 _DAY = 86400
 UNREADABLE = "no query can read it"  # begins the reason in `left_out`
@@ -67,7 +68,8 @@ def plan_backup(
     [identity] = session.run_sql("SELECT kwdb_internal.cluster_id()::STRING AS id, version() AS version")
     cluster = {**request.cluster, **identity}
     backups = backup_files.list_backups(destination, f"{cluster['name']}-{cluster['id'][:8]}").backups
-    if begun := read_backup_to_continue(destination, backups, request):
+    begun = read_backup_to_continue(destination, backups, request)
+    if begun and (request.as_of or not may_have_rolled_back_since(session, begun.seconds)):
         return begun, True
     older = [summary for summary in backups if summary.finished]
     if request.reread:  # it goes on from the last backup only if that one has begun to read everything again

@@ -27,7 +27,8 @@ from ..format import backup_files, changed_rows
 from ..format.backup_files import Backup
 from ..format.slices import Slice
 from ..reconnecting_session import OpenSession, RetryingSession, run_in_parallel_sessions
-from ..schema.items import Item
+from ..schema.items import Item, format_object_name
+from .rollbacks import may_have_rolled_back_since
 
 # Table, index, and the first column of the key if that is a whole number.
 _KEY = re.compile(r"/Table/(\d+)(?:/(\d+)(?:/(-?\d+)(?=/|$))?)?")
@@ -64,7 +65,7 @@ def query_written_key_ranges(
 ) -> WrittenKeyRanges:
     """Return the key ranges of these tables that were written to since the previous backup, and their row counts.
 
-    The result is empty if the engine does not report it, or if the previous backup is of a later moment than this one.
+    The result is empty if the engine does not report it, or if the previous backup is not of this cluster's past.
     """
     written = WrittenKeyRanges()
     tables = [item for item in tables if _INTERLEAVED not in item.create.upper()]
@@ -72,6 +73,8 @@ def query_written_key_ranges(
         return written
     since = (int(backup_files.parse_backup_time(backup.follows)) - _TOLERANCE) * 10**9
     with suppress(TaskError), RetryingSession(open_session) as session:
+        if may_have_rolled_back_since(session, backup_files.parse_backup_time(backup.follows)):
+            return written
         indexes = _read_primary_indexes(session, {item.database for item in tables}, backup.moment, since)
         tables = [item for item in tables if item.id in indexes]
 
@@ -93,6 +96,26 @@ def query_written_key_ranges(
             query_written_key_spans(partly_written)
         return written
     return WrittenKeyRanges()
+
+
+def list_tables_changed_since(session: RetryingSession, seconds: float) -> list[str]:
+    """Return the relational tables that were created, altered or perhaps written to since this Unix time."""
+    since = int(seconds * 10**9)
+    ranges = _query_recently_written_ranges(session, since)
+    databases = {
+        row["database_name"] for row in session.run_sql("SHOW DATABASES") if row["engine_type"] != "TIME SERIES"
+    }
+    tables = session.run_sql(
+        f"SELECT table_id, database_name, schema_name, name, mod_time_logical >= {since} AS is_altered "
+        "FROM kwdb_internal.tables WHERE state = 'PUBLIC' AND database_name != 'system' LIMIT ALL"
+    )
+    return sorted(
+        format_object_name(row["database_name"], row["schema_name"], row["name"])
+        for row in tables
+        for begin, end in [((row["table_id"], -math.inf, -math.inf), (row["table_id"], math.inf, math.inf))]
+        if row["database_name"] in databases
+        and (row["is_altered"] or any(first <= end and last > begin for first, last in ranges))
+    )
 
 
 def _read_primary_indexes(

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, fields, replace
 from typing import Any, TypeVar
 
 from ..._common.errors import InputError, Reason, TaskError
+from ..._engine.profiles import READ_ONLY_SETTING
 from ..._sql.objects import settings
 from ..._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from ..._sql.table_names import list_table_names
@@ -34,6 +35,7 @@ _SETTINGS_OF_ONE_CLUSTER = (
     "cluster.secret",
     "cluster.preserve_downgrade_option",
     "diagnostics.reporting.enabled",
+    READ_ONLY_SETTING,
 )
 
 

@@ -37,6 +37,29 @@ class CallTimeOver(Exception):
     """The time limit of this call of the module is reached. The next call continues the run."""
 
 
+class NewerRows(t.Protocol):
+    """Carries the rows of time series over a rollback, in a backup. Moments are Unix times."""
+
+    @property
+    def location(self) -> str | None:
+        """The location for backups; None if the user has set none, "" if this run has not got its value."""
+
+    def list_changed_tables(self, since: float) -> list[str]:
+        """Return the relational tables that may have changed."""
+
+    def save(self) -> str:
+        """Make a backup with all that was written until now, and return its folder."""
+
+    def survey(self, folder: str, since: float) -> t.Mapping[str, t.Any]:
+        """Return what the later steps must know about the old stores, before clients change them."""
+
+    def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> None:
+        """Give the cluster the time series of the backup, with their columns and devices."""
+
+    def load(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
+        """Load the rows that the old stores lack. Return why some are not back."""
+
+
 class Context:
     """The state that all steps share during one call of the module: clients, last observation, journal and deadline."""
 
@@ -72,6 +95,7 @@ class Context:
         self.find_lock_taker: t.Callable[[], str] = lambda: ""
         self.resumed_rollback_id = ""  # id of the earlier run whose rollback this one completes
         self.growth_warnings: tuple[str, ...] = ()  # why nearly full volumes cannot grow
+        self.open_newer_rows: t.Callable[[Context], NewerRows] | None = None  # None: this task cannot roll back
         self.has_next_call = False  # whether another call follows, for which the lock is kept
         self.run_progress = RunProgress()  # what the run is doing, for others who look at the cluster
         # Resource version from which the next watch of the pods starts; "" if they must be listed first.

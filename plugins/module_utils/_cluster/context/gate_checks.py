@@ -22,6 +22,7 @@ _PERMANENT_REFUSALS = (
     "version_path",
     "rolling_proven",
     "series_readable",
+    "snapshot_possible",
     "template_expected",
     "never_initialised",
     "confirmed",

@@ -250,6 +250,7 @@ def _describe_remedy_for_reason(reason_code: str) -> str:
         "again.",
         "resize_failed": "The pod keeps running with the old size. Correct the cause (a quota, or the largest volume "
         "of the storage driver) and run again.",
+        "snapshot": "Look at the events of the VolumeSnapshot, and at the log of the storage driver.",
         "store_returned": f"Nothing in it was touched. Move the directory away, or {clear_volume}, and run again.",
         "store_retired": "Scale in to the old number of replicas, or keep the node (playbook decommission, "
         "kaiwudb_node_state=active).",

@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ..state.observed import Observed
+from ..state.snapshot import Stage
 from ..state.streams import StreamState, can_streams_start
 from .plan import Plan
 from .step import Step
@@ -21,6 +22,13 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
     """
     if observed.paused_by or plan.paused:
         return plan
+    snapshot = observed.snapshot
+    if snapshot and snapshot.is_rolling_back and not any(step.operation == "upgrade" for step in plan.steps):
+        return plan  # a stream would pass over the rows that are still missing
+    if snapshot and snapshot.sealed and snapshot.stage in (Stage.KEPT, Stage.SPENT) and observed.nodes is not None:
+        headline = plan.headline if plan.steps else f"{observed.names.name}: open"
+        opening = Step("open", "an interrupted run has left the database read-only")
+        plan = replace(plan, headline=headline, steps=(opening, *plan.steps))
     steps: list[Step] = []
     if observed.journal.hardened and observed.nodes is not None and not observed.journal.switching:
         steps.append(

@@ -10,10 +10,14 @@ from dataclasses import replace
 from ..._common.errors import Reason, Refusal
 from ..spec.spec import Spec
 from ..state.observed import Observed
+from ..state.snapshot import Method, Snapshot
 from ..state.volumes import is_being_wiped
 from . import backup_schedule, cert_manager, monitoring
 from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
+from .snapshot import plan_deletion
 from .step import Step, plan_deletions
+
+_KEEPING_DATA = ("retain", "archive")  # values of option `volumes`
 
 
 def removal_keeps_claims(spec: Spec) -> bool:
@@ -52,6 +56,10 @@ def plan_removal(
     kept_passwords = {f"Secret/{observed.names.users}"} if removal_keeps_passwords(spec, observed) else set()
     is_kind_kept = {"PersistentVolume": spec.volumes == "retain", "PersistentVolumeClaim": are_claims_kept}
     steps = _plan_object_deletions(backup_schedule.list_schedule_objects_to_delete(observed))
+    if observed.snapshot and observed.statefulset:
+        _refuse_to_keep_unfinished_stores(spec, observed.snapshot)
+        if observed.snapshot.method is Method.VOLUME_SNAPSHOTS or spec.volumes in _KEEPING_DATA:
+            steps.append(replace(plan_deletion(observed.snapshot, "remove"), requested=True))
     # The StatefulSet goes first, because it would create the pods again.
     for part, objects in (("statefulset", observed.objects["StatefulSet"]), ("pods", observed.pods)):
         if objects:
@@ -90,6 +98,13 @@ def plan_removal(
     } | {f"Secret/{address}": ("present", None) for address in logins}
     headline = f"{spec.name}: remove, volumes {spec.volumes}" if steps else f"{spec.name}: nothing to remove"
     return exclude_disallowed_steps(Plan(headline, tuple(steps), changes=changes), spec)
+
+
+def _refuse_to_keep_unfinished_stores(spec: Spec, snapshot: Snapshot) -> None:
+    """Raise Refusal if kept stores would be read-only or a mixture, which only the journal knows."""
+    if spec.volumes in _KEEPING_DATA and (snapshot.sealed or snapshot.is_rolling_back):
+        remedy = "Complete it with playbook upgrade, or choose to delete or wipe the volumes."
+        raise Refusal(f"an upgrade or rollback of {spec.name} is unfinished", Reason.INTERRUPTED, remedy)
 
 
 def _reduce_to_unused_volumes(spec: Spec, observed: Observed) -> Observed:

@@ -191,7 +191,7 @@ def plan_rollout(
         step = RestartStep(f"{operation}/{pod}", title, operation, requested, pod)
         steps.append(replace(step, options=tuple(options), pre_pull=nodes_to_pull))
     is_stuck = upgrade and releases.is_upgrade_stuck(observed)
-    if spec.single_replica or (upgrade and spec.upgrade_offline) or is_full_restart_interrupted or is_stuck:
+    if spec.single_replica or (upgrade and spec.upgrades_offline) or is_full_restart_interrupted or is_stuck:
         restarts = single_replica.plan_restart_of_all_pods_at_once(spec, observed, steps, operation)
         held_steps: list[RestartStep] = []
     else:

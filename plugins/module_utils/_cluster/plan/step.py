@@ -15,6 +15,7 @@ from ..._common.types import Object
 from ..._engine.profiles import RequiredSetting
 from ..spec.names import ordinal_in_name
 from ..state.lost_node import PodDiagnosis, Replacement
+from ..state.snapshot import Snapshot
 from .step_kinds import STEP_KINDS, Kind, StepKind, Trait, kind_of_step
 
 # Object and field: (value before, value after). All planning functions add to it.
@@ -223,6 +224,13 @@ class RestartStep(Step):
     # With the option `restart_together`: the pods that restart at the same time, `pod` first. They do not go from the highest
     # ordinal down.
     batch: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class SnapshotStep(RestartStep):
+    """A step that stops all pods and copies their stores."""
+
+    snapshot: Snapshot  # its method and size
 
 
 @dataclass(frozen=True, kw_only=True)

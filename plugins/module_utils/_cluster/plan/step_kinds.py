@@ -38,6 +38,13 @@ VOLUME_PERMISSIONS = (
     _CREATE_POD,
     _DELETE_POD,
 )
+VOLUME_SNAPSHOT_PERMISSIONS = (
+    *((verb, "volumesnapshots", "snapshot.storage.k8s.io", True) for verb in ("get", "create", "delete")),
+    ("create", "persistentvolumeclaims", "", True),
+    _DELETE_CLAIM,
+    ("get", "persistentvolumes", "", False),
+    _PATCH_VOLUME,
+)
 _SCHEDULE = (
     ("get", "cronjobs", "batch", True),
     ("patch", "cronjobs", "batch", True),
@@ -110,6 +117,13 @@ class Kind(StrEnum):
     RECONFIGURE = "reconfigure"
     REVERT = "revert"
     FULL_STOP = "full_stop"
+    SNAPSHOT = "snapshot"
+    TRIAL = "trial"
+    SAVE = "save"
+    ROLLBACK = "rollback"
+    RELOAD = "reload"
+    OPEN = "open"
+    DISCARD = "discard"
     FINALIZE = "finalize"
     RELEASE = "release"
     DECOMMISSION_LOST = "decommission_lost"
@@ -322,6 +336,22 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         permissions=_RESTART,
         corrected_drift="template",
     ),
+    # An upgrade with a snapshot of all stores, and the way back.
+    Kind.SNAPSHOT: StepKind(
+        traits={Trait.DISRUPTIVE, Trait.STOPS_STREAMS, Trait.STOPS_ALL_PODS}, permissions=(*_RESTART, _CREATE_POD)
+    ),
+    Kind.TRIAL: StepKind(
+        traits={Trait.REFRESHES_STATE, Trait.WAITS, Trait.STARTS_PODS, Trait.STOPS_ALL_PODS},
+        permissions=(*_RESTART, _CREATE_POD),
+        corrected_drift="image",
+    ),
+    Kind.SAVE: StepKind(traits={Trait.HARMLESS}, permissions=(_FORWARD, _CREATE_POD, _DELETE_POD)),
+    Kind.ROLLBACK: StepKind(
+        traits=_INTERRUPTS_NODES | {Trait.STOPS_ALL_PODS}, permissions=(*_RESTART, _CREATE_POD), corrected_drift="image"
+    ),
+    Kind.RELOAD: StepKind(permissions=(_FORWARD,)),
+    Kind.OPEN: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,), corrected_drift="settings"),
+    Kind.DISCARD: StepKind(traits={Trait.HARMLESS}, permissions=(_CREATE_POD, _DELETE_POD)),
     Kind.FINALIZE: StepKind(traits={Trait.DISRUPTIVE}, permissions=(_EXEC,)),
     Kind.RELEASE: StepKind(permissions=(_EXEC,)),
     # Replacement of a lost node.

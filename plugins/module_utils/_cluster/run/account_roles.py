@@ -82,6 +82,7 @@ IN_NAMESPACE: tuple[RequiredRights, ...] = (
         "and its first backup, which begins at once. Also for the workers of a large backup or restore.", "jobs", "list"
     ),
     RequiredRights("Only for monitoring: pod_monitor.", "podmonitors prometheusrules", _OBJECT_VERBS),
+    RequiredRights("Optional: without it, upgrade_snapshot copies files.", "volumesnapshots", "get create delete"),
     RequiredRights("Only for the maintenance of a Kubernetes node.", "pods/eviction", "create"),
     RequiredRights(
         "Optional, also the list of jobs and cronjobs: before a run deletes a namespace that it created, "
@@ -102,6 +103,7 @@ CLUSTER_WIDE: tuple[RequiredRights, ...] = (
         "storageclasses",
         "get list",
     ),
+    RequiredRights("Optional: whether upgrade_snapshot can use VolumeSnapshots.", "volumesnapshotclasses", "list"),
     RequiredRights("Only for create_namespace.", "namespaces", "get create delete"),
 )
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 from ..._common.times import format_utc
 from ..context.context import Context
 from ..plan.plan import Plan
+from ..plan.snapshot import outdates_snapshot
 from ..plan.step import Step
 from ..plan.step_kinds import Trait
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Journal, Operation, Outcome
@@ -27,6 +28,8 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
     if step.has(Trait.REMOVES_NODE):
         pods = {item.pod for item in plan.steps if item.has(Trait.REMOVES_NODE)} | set(journal.leaving_pods)
         journal = replace(journal, leaving={"pods": sorted(pods), "replicas": ctx.spec.replicas})
+    if (snapshot := ctx.observed.snapshot) and not snapshot.outdated and outdates_snapshot(step):
+        journal = replace(journal, snapshot=replace(snapshot, outdated=f"{step.id} has followed it").to_journal())
     details: dict[str, t.Any] = {"step": step.id, "image": ctx.spec.image, "replicas": ctx.spec.replicas}
     if name in ("decommission", "recommission"):
         details["pod"] = step.pod
@@ -99,6 +102,8 @@ def remove_unstarted_operation_from_journal(ctx: Context) -> None:
     journal, operation, handover = ctx.observed.journal, ctx.observed.journal.operation, ctx.handover
     if not operation or handover.changed or handover.steps or not handover.notes.get("begins"):
         return
+    if (snapshot := ctx.observed.snapshot) and snapshot.outdated.startswith(f"{operation.step} "):
+        journal = replace(journal, snapshot=replace(snapshot, outdated="").to_journal())
     if operation.name == "replace_node":
         journal = journal.end_pod_replacement(operation.pod)
     nodes = map(ctx.observed.database_node_of, journal.leaving_pods)

@@ -44,7 +44,7 @@ from ..steps import objects, sql_objects
 from ..steps.actions import evaluate_step_gates
 from ..steps.remove import check_deletion_protection, check_no_backup_runs
 from ..steps.rollout import release_gates, upgrade_warnings
-from . import backup_claim, dry_run, missing_rights, storage_class
+from . import backup_claim, dry_run, missing_rights, snapshots, storage_class
 from .growth import read_database_stores
 from .login_secrets import mark_undeletable_as_denied, refuse_unwritable_login_secrets
 
@@ -130,6 +130,8 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
             ctx.observed = replace(
                 ctx.observed, journal=rollout.update_held_version_in_journal(ctx.observed.journal, held_version)
             )
+    if not volumes_only and (rollback := snapshots.plan_rollback_if_due(ctx, is_first=is_first)):
+        return validate_plan_and_add_gates(ctx, plan_follow_up(ctx, rollback), is_first=is_first)
     warnings = _assume_namespace_of_earlier_role(ctx)
     logins = LoginSecrets() if volumes_only else read_login_secrets(client, ctx.spec, ctx.observed)
     # If the run changes anything, the journal also learns of Secrets that it does not list, such as an earlier release's.
@@ -171,6 +173,8 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         program_version=packing.hash_collection_code() if spec.backup_schedule else "",
         health=ctx.read_health() if needs_ranges else None,
     )
+    if not volumes_only:
+        plan = snapshots.add_snapshot_to_plan(ctx, plan)
     login_secrets.refuse_ca_switch_with_outdated_logins(observed, logins, plan.steps)
     warnings += [*plan.warnings, *login_secrets.warn_of_denied_login_secrets(logins)]
     if volumes_only:
@@ -193,9 +197,9 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
         kept_options.refuse_options_kept_from_earlier_runs(plan.kept)
     if is_first and not volumes_only:
         warnings += sql_objects.warn_of_missing_objects(ctx)
-    if is_first and any(step.operation == "upgrade" for step in plan.steps):
-        warnings += upgrade_warnings.list_upgrade_warnings(ctx, plan)
     plan = replace(plan, warnings=tuple(warnings))
+    if is_first and any(step.operation == "upgrade" for step in plan.steps):
+        plan = upgrade_warnings.add_upgrade_warnings(ctx, plan)
     if is_first and creates_cluster and any(step.creates_object("StatefulSet") for step in plan.steps):
         plan = _add_notices_of_earlier_data(ctx, plan)
     if not volumes_only:

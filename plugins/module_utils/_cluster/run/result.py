@@ -20,6 +20,7 @@ from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
 from ..state.observed import Observed
 from ..state.rebuild import warn_of_waiting_options
+from ..state.snapshot import warn_of_unfinished_snapshot
 from ..state.stuck_ranges import find_stuck_ranges
 from .connection_commands import format_sql_shell_command
 from .task import Result
@@ -42,6 +43,7 @@ def list_standing_warnings(ctx: Context) -> list[str]:
         *warn_of_copy(ctx.observed),
         *warn_of_open_insecure_cluster(ctx.spec),
         *warn_of_small_file_systems(ctx.observed),
+        *warn_of_unfinished_snapshot(ctx.spec.name, ctx.observed.snapshot),
         *warn_of_waiting_options(ctx.spec.name, ctx.observed.rebuild),
     ]
 

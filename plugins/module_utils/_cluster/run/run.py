@@ -29,6 +29,7 @@ from ..plan import kept_options
 from ..plan.deferred import build_result_without_cluster
 from ..plan.plan import Plan
 from ..plan.rollout import list_outdated_pods, restart_id_to_continue
+from ..plan.snapshot import add_warning_of_outdated_snapshot
 from ..plan.step import PullImageStep, RestartStep, Step
 from ..plan.step_kinds import Kind, Trait, kind_of_step
 from ..plan.volumes.claims import list_terminating_volume_warnings
@@ -161,6 +162,8 @@ def _make_first_plan(task: Task, ctx: Context) -> Plan:
     """Return the first plan of this call. If this is the run's first call, keep the plan for the run's result."""
     handover = ctx.handover
     plan = task.plan(ctx, is_first=not handover.first)
+    if not handover.first:
+        plan = add_warning_of_outdated_snapshot(plan, ctx.observed)
     handover.first = handover.first or build_plan_result(plan)
     _mark_interrupted_step_done_if_unplanned(ctx, plan)
     return plan

@@ -37,6 +37,7 @@ from ..state.volumes import kube_node_of
 from . import figures, lock, memory_maps, planning
 from .growth import increase_storage_size_if_nearly_full
 from .result import classify_replication_state, summarize_cluster, summarize_ranges
+from .snapshot_lines import format_snapshot_lines
 from .status_lines import format_data_kept_after_removal, format_status_lines
 from .task import Options, Result
 
@@ -64,6 +65,7 @@ def read_cluster_info(
             "journal": None,
             "backup": None,
             "rebuild": None,
+            "snapshot": None,
             "streams": [],
             **figures.build_statistics_result(figures.Figures(), None, 0.0),
             "cluster": {"name": names.name, "namespace": names.namespace},
@@ -183,7 +185,11 @@ def build_cluster_info(
     comparison_error = plan_result.get("unknown")
     shown_drift = [f"could not be compared: {comparison_error}"] if comparison_error else drift
     streams = figures.build_stream_entries(database_figures, observed)
-    data_lines = [*figures.format_stream_lines(streams), *figures.format_statistics_lines(database_figures, disks, now)]
+    data_lines = [
+        *format_snapshot_lines(observed, disks),
+        *figures.format_stream_lines(streams),
+        *figures.format_statistics_lines(database_figures, disks, now),
+    ]
     lines = format_status_lines(
         ctx,
         nodes,
@@ -224,6 +230,7 @@ def build_cluster_info(
         },
         "backup": backup.to_dict(),
         "rebuild": observed.rebuild.to_result(now) if observed.rebuild else None,
+        "snapshot": observed.snapshot.to_result() if observed.snapshot else None,
         "plan": dict(plan_result),
         "drift": drift,
         "status": lines,

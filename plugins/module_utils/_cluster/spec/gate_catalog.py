@@ -170,6 +170,17 @@ GATE_RULES = (
         "there are no time series, or the older release is proven to read what the newer one has written",
     ),
     GateRule(
+        "snapshot_possible",
+        "upgrade with a snapshot",
+        "all nodes serve with one image, and the storage has VolumeSnapshots, reflinks, or room for a copy that leaves the disks 85 % full at most",
+        "leave out `upgrade_snapshot` instead",
+    ),
+    GateRule(
+        "rollback_backup",
+        "rollback to a snapshot",
+        "a backup saves what was written since the upgrade, and its rows of time series come back",
+    ),
+    GateRule(
         "setting_lasts",
         "upgrade to 3.2",
         "the setting `ts.raft_log.sync_period` has been in force for five minutes",

@@ -109,5 +109,6 @@ class OptionTypes:
         restart_together: int | str
         pre_pull: bool
         upgrade_offline: bool
+        upgrade_snapshot: bool
         on_failure: str
         paused: bool | None

@@ -66,6 +66,10 @@ class Spec(OptionTypes):
         return not (self.single_node or self.single_replica)
 
     @property
+    def upgrades_offline(self) -> bool:
+        return self.upgrade_offline or self.upgrade_snapshot
+
+    @property
     def syncs_time_series(self) -> bool:
         """Whether rows of time series must reach the disk before they are acknowledged."""
         return self.durability == "sync" and self.engine == "kwdb"

@@ -29,6 +29,7 @@ class DiskForecast:
     available: int
     used_percent: int  # used part of the fullest disk, by any program
     growth_per_day: int | None = None  # bytes that time series add each day, on all disks; None: not known
+    written_per_day: int = 0  # the same without what expires
     seconds_until_full: float | None = None  # of the fullest disk; None: it will not be full, or not for years
     seconds_until_stable: float | None = None  # until all tables have reached their peak; None: they have none
     stable_percent: int | None = None  # per cent of the fullest disk that are used then
@@ -65,6 +66,7 @@ def forecast_disk_usage(
     growing = _estimate_table_growth(series)
     if growing is None:
         return forecast
+    forecast = replace(forecast, written_per_day=round(sum(speed for speed, _left in growing) * DAY))
     # For each growing table: bytes per second on one disk, and the seconds until it stops growing.
     growth_per_disk = [(speed / len(live_stores), left) for speed, left in growing if left > 0]
     total_speed = sum(speed for speed, _left in growth_per_disk) * len(live_stores)

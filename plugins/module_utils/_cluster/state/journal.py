@@ -181,6 +181,8 @@ class Journal:
     hardened: t.Mapping[str, str] = field(default_factory=dict)
     # The streams that a run has stopped while nodes change, and since when.
     streams: t.Mapping[str, str] = field(default_factory=dict)
+    # The snapshot of all stores from before an upgrade; see `snapshot.Snapshot`.
+    snapshot: t.Mapping[str, t.Any] = field(default_factory=dict)
     # The login Secrets of declared users, as NAMESPACE/NAME, and their users.
     logins: t.Mapping[str, str] = field(default_factory=dict)
 

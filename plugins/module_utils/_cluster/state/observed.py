@@ -26,6 +26,7 @@ from . import store_identity
 from .journal import Journal
 from .pods import find_database_container, is_pod_ready, may_database_be_running
 from .rebuild import Phase, Rebuild
+from .snapshot import Snapshot
 from .volumes import kube_node_of, ordinals_of
 
 
@@ -94,6 +95,11 @@ class Observed:
         """The state of an unfinished rebuild."""
         rebuild = Rebuild.from_configmap(self.objects["ConfigMap"].get(self.names.rebuild))
         return rebuild if rebuild and rebuild.phase is not Phase.DONE else None
+
+    @property
+    def snapshot(self) -> Snapshot | None:
+        """The snapshot of all stores from before an upgrade."""
+        return Snapshot.from_journal(self.journal.snapshot)
 
     @property
     def pods(self) -> t.Mapping[str, Object]:

@@ -38,6 +38,7 @@ from . import (
     sync_settings,
 )
 from .rollout import cluster_version, pre_pull, restart
+from .snapshots import rollback, upgrade
 from .volumes import claims, identity, lost_volumes, make, old_stores, resize
 
 PARTS = {
@@ -65,6 +66,7 @@ PARTS = {
     **replace.PARTS,
     **resize.PARTS,
     **restart.PARTS,
+    **rollback.PARTS,
     **scale.PARTS,
     **security.PARTS,
     **sleep.PARTS,
@@ -72,6 +74,7 @@ PARTS = {
     **sql_objects.PARTS,
     **streams.PARTS,
     **sync_settings.PARTS,
+    **upgrade.PARTS,
 }
 
 

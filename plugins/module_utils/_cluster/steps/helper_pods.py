@@ -28,12 +28,16 @@ def run_helper_pods(
     check_pod: t.Callable[..., Verdict],
     step_id: str,
     read_result: t.Callable[[str], T],
+    work_id: str = "",
 ) -> dict[str, T]:
     """Run helper pods until `check_pod` says that each is done. Return the result of `read_result` by pod name.
 
     As many pods run at once as the quota allows. They are deleted at the end, also after an error. They only stay if
-    the module's call runs out of time, so that the next call can continue to wait for them.
+    the module's call runs out of time, so that the next call can continue to wait for them. With a `work_id`, a run
+    also waits for the pods that a killed run has started for the same work.
     """
+    for manifest in manifests.values():
+        manifest["metadata"]["annotations"] = {**annotations_of(manifest), RUN: work_id or ctx.call.run_id}
     results: dict[str, T] = {}
     pending = dict(manifests)
 
@@ -46,7 +50,7 @@ def run_helper_pods(
         if pending:
             done = [name for name, pod in live_pods.items() if name not in pending and check_pod(pod, name).done]
             results.update({name: read_result(name) for name in done})
-            _delete_helper_pods_of_this_run(ctx, done)
+            _delete_helper_pods_of_this_run(ctx, {name: manifests[name] for name in done})
             _create_pods_within_quota(ctx, pending, must_fit=len(pending) + len(results) == len(manifests))
         unfinished = [name for name in manifests if name not in results]
         return check_each_pod(live_pods, unfinished, check_pod, "helper pods done")
@@ -82,11 +86,10 @@ def _create_pods_within_quota(ctx: Context, pending: dict[str, Manifest], *, mus
 
 def _create_pod_unless_running(ctx: Context, name: str, manifest: Manifest) -> None:
     """Create the pod, unless this run has already done so. If an earlier run has left a pod of this name, replace it."""
-    manifest["metadata"]["annotations"] = {**annotations_of(manifest), RUN: ctx.call.run_id}
     live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
     if live_pod is not None:
         if (
-            _was_created_by_this_run(ctx, live_pod)
+            _is_of_same_run(live_pod, manifest)
             and _has_same_node_and_command(live_pod, manifest)
             and not is_being_deleted(live_pod)
         ):
@@ -125,9 +128,9 @@ def send_pod_within_limit_range(ctx: Context, send: t.Callable[[Manifest], Objec
     return send(manifest)
 
 
-def _was_created_by_this_run(ctx: Context, pod: Object) -> bool:
-    """Return whether this run created the pod. Other runs use the same pod names."""
-    return annotations_of(pod).get(RUN) == ctx.call.run_id
+def _is_of_same_run(pod: Object, manifest: Manifest) -> bool:
+    """Return whether the pod belongs to the run of this manifest. Other runs use the same pod names."""
+    return annotations_of(pod).get(RUN) == annotations_of(manifest)[RUN]
 
 
 def _has_same_node_and_command(pod: Object, manifest: Manifest) -> bool:
@@ -150,10 +153,10 @@ def is_helper_pod(pod: Object) -> bool:
     return bool(pod["metadata"]["labels"].get(COMPONENT) != "database")
 
 
-def _delete_helper_pods_of_this_run(ctx: Context, pod_names: t.Iterable[str]) -> None:
-    for name in pod_names:
+def _delete_helper_pods_of_this_run(ctx: Context, manifests: t.Mapping[str, Manifest]) -> None:
+    for name, manifest in manifests.items():
         live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
-        if live_pod is not None and is_own_helper_pod(ctx, live_pod) and _was_created_by_this_run(ctx, live_pod):
+        if live_pod is not None and is_own_helper_pod(ctx, live_pod) and _is_of_same_run(live_pod, manifest):
             delete_object_by_uid(ctx, live_pod, grace=0)
 
 

@@ -33,7 +33,7 @@ from .rollout import release_gates, restart_gates, statefulset
 from .wait_for_replicas import wait_for_replicas
 
 # The new template is not the cause of these failures, so it would not help to go back.
-_NO_ROLLBACK_REASONS = ("lock_lost", "statefulset_missing")
+NO_ROLLBACK_REASONS = ("lock_lost", "statefulset_missing")
 
 
 def gates_before_security_change(ctx: Context, step: RestartStep) -> list[Gate]:
@@ -61,7 +61,7 @@ def gates_before_full_restart(ctx: Context, step: RestartStep) -> list[Gate]:
         return [] if has_image else release_gates.check_releases_before_step(ctx, step)
     is_down = ctx.observed.nodes is None and any(map(pods.is_crashing, ctx.observed.pods.values()))
     is_repair = is_down or bool(releases.list_pods_crashing_beside_new_release(ctx.observed))
-    is_replicated = ctx.spec.upgrade_offline and not ctx.observed.keeps_single_copy and not is_repair
+    is_replicated = ctx.spec.upgrades_offline and not ctx.observed.keeps_single_copy and not is_repair
     check = disruption.check_before_pod_restart if is_replicated else disruption.check_before_single_replica_restart
     return [
         *check(ctx.observed, ctx.read_health()),
@@ -78,15 +78,8 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     It has failed if the pods do not serve within `wait_timeout`.
     """
     if not ctx.observed.journal.switching:
-        live = ctx.observed.statefulset_or_raise
-        before = {
-            "kind": step.kind,
-            "operation": step.operation,
-            "template": live["spec"]["template"],
-            "options": live["metadata"]["annotations"][OPTIONS],
-        }
-        if step.operation == "upgrade" and ctx.spec.upgrade_offline:
-            before["offline"] = True
+        is_offline = step.operation == "upgrade" and ctx.spec.upgrades_offline
+        before = describe_present_template(ctx, step.kind, step.operation, is_offline=is_offline)
         ctx.write_journal(replace(ctx.observed.journal, switching=before))
     failed = ctx.observed.journal.switching.get("failed") or {}
     if failed.get("run") != ctx.call.run_id:  # otherwise an earlier call of this run has begun to go back
@@ -94,7 +87,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
             _restart_all_pods(ctx, step, statefulset.build_updated_statefulset(ctx))
             _clean_up_after_full_restart(ctx, is_secure=ctx.spec.is_secure)
         except TaskError as error:
-            if error.reason in _NO_ROLLBACK_REASONS:
+            if error.reason in NO_ROLLBACK_REASONS:
                 raise
             earlier_image = find_database_container(ctx.observed.journal.switching["template"])["image"]
             if step.operation == "upgrade" and earlier_image == ctx.spec.image:  # an earlier run wrote this template
@@ -116,13 +109,30 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     _roll_back_and_raise(ctx, step, failed)
 
 
-def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str, t.Any]) -> None:
-    """Restart all pods with the earlier template, then raise TaskError with the failure that caused the rollback."""
+def describe_present_template(ctx: Context, kind: Kind, operation: str, *, is_offline: bool) -> dict[str, t.Any]:
+    """Return the journal's field `switching` for a restart that begins now."""
+    live = ctx.observed.statefulset_or_raise
+    return {
+        "kind": kind,
+        "operation": operation,
+        "template": live["spec"]["template"],
+        "options": live["metadata"]["annotations"][OPTIONS],
+        **({"offline": True} if is_offline else {}),
+    }
+
+
+def build_earlier_statefulset(ctx: Context) -> Manifest:
+    """Return the StatefulSet with the template from before the restart."""
     before = ctx.observed.journal.switching
     desired = statefulset.build_updated_statefulset(ctx)
     desired["spec"]["template"] = before["template"]
     desired["metadata"]["annotations"][OPTIONS] = before["options"]
-    _restart_all_pods(ctx, step, desired)
+    return desired
+
+
+def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str, t.Any]) -> None:
+    """Restart all pods with the earlier template, then raise TaskError with the failure that caused the rollback."""
+    _restart_all_pods(ctx, step, build_earlier_statefulset(ctx))
     security = ctx.observed.stored_options.get("security")
     _clean_up_after_full_restart(ctx, is_secure=security != "insecure", outcome=Outcome.ROLLED_BACK)
     streams.start_streams(ctx, step)
@@ -153,13 +163,23 @@ def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> Non
         written_set = ctx.client.apply(desired)
         if image == ctx.spec.image:
             objects.record_image_if_webhook_rewrote_it(ctx, written_set)
-    statefulset.wait_until_template_processed(ctx, step.id)
+    wait_until_all_pods_serve(ctx, step.id)
+    complete_full_restart(ctx, step.id)
+
+
+def wait_until_all_pods_serve(ctx: Context, step_id: str) -> None:
+    """Replace the pods that have an older template, and wait until all serve."""
+    statefulset.wait_until_template_processed(ctx, step_id)
     ctx.sql_session.close()
     ctx.reset_range_health_timers()
-    wait_until_done(ctx, lambda: _delete_outdated_pods_and_check_serving(ctx), step.id, poll_seconds=1.0)
+    wait_until_done(ctx, lambda: _delete_outdated_pods_and_check_serving(ctx), step_id, poll_seconds=1.0)
+
+
+def complete_full_restart(ctx: Context, step_id: str) -> None:
+    """Check that the pods have their old data, and restore the update strategy and the settings."""
     sleep.raise_if_pod_has_other_cluster_id(ctx)
     statefulset.patch_statefulset(ctx, {"spec": {"updateStrategy": statefulset.build_rolling_strategy(0)}})
-    statefulset.wait_until_template_processed(ctx, step.id)
+    statefulset.wait_until_template_processed(ctx, step_id)
     durability.restore_settings(ctx)
 
 

@@ -18,10 +18,12 @@ from ...._engine.release_pairs import Ability, describe_known_failures, has_movi
 from ...context.context import Context
 from ...gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
 from ...plan.rollout import kube_nodes_that_pulled_image
+from ...plan.snapshot import explain_outdated_snapshot
 from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Trait
 from ...state import backups, pods, releases
 from ...state.releases import format_version
+from ...state.snapshot import Stage
 
 # Read from the ranges, because they also show tables that were dropped with their database, until their data is
 # deleted.
@@ -41,7 +43,7 @@ def check_releases_before_step(ctx: Context, step: Step) -> list[Gate]:
     target, sources = releases.find_release_of_image(ctx.observed, image), releases.running_releases(ctx.observed)
     if not all(check_version_change(ctx.profile, source, target).allowed for source in sources):
         return []  # another gate refuses this change in every form
-    gates = _check_way_back(ctx, image) if isinstance(step, RestartStep) else []
+    gates = check_way_back(ctx, image) if isinstance(step, RestartStep) else []
     if not step.has(Trait.STOPS_ALL_PODS) and not ctx.spec.single_node:
         gates += _check_releases_run_together(ctx, image) or check_new_pod_gets_running_release(ctx, step)
     return gates
@@ -132,15 +134,20 @@ def _check_releases_run_together(ctx: Context, image: str) -> list[Gate]:
     return _refuse_time_series(ctx, "version_path" if failure else "rolling_proven", explain)
 
 
+def describe_newest_backup(ctx: Context) -> str:
+    cronjob, now = backups.find_schedule_cronjob(ctx.observed, ctx.spec), ctx.observed.at.timestamp()
+    return backups.describe_newest_backup(backups.read_backup_state(ctx.client, ctx.names, cronjob, now), now)
+
+
 def _advise_offline_upgrade(ctx: Context, image: str) -> str:
     """Return the command for an offline upgrade, with its downtime and the age of the newest backup."""
-    observed, now = ctx.observed, ctx.observed.at.timestamp()
-    cronjob = backups.find_schedule_cronjob(observed, ctx.spec)
-    backup = backups.describe_newest_backup(backups.read_backup_state(ctx.client, ctx.names, cronjob, now), now)
+    backup = describe_newest_backup(ctx)
     downtime = format_rounded_duration(ctx.spec.pre_stop_seconds + _OFFLINE_SECONDS)
     no_canary = {"pause_after": 0} if ctx.spec.pause_after else {}
-    command = format_playbook_command("upgrade", image=image, upgrade_offline="true", **no_canary)
-    return f"Backup: {backup}. Upgrade offline, which takes the database down for about {downtime}: {command}"
+    command = format_playbook_command(
+        "upgrade", image=image, upgrade_offline="true", upgrade_snapshot="true", **no_canary
+    )
+    return f"Backup: {backup}. Upgrade offline, which takes the database down for about {downtime}, and with a snapshot for a rollback: {command}"
 
 
 def check_new_pod_gets_running_release(ctx: Context, step: Step) -> list[Gate]:
@@ -167,7 +174,7 @@ def check_new_pod_gets_running_release(ctx: Context, step: Step) -> list[Gate]:
     return _refuse_time_series(ctx, "rolling_proven", explain)
 
 
-def _check_way_back(ctx: Context, image: str) -> list[Gate]:
+def check_way_back(ctx: Context, image: str) -> list[Gate]:
     """Return the gate that checks whether the release in this image can read what a newer one may have written.
 
     If the newer release has only crashed during its upgrade, the gate can be waived even for a pair that is known to
@@ -203,15 +210,24 @@ def _check_way_back(ctx: Context, image: str) -> list[Gate]:
         return (
             f"{problem}, and {series}. Set {user_option_name('image')} to {images[pod]} or a later release: then "
             "nothing is lost. If you need the older release, create another cluster with it and restore a backup from "
-            f"before the upgrade.{waiver}"
+            f"before the upgrade.{waiver}{_mention_snapshot(ctx)}"
         )
 
     return _refuse_time_series(ctx, "version_path" if failure and not has_only_crashed else "series_readable", explain)
 
 
+def _mention_snapshot(ctx: Context) -> str:
+    snapshot = ctx.observed.snapshot
+    if snapshot is None or snapshot.stage is not Stage.KEPT:
+        return ""
+    if problem := explain_outdated_snapshot(ctx.observed, snapshot):
+        return f" The snapshot of {snapshot.since} cannot be used: {problem}."
+    return f" Or roll back to the snapshot of {snapshot.since}: {snapshot.format_rollback_command(ctx.spec.name)}"
+
+
 def explain_impossible_rollback(ctx: Context, image: str) -> str:
     """Return why the release of this earlier image could not read the data; "" if it can, or if the user has waived that."""
     ctx.refresh_observed_state()  # find out whether a failed pod has ever run
-    gates = _check_way_back(ctx, image) if ctx.profile.has_time_series else []
+    gates = check_way_back(ctx, image) if ctx.profile.has_time_series else []
     refused = select_failed_gates(mark_waived_gates(gates, ctx.spec.waive))
     return refused[0].sentence if refused else ""

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
@@ -11,15 +13,20 @@ from ...._engine.profiles import Version
 from ...._engine.release_pairs import Ability, is_proven
 from ...context.context import Context
 from ...plan.plan import Plan
+from ...plan.step_kinds import Kind
 from ...state import releases
 from . import release_gates
 
 
-def list_upgrade_warnings(ctx: Context, plan: Plan) -> tuple[str, ...]:
-    """Return warnings about what to do before or after the upgrade."""
+def add_upgrade_warnings(ctx: Context, plan: Plan) -> Plan:
+    """Return the plan with what to do before or after the upgrade. Both are shown before its first step."""
     oldest = min(releases.running_releases(ctx.observed), default=None)
     target = releases.find_release_of_image(ctx.observed, ctx.spec.image)
-    return (*_warn_of_time_series(ctx, plan, oldest, target), *_warn_of_reinterpreted_settings(ctx, oldest, target))
+    has_snapshot = any(step.kind in (Kind.TRIAL, Kind.ROLLBACK) for step in plan.steps)
+    before = [] if has_snapshot else _warn_of_time_series(ctx, plan, oldest, target)
+    # After a real run it is too late for these.
+    plan = plan.with_early_warnings(before) if ctx.call.check else replace(plan, notices=(*plan.notices, *before))
+    return plan.with_early_warnings(_warn_of_reinterpreted_settings(ctx, oldest, target))
 
 
 def _warn_of_time_series(ctx: Context, plan: Plan, oldest: Version | None, target: Version | None) -> list[str]:
@@ -33,7 +40,8 @@ def _warn_of_time_series(ctx: Context, plan: Plan, oldest: Version | None, targe
     new_release = releases.format_version(target) or ctx.spec.image
     warning = (
         f"The upgrade from {releases.format_version(oldest)} to {new_release} cannot be undone once a node has run it, "
-        f"because {release_gates.describe_time_series(tables)}. Make a backup first."
+        f"because {release_gates.describe_time_series(tables)}. Backup: {release_gates.describe_newest_backup(ctx)}. "
+        f"For a way back, set {user_option_name('upgrade_snapshot')} to true."
     )
     if ctx.spec.on_failure == "rollback":
         option = user_option_name("on_failure")

@@ -215,7 +215,7 @@ func (s *session) once(ctx context.Context, st *statement, pr *prepared, args tr
 	if err != nil {
 		return nil, nil, err
 	}
-	if t.readOnly && (tree.CanWriteData(ast) || tree.CanModifySchema(ast) || changes(ast)) {
+	if _, sets := ast.(*tree.SetClusterSetting); (t.readOnly || p.sealed() && !sets) && (tree.CanWriteData(ast) || tree.CanModifySchema(ast) || changes(ast)) {
 		return nil, nil, pgerror.Newf(pgcode.ReadOnlySQLTransaction, "cannot execute %s in a read-only transaction", ast.StatementTag())
 	}
 	rows, err := rel.rows()

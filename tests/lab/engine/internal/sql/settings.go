@@ -30,6 +30,7 @@ var clusterSettings = []clusterSetting{
 	{"cluster.organization", "s", "", "organization name"},
 	{"cluster.preserve_downgrade_option", "s", "", "disable (automatic or manual) cluster version upgrade from the specified version until reset"},
 	{"cluster.secret", "s", "", "cluster specific secret"},
+	{readOnlySetting, "b", "false", "the read-only mode"},
 	{"diagnostics.reporting.enabled", "b", "false", "enable reporting diagnostic metrics"},
 	{"kv.allocator.ts_consider_rebalance.enabled", "b", "true", "if set to true, ts range will be rebalanced background"},
 	{"kv.allocator.ts_store_dead_rebalance.enabled", "b", "true", "if set to true, when the store dead, ts range will be rebalanced background"},
@@ -61,6 +62,11 @@ var clusterSettings = []clusterSetting{
 	{"ts.wal.wal_level", "i", "2", "ts WAL level, default 2(flush)"},
 	{"version", "m", "", "set the active cluster version in the format '<major>.<minor>'"},
 }
+
+const readOnlySetting = "default_transaction_read_only.enabled"
+
+// sealed tells whether the cluster refuses writes, as the product does in conn_executor_exec.go.
+func (p *planner) sealed() bool { return p.cat.settings[readOnlySetting] == "true" }
 
 const isolationSetting = "sql.txn.cluster_transaction_isolation"
 
@@ -433,7 +439,7 @@ func (p *planner) setCluster(n *tree.SetClusterSetting) (*relation, error) {
 		}
 	}
 	return effect("SET CLUSTER SETTING", func() error {
-		if p.txn.readOnly {
+		if p.txn.readOnly || p.sealed() && d.name != readOnlySetting {
 			return pgerror.Newf(pgcode.ReadOnlySQLTransaction, "cannot execute SET CLUSTER SETTING in a read-only transaction")
 		}
 		stored := ""

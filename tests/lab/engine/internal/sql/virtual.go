@@ -271,7 +271,8 @@ var views = map[string]struct {
 		add(level)
 		return err
 	}},
-	"partitions": {"table_id:i index_id:i parent_name name columns:i column_names list_value range_value hash_value zone_id:i subzone_id:i", func(*planner, func(...any)) error { return nil }},
+	"cluster_queries": {"node_id:i query application_name", func(*planner, func(...any)) error { return nil }}, // statements end at once
+	"partitions":      {"table_id:i index_id:i parent_name name columns:i column_names list_value range_value hash_value zone_id:i subzone_id:i", func(*planner, func(...any)) error { return nil }},
 	"tables": {"table_id:i parent_id:i name database_name version:i mod_time:t mod_time_logical:d format_version state sc_lease_node_id:i sc_lease_expiration_time:t drop_time:t audit_mode schema_name",
 		func(p *planner, add func(...any)) error {
 			for _, t := range p.cat.sortedTables() {

@@ -1,0 +1,174 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Plans the snapshot of an upgrade, the rollback to it, and its end. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import replace
+
+from ..._common.quantities import format_bytes
+from ..._common.times import format_rounded_duration
+from ..._common.wording import pluralize
+from ..._engine.profiles import Profile
+from ..spec.spec import Spec
+from ..state.observed import Observed
+from ..state.snapshot import Method, Snapshot, Stage
+from . import rollout
+from .headline import format_headline
+from .plan import Plan, exclude_disallowed_steps
+from .step import Changes, RestartStep, SnapshotStep, Step
+from .step_kinds import Kind, Trait
+
+_FULLEST_DISK = 0.85  # after a plain copy
+_HELPER_SECONDS = 5  # to start the pods that copy, and to let clients in again
+_COPY_SPEED = 200e6  # bytes per second that a plan assumes
+
+
+class StoreSpace(t.NamedTuple):
+    """A store and its file system. Sizes are in bytes."""
+
+    pod: str
+    disk: str  # the same for all stores on one file system
+    has_reflinks: bool
+    size: int
+    available: int
+    capacity: int
+
+
+def choose_method(stores: t.Sequence[StoreSpace], snapshot_class: str) -> Snapshot:
+    """Return a new snapshot with the best method for these stores."""
+    method = Method.REFLINKS if all(store.has_reflinks for store in stores) else Method.COPY
+    return Snapshot(
+        stage=Stage.TAKING,
+        method=Method.VOLUME_SNAPSHOTS if snapshot_class else method,
+        snapshot_class=snapshot_class,
+        size=max(store.size for store in stores),
+    )
+
+
+def explain_lack_of_room(stores: t.Sequence[StoreSpace], earlier: Snapshot | None) -> str:
+    """Return which disk has no room for plain copies once the earlier snapshot is deleted; "" if all have."""
+    freed = earlier.size if earlier and earlier.method is Method.COPY and earlier.stage is Stage.KEPT else 0
+    for store in (store for store in stores if not store.has_reflinks):
+        sizes = [other.size for other in stores if other.disk == store.disk]
+        room = max(0, store.available + freed * len(sizes) - round(store.capacity * (1 - _FULLEST_DISK)))
+        if sum(sizes) > room:
+            return (
+                f"The disk of {store.pod} has no reflinks. A copy needs {format_bytes(sum(sizes))}, but only "
+                f"{format_bytes(room)} are left until it is {_FULLEST_DISK * 100:.0f} % full."
+            )
+    return ""
+
+
+def find_offline_upgrade(plan: Plan) -> RestartStep | None:
+    steps = (step for step in plan.steps if step.kind is Kind.FULL_STOP and step.operation == "upgrade")
+    return t.cast("RestartStep | None", next(steps, None))
+
+
+def add_snapshot_steps(spec: Spec, observed: Observed, plan: Plan, snapshot: Snapshot | None) -> Plan:
+    """Return the plan with the steps that take this snapshot, and that delete the one whose time is over."""
+    steps, upgrade, earlier = list(plan.steps), find_offline_upgrade(plan), observed.snapshot
+    if snapshot and upgrade:
+        position = steps.index(upgrade)
+        replaced = [plan_deletion(earlier, "upgrade")] if earlier and not earlier.is_upgrading else []
+        steps[position : position + 1] = [*replaced, *_plan_snapshot_and_trial(spec, upgrade, snapshot)]
+    last = snapshot or earlier
+    if last and not (plan.paused or plan.held or observed.paused_by):
+        is_over = not snapshot and (last.stage is Stage.SPENT or spec.image != last.target)
+        if is_over and "upgrade" in spec.operations:
+            steps.append(plan_deletion(last, "upgrade"))
+        elif "finalize" in spec.operations and (snapshot or not last.is_upgrading):
+            steps.append(plan_deletion(last, "finalize"))
+    if steps == list(plan.steps):
+        return plan
+    changes = {**plan.changes, **_describe_change(spec, earlier, last if steps[-1].kind is not Kind.DISCARD else None)}
+    return replace(plan, steps=tuple(steps), changes=changes, headline=format_headline(spec, observed, steps, ()))
+
+
+def _describe_change(spec: Spec, before: Snapshot | None, after: Snapshot | None) -> Changes:
+    old, new = (f"{each.method} of {each.since or 'this upgrade'}" if each else None for each in (before, after))
+    return {} if old == new else {f"snapshot/{spec.name}": (old, new)}
+
+
+def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapshot) -> list[Step]:
+    title = f"{upgrade.title}. If they fail, the snapshot returns"
+    trial = replace(upgrade, id=f"trial/{spec.name}", title=title)
+    if snapshot.stage is not Stage.TAKING:
+        return [trial]
+    seconds, speed = float(_HELPER_SECONDS), ""
+    if snapshot.method is Method.COPY:
+        seconds += snapshot.size / _COPY_SPEED
+        speed = f" at {_COPY_SPEED / 1e6:.0f} MB/s"
+    elif snapshot.method is Method.VOLUME_SNAPSHOTS:
+        speed = ", and what the storage needs"
+    downtime = f"adds about {format_rounded_duration(seconds)} of downtime{speed}"
+    title = f"{snapshot.method}: {snapshot.describe_space()}; {downtime}"
+    taking = SnapshotStep(
+        f"snapshot/{spec.name}", title, "upgrade", options=upgrade.options, pre_pull=upgrade.pre_pull, snapshot=snapshot
+    )
+    return [taking, trial]
+
+
+def plan_deletion(snapshot: Snapshot, operation: str) -> Step:
+    return Step("discard", f"the snapshot of {snapshot.since or 'this upgrade'}, and the way back with it", operation)
+
+
+def plan_rollback(
+    spec: Spec, observed: Observed, profile: Profile, snapshot: Snapshot, *, saves_first: bool, loads: bool
+) -> Plan:
+    """Return the plan that brings back the snapshot and its image, or completes that.
+
+    Args:
+        saves_first: whether the snapshot is checked and a backup is made while clients still write.
+        loads: whether rows of time series come back from a backup.
+    """
+    changes: Changes = {}
+    steps: list[Step] = []
+    options: tuple[str, ...] = ()
+    if not snapshot.failure:
+        rollout_steps = rollout.plan_rollout(spec, observed, profile, changes)[0]
+        steps += [step for step in rollout_steps if step.kind is Kind.PREPULL and not snapshot.is_rolling_back]
+        options = tuple(rollout.changed_template_options(spec, observed))
+    if saves_first:
+        title = "check the snapshot" + (", and back up while clients still write" if loads else "")
+        steps.append(Step("save", title, "upgrade", requested=True))
+    if snapshot.stage is not Stage.LOADING or observed.journal.switching or snapshot.failure:
+        title = f"THE WHOLE CLUSTER STOPS, then {snapshot.image} starts with the stores of {snapshot.since}"
+        if loads and not snapshot.is_rolling_back:
+            title = f"shut out writers and back up the rest; {title}"
+        steps.append(RestartStep(f"rollback/{spec.name}", title, "upgrade", requested=True, options=options))
+    if not snapshot.failure:
+        title = "declared users and objects" + (", then the rows of time series since the upgrade" if loads else "")
+        steps.append(Step("reload", title, "upgrade", requested=True))
+        steps += [
+            step for step in rollout.plan_upgrade_finalization(spec, observed, profile, ()) if step.id == "release"
+        ]
+        steps.append(replace(plan_deletion(snapshot, "upgrade"), title="what is left of the newer stores"))
+    headline = f"{spec.name}: roll back to {snapshot.image} as of {snapshot.since}, {pluralize(len(steps), 'step')}"
+    changes |= _describe_change(spec, snapshot, None)
+    return exclude_disallowed_steps(Plan(headline, tuple(steps), changes=changes), spec)
+
+
+def outdates_snapshot(step: Step) -> bool:
+    """Return whether the step changes the cluster's members or its security, which older stores do not know."""
+    return step.has(Trait.ADDS_NODE) or step.has(Trait.NEEDS_COPIES) or step.kind is Kind.SECURITY
+
+
+def explain_outdated_snapshot(observed: Observed, snapshot: Snapshot) -> str:
+    """Return why the stores of a snapshot no longer fit the cluster; "" if they do."""
+    if snapshot.replicas != observed.replicas and not snapshot.outdated:
+        return f"it has {pluralize(snapshot.replicas, 'node')}, and the cluster {observed.replicas}"
+    return snapshot.outdated
+
+
+def add_warning_of_outdated_snapshot(plan: Plan, observed: Observed) -> Plan:
+    """Return the plan with a warning if it takes away the way back to a snapshot."""
+    snapshot = observed.snapshot
+    is_usable = snapshot is not None and snapshot.stage is Stage.KEPT and not snapshot.outdated
+    for step in plan.steps:
+        is_usable = step.kind is Kind.TRIAL or (is_usable and step.kind is not Kind.DISCARD)
+        if is_usable and outdates_snapshot(step):
+            warning = f"After {step.id}, no rollback to the snapshot of the upgrade is possible. Playbook finalize deletes it."
+            return plan.with_early_warnings([warning])
+    return plan

@@ -1,0 +1,140 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Finds out whether a snapshot can be taken or returned to, and what a rollback would cost."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+
+from ..._backup.schema.items import join_first_few
+from ..._common.errors import InputError, Reason, Refusal, TaskError
+from ..._common.times import format_rounded_duration
+from ..._common.wording import user_option_name
+from ..._engine.release_pairs import parse_release_in_tag
+from ..context.context import Context
+from ..context.gate_checks import refuse_failed_gates
+from ..gates.gate import Gate
+from ..plan import snapshot as planned
+from ..plan.plan import Plan
+from ..plan.step import Step
+from ..spec.images import is_same_image
+from ..state import releases
+from ..state.observed import are_all_pods_serving
+from ..state.snapshot import Method, Snapshot, Stage
+from ..steps.rollout import release_gates
+from ..steps.snapshots import file_copies, outage, rollback, upgrade, volume_snapshots
+
+_MOST_NAMED_TABLES = 10
+
+
+def add_snapshot_to_plan(ctx: Context, plan: Plan) -> Plan:
+    """Return the plan with the steps that take or delete a snapshot. Raise Refusal if none can be taken."""
+    step, earlier, snapshot = planned.find_offline_upgrade(plan), ctx.observed.snapshot, None
+    if step and earlier and earlier.is_upgrading:
+        snapshot = earlier
+    elif step and ctx.spec.upgrade_snapshot and not ctx.observed.journal.switching:
+        snapshot = _choose_snapshot(ctx, step)
+    elif step and ctx.spec.upgrade_snapshot and not earlier:
+        plan = plan.with_early_warnings(["The interrupted upgrade has begun without a snapshot, so none is taken."])
+    return planned.add_snapshot_steps(ctx.spec, ctx.observed, plan, snapshot)
+
+
+def _choose_snapshot(ctx: Context, step: Step) -> Snapshot:
+    observed = ctx.observed
+
+    def refuse(problem: str) -> None:
+        remedy = f"To upgrade without a way back, set {user_option_name('upgrade_snapshot')} to false."
+        refuse_failed_gates(ctx, [Gate("snapshot_possible", "no", "yes", False, f"{problem} {remedy}")], step)
+
+    if not are_all_pods_serving(observed) or set(releases.images_by_pod(observed).values()) != {observed.image}:
+        refuse("A snapshot needs all nodes to serve with one image.")
+    is_read_only = outage.read_if_read_only(ctx)
+    if is_read_only is None:
+        refuse("This release has no read-only mode, which keeps clients out until the new one serves.")
+    if is_read_only and not (observed.snapshot and observed.snapshot.sealed):
+        refuse("Somebody has made the database read-only, and the upgrade would end that.")
+    stores = file_copies.measure_stores(ctx)
+    snapshot = planned.choose_method(stores, volume_snapshots.find_snapshot_class(ctx))
+    if snapshot.method is Method.COPY and (lack := planned.explain_lack_of_room(stores, observed.snapshot)):
+        refuse(f"{lack} This account can use no VolumeSnapshotClass for it either. Enlarge the volumes.")
+    return snapshot
+
+
+def plan_rollback_if_due(ctx: Context, *, is_first: bool) -> Plan | None:
+    """Return the plan of a rollback that is requested or unfinished; None if there is none.
+
+    Raise Refusal if it is not confirmed, or would lose rows without a waiver.
+    """
+    snapshot, spec = ctx.observed.snapshot, ctx.spec
+    if snapshot is None or not _is_rollback_due(ctx, snapshot):
+        return None
+    if not snapshot.failure and not _is_image_of(snapshot, spec.image):
+        remedy = f"Complete it first: {snapshot.format_rollback_command(spec.name)}"
+        raise Refusal(f"the rollback of {spec.name} to {snapshot.image} is unfinished", Reason.INTERRUPTED, remedy)
+    has_newer_rows = not snapshot.is_rolling_back and upgrade.may_clients_have_written(ctx)
+    obstacle = rollback.explain_impossible_backup(ctx) if has_newer_rows else ""
+    loads = not obstacle if has_newer_rows else bool(snapshot.backup)
+    saves_first = has_newer_rows and ctx.observed.nodes is not None and "save" not in ctx.handover.steps
+    plan = planned.plan_rollback(spec, ctx.observed, ctx.profile, snapshot, saves_first=saves_first, loads=loads)
+    if not (is_first and plan.steps):
+        return plan
+    if not has_newer_rows:
+        _refuse_other_location(ctx, snapshot)
+        return plan
+    losses = _describe_losses(ctx, snapshot, obstacle)
+    if obstacle:
+        waiver = f"To accept that, set {user_option_name('waive')} to {rollback.GATE}."
+        refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, f"{losses} {waiver}")], plan.steps[-1])
+    if spec.confirm != spec.name:
+        problem = f"{user_option_name('confirm')}: this would roll back {spec.name} to {snapshot.image}. {losses}"
+        remedy = f"To confirm it: {snapshot.format_rollback_command(spec.name)}"
+        raise Refusal(problem, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
+    return replace(plan, notices=(losses,))
+
+
+def _is_image_of(snapshot: Snapshot, image: str) -> bool:
+    """Return whether the image is that of the snapshot, or has the same release under another name."""
+    release = parse_release_in_tag(image)
+    is_renamed = release is not None and release == parse_release_in_tag(snapshot.image) != parse_release_in_tag(
+        snapshot.target
+    )
+    return is_renamed or is_same_image(image, snapshot.image)
+
+
+def _is_rollback_due(ctx: Context, snapshot: Snapshot) -> bool:
+    """Return whether the run goes back by the snapshot. Where the old release can read the stores, it keeps them."""
+    if snapshot.is_rolling_back:
+        return True
+    if snapshot.stage is Stage.SPENT or not _is_image_of(snapshot, ctx.spec.image):
+        return False
+    if snapshot.is_upgrading:
+        return ctx.spec.image != snapshot.target
+    if ctx.spec.image == ctx.observed.image or planned.explain_outdated_snapshot(ctx.observed, snapshot):
+        return False
+    return ctx.observed.nodes is None or bool(release_gates.check_way_back(ctx, ctx.spec.image))
+
+
+def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
+    moment = f"{snapshot.since} ({format_rounded_duration(ctx.observed.at.timestamp() - snapshot.seconds)} ago)"
+    if obstacle and snapshot.backup:
+        return (
+            f"{obstacle}. ALL THAT WAS WRITTEN after backup {snapshot.backup} IS LOST, and only its time series return."
+        )
+    if obstacle:
+        return f"{obstacle}, so no backup is possible. ALL THAT WAS WRITTEN since {moment} IS LOST, time series too."
+    changed = "which have changed is not known"
+    with suppress(TaskError):
+        tables = rollback.open_newer_rows(ctx).list_changed_tables(snapshot.seconds)
+        changed = f"changed or new: {join_first_few(tables, _MOST_NAMED_TABLES) or 'none'}"
+    return (
+        f"Time series keep their rows. Relational tables return to {moment}; {changed}. So do users, grants, settings "
+        "and streams that the inventory does not declare. Dropped tables and deleted rows come back. A backup will "
+        "have the newer state."
+    )
+
+
+def _refuse_other_location(ctx: Context, snapshot: Snapshot) -> None:
+    if snapshot.backup and rollback.open_newer_rows(ctx).location != snapshot.location:
+        command = snapshot.format_rollback_command(ctx.spec.name, backup_location=snapshot.location)
+        raise InputError("backup_location", f"the unfinished rollback needs its backup. Run: {command}")

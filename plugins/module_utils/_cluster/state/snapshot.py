@@ -1,0 +1,120 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The journal's record of the snapshot from before an upgrade, and of the way back to it. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import asdict, dataclass, field
+
+from ..._common import stored_format
+from ..._common.quantities import format_bytes
+from ..._common.times import to_unix_time
+from ..._common.types import StrEnum
+from ..._common.wording import format_playbook_command
+
+_FORMAT = 1
+_SLOWEST_COPY = 10e6  # bytes per second
+
+
+class Method(StrEnum):
+    """How stores are copied, the preferred way first."""
+
+    VOLUME_SNAPSHOTS = "VolumeSnapshots"
+    REFLINKS = "reflinks"
+    COPY = "plain copy"
+
+
+class Stage(StrEnum):
+    """How far a snapshot has come, in the usual order. Each is recorded before its first change."""
+
+    TAKING = "taking"  # the pods stop, and the stores are copied
+    TRYING = "trying"  # the new release starts, and no client can write
+    KEPT = "kept"  # clients may have written to the new release
+    CHECKING = "checking"  # the pods stop, and all copies are checked; no store has changed yet
+    RETURNING = "returning"  # the stores are replaced, so no pod may start
+    RETURNED = "returned"  # the old release starts, and no client can write
+    LOADING = "loading"  # clients write, and the newer rows come back
+    SPENT = "spent"  # it only has to be deleted
+
+
+@dataclass(frozen=True, kw_only=True)
+class Snapshot:
+    """A snapshot of all stores."""
+
+    stage: Stage
+    method: Method
+    id: str = ""  # in the names of its directories and objects
+    since: str = ""  # when the writers were shut out for it
+    image: str = ""  # of the release that wrote it
+    target: str = ""  # the image of the upgrade
+    replicas: int = 0
+    size: int = 0  # bytes of the largest store
+    snapshot_class: str = ""  # the VolumeSnapshotClass
+    sealed: bool = False  # whether a run may have left the database read-only
+    outdated: str = ""  # why it can no longer be used
+    # The journal's fields of these names as of the snapshot. They describe its stores.
+    streams: t.Mapping[str, str] = field(default_factory=dict)
+    hardened: t.Mapping[str, str] = field(default_factory=dict)
+    tried_at: str = ""  # when the pods of the new release were created
+    watcher: str = ""  # the last run that knew the new release to be read-only
+    failure: t.Mapping[str, t.Any] = field(default_factory=dict)  # why the upgrade returns by itself
+    location: str = ""  # of the backup of the new release
+    backup: str = ""  # its folder
+    survey: t.Mapping[str, t.Any] = field(default_factory=dict)  # see `newer_rows.Survey`
+    old_volumes: t.Mapping[str, str] = field(default_factory=dict)  # replaced volumes, with their reclaim policies
+
+    @classmethod
+    def from_journal(cls, stored: t.Mapping[str, t.Any]) -> Snapshot | None:
+        stored_format.get_supported_format_number(stored, _FORMAT, "the record of the snapshot")
+        if stored.get("stage") not in list(Stage) or stored.get("method") not in list(Method):
+            return None
+        fields = stored_format.select_fields_of_right_type(cls, stored)
+        return cls(stage=Stage(stored["stage"]), method=Method(stored["method"]), **fields)
+
+    def to_journal(self) -> dict[str, t.Any]:
+        return {stored_format.FORMAT_KEY: _FORMAT, **{name: value for name, value in asdict(self).items() if value}}
+
+    def to_result(self) -> dict[str, t.Any]:
+        facts = {"image": self.image, "since": self.since, "method": self.method.value, "size": self.size}
+        return {**facts, "usable": self.stage is Stage.KEPT and not self.outdated}
+
+    @property
+    def seconds(self) -> float:
+        """Its moment as a Unix time."""
+        return to_unix_time(self.since) or 0.0
+
+    @property
+    def longest_copy_seconds(self) -> float:
+        return self.size / _SLOWEST_COPY
+
+    @property
+    def is_upgrading(self) -> bool:
+        return self.stage in (Stage.TAKING, Stage.TRYING)
+
+    @property
+    def is_rolling_back(self) -> bool:
+        return self.stage in (Stage.CHECKING, Stage.RETURNING, Stage.RETURNED, Stage.LOADING)
+
+    def describe_space(self) -> str:
+        size = format_bytes(self.size)
+        return {
+            Method.VOLUME_SNAPSHOTS: f"up to {size} for each node, outside its volume",
+            Method.REFLINKS: f"up to {size} on each disk, as the database replaces its files",
+            Method.COPY: f"{size} on each disk",
+        }[self.method]
+
+    def format_rollback_command(self, cluster_name: str, **more_options: str) -> str:
+        return format_playbook_command("upgrade", image=self.image, confirm=cluster_name, **more_options)
+
+
+def warn_of_unfinished_snapshot(cluster_name: str, snapshot: Snapshot | None) -> list[str]:
+    """Return a warning while the database is read-only because of a snapshot, or lacks rows after a rollback."""
+    if snapshot is None or not (snapshot.sealed or snapshot.is_rolling_back):
+        return []
+    state = "NO CLIENT CAN WRITE" if snapshot.sealed else "rows may be missing, and streams and backups wait"
+    if snapshot.is_rolling_back:
+        work, command = "rollback", snapshot.format_rollback_command(cluster_name)
+    else:
+        work, command = "upgrade", format_playbook_command("upgrade", image=snapshot.target)
+    return [f"{cluster_name}: {state} until the {work} is complete. If no run is at work: {command}"]

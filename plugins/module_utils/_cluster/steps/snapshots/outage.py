@@ -1,0 +1,109 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Keeps writers and pods away from the stores, and lets them return."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ...._engine.profiles import READ_ONLY_SETTING
+from ...context.context import Context
+from ...context.waiting import wait_until_done
+from ...plan import backup_schedule
+from ...plan.step import ObjectStep
+from ...spec.names import MANAGER, OPTIONS, STOPPED, Manifest, annotations_of
+from ...state.snapshot import Stage
+from ...state.verdict import DONE, Verdict
+from .. import objects, security, sleep
+from ..rollout import statefulset
+from .record import get_snapshot, update_snapshot
+
+_GATE = {"name": f"{MANAGER}/snapshot"}
+
+
+def read_if_read_only(ctx: Context, pod: str | None = None) -> bool | None:
+    """Return whether the database, or the node in this pod, is read-only; None if the release has no such mode."""
+    value = ctx.engine.read_settings([READ_ONLY_SETTING], pod).get(READ_ONLY_SETTING)
+    return None if value is None else value == "true"
+
+
+def shut_out_writers(ctx: Context) -> None:
+    """Make the database read-only. The stores keep that, so any release that starts on them is read-only, too."""
+    update_snapshot(ctx, sealed=True)
+    _set_read_only(ctx, "true")
+
+
+def let_writers_in(ctx: Context, step_id: str) -> None:
+    if get_snapshot(ctx).sealed:
+        _set_read_only(ctx, "false")  # not RESET: the next backup learns from the time of this row
+        ctx.report_progress("clients can write again")
+        wait_until_nodes_have_mode(ctx, step_id, is_read_only=False)
+        update_snapshot(ctx, sealed=False)
+
+
+def _set_read_only(ctx: Context, value: str) -> None:
+    statement = f"SET CLUSTER SETTING {READ_ONLY_SETTING} = {value}"
+    ctx.engine.run_sql_in_pod(statement, repeatable=True, timeout=ctx.spec.wait_timeout)
+
+
+def wait_until_nodes_have_mode(ctx: Context, step_id: str, *, is_read_only: bool) -> None:
+    def check_each_node() -> Verdict:
+        ctx.refresh_pods()
+        late = next((pod for pod in ctx.observed.ready_pods if read_if_read_only(ctx, pod) != is_read_only), "")
+        return Verdict(False, f"{late} has not received the setting {READ_ONLY_SETTING} yet") if late else DONE
+
+    wait_until_done(ctx, check_each_node, step_id, poll_seconds=0.5)
+
+
+def suspend_scheduled_backups(ctx: Context) -> None:
+    for step in backup_schedule.plan_schedule_suspension(ctx.observed):
+        if isinstance(step, ObjectStep):
+            objects.repair_object(ctx, step)
+            ctx.refresh_objects()
+
+
+def resume_scheduled_backups(ctx: Context) -> None:
+    for step in backup_schedule.plan_schedule_resumption(ctx.spec, ctx.observed, ""):
+        if isinstance(step, ObjectStep):
+            objects.repair_object(ctx, step)
+
+
+def are_pods_held(ctx: Context) -> bool:
+    return _GATE in (ctx.observed.statefulset_or_raise["spec"]["template"]["spec"].get("schedulingGates") or ())
+
+
+def stop_and_hold_pods(ctx: Context, step_id: str) -> None:
+    """Stop all pods, and keep new ones from being scheduled. The gate comes first, so that none can slip through."""
+    if not are_pods_held(ctx):
+        held = {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}
+        statefulset.patch_statefulset(ctx, {"spec": {**held, "template": {"spec": {"schedulingGates": [_GATE]}}}})
+    sleep.scale_to_zero_and_wait(ctx, step_id)
+    ctx.refresh_objects()
+
+
+def start_all_pods(ctx: Context, step_id: str, desired: Manifest | None) -> None:
+    """Start all pods with this StatefulSet, or with the present one, and wait until they serve."""
+    live = ctx.observed.statefulset_or_raise
+    image = ctx.observed.image_before_policy_rewrite((desired or live)["spec"]["template"])
+    has_other_options = annotations_of(desired or live).get(OPTIONS) != annotations_of(live).get(OPTIONS)
+    if are_pods_held(ctx) or not live["spec"]["replicas"] or has_other_options or image != ctx.observed.image:
+        replicas = ctx.observed.replicas
+        if live["spec"]["replicas"]:
+            stop_and_hold_pods(ctx, step_id)
+        if desired:
+            desired["spec"].update(replicas=0, updateStrategy={"type": "OnDelete"})
+            written = ctx.client.apply(desired)
+            if image == ctx.spec.image:
+                objects.record_image_if_webhook_rewrote_it(ctx, written)
+        ctx.report_progress(f"all nodes start with {image}")
+        released = {"replicas": replicas, "template": {"spec": {"schedulingGates": None}}}
+        statefulset.patch_statefulset(ctx, {"metadata": {"annotations": {STOPPED: None}}, "spec": released})
+    security.wait_until_all_pods_serve(ctx, step_id)
+
+
+def end_outage(ctx: Context, step_id: str, stage: Stage) -> None:
+    """Let clients write to the pods that serve. The stage is recorded before, because it forbids a plain return."""
+    update_snapshot(ctx, stage=stage)
+    let_writers_in(ctx, step_id)
+    security.complete_full_restart(ctx, step_id)
+    ctx.write_journal(replace(ctx.observed.journal, switching={}))

@@ -1,0 +1,187 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Rolls back to the snapshot, and keeps the rows that time series have got since."""
+
+from __future__ import annotations
+
+import typing as t
+from contextlib import suppress
+from dataclasses import replace
+
+from ...._backup.schema.items import join_first_few
+from ...._common.errors import Reason, Refusal, TaskError
+from ...._common.wording import user_option_name
+from ...._engine.errors import EngineError
+from ...._sql.objects import declared
+from ...context.context import Context, NewerRows
+from ...context.waiting import wait_until_done
+from ...gates.gate import Gate
+from ...plan.step import RestartStep, Step
+from ...plan.step_kinds import Kind
+from ...spec.options import BY_NAME
+from ...state.snapshot import Stage
+from ...state.verdict import DONE, Verdict
+from .. import certificates, durability, security, sql_objects
+from ..part import Part
+from ..remove import check_no_backup_runs
+from ..rollout import restart_gates
+from ..wait_for_replicas import wait_for_replicas
+from . import outage, way_back
+from .record import get_snapshot, update_snapshot, write_snapshot
+from .upgrade import may_clients_have_written
+
+GATE = "rollback_backup"
+_INSERTS = "SELECT node_id FROM kwdb_internal.cluster_queries WHERE query ILIKE 'INSERT%' AND application_name NOT LIKE '$ internal%'"
+_AFTER_USERS = ("databases", "grants", "settings", "zones")
+
+
+def explain_impossible_backup(ctx: Context) -> str:
+    """Return why this run cannot back up the new release; "" if it can try."""
+    if ctx.observed.nodes is None:
+        return "No node answers"
+    if ctx.open_newer_rows and ctx.open_newer_rows(ctx).location is None:
+        return f"{user_option_name('backup_location')} is not set"
+    return ""
+
+
+def open_newer_rows(ctx: Context) -> NewerRows:
+    if ctx.open_newer_rows is None:
+        raise ValueError("internal error: this task cannot roll back")
+    return ctx.open_newer_rows(ctx)
+
+
+def check_snapshot_and_save(ctx: Context, step: Step) -> None:
+    """Do the long part of the backup while clients write, so that little is left when they are shut out."""
+    if problem := way_back.get_storage(ctx).check(ctx, step.id):
+        raise Refusal(
+            f"the snapshot cannot be used: {problem}", Reason.SNAPSHOT, "For the old release, restore a backup."
+        )
+    _save_or_raise(ctx)
+
+
+def _save_or_raise(ctx: Context) -> None:
+    """Back up the new release, and record the backup. After a failure, go on only if the user has waived it."""
+    try:
+        if obstacle := explain_impossible_backup(ctx):
+            raise TaskError(obstacle, GATE)
+        rows = open_newer_rows(ctx)
+        update_snapshot(ctx, backup=rows.save(), location=rows.location)
+    except TaskError as error:
+        if error.reason in security.NO_ROLLBACK_REASONS:
+            raise
+        if GATE not in ctx.spec.waive:
+            waiver = f"{user_option_name('waive')}={GATE}"
+            error.add_remedy(f"Nothing was rolled back. To lose what no backup has, run again with {waiver}.")
+            raise
+        ctx.report_progress(f"going on without this backup ({GATE} is waived): {error.why}")
+
+
+def gates_before_rollback(ctx: Context, step: RestartStep) -> list[Gate]:
+    """Return the gates before the pods stop. The health of the new release is not among them."""
+    if get_snapshot(ctx).is_rolling_back or ctx.observed.nodes is None:
+        return []
+    return [check_no_backup_runs(ctx), *restart_gates.check_all_pods_can_restart(ctx, step)]
+
+
+def roll_back(ctx: Context, step: RestartStep) -> None:
+    if get_snapshot(ctx).failure:
+        way_back.undo_failed_upgrade(ctx, step)
+        return
+    if not get_snapshot(ctx).is_rolling_back:
+        _begin(ctx, step)
+    way_back.start_old_release(ctx, step)
+    if (snapshot := get_snapshot(ctx)).backup and snapshot.stage is Stage.RETURNED:
+        update_snapshot(ctx, survey=open_newer_rows(ctx).survey(snapshot.backup, snapshot.seconds))
+    outage.end_outage(ctx, step.id, Stage.LOADING)
+
+
+def _begin(ctx: Context, step: Step) -> None:
+    if get_snapshot(ctx).stage is Stage.TAKING:  # no store has changed
+        update_snapshot(ctx, stage=Stage.RETURNED)
+        return
+    outage.suspend_scheduled_backups(ctx)
+    if may_clients_have_written(ctx):
+        update_snapshot(ctx, stage=Stage.KEPT)
+        try:
+            _shut_out_writers_and_save(ctx, step)
+        except (TaskError, EngineError):
+            with suppress(EngineError):
+                outage.let_writers_in(ctx, step.id)
+                durability.restore_settings(ctx)
+            outage.resume_scheduled_backups(ctx)
+            raise
+    before = security.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
+    write_snapshot(ctx, replace(get_snapshot(ctx), stage=Stage.CHECKING), switching=before)
+
+
+def _shut_out_writers_and_save(ctx: Context, step: Step) -> None:
+    if not explain_impossible_backup(ctx):
+        try:
+            if not get_snapshot(ctx).sealed:
+                durability.make_rows_durable(ctx)
+            outage.shut_out_writers(ctx)
+            outage.wait_until_nodes_have_mode(ctx, step.id, is_read_only=True)
+            wait_until_done(ctx, lambda: _check_no_insert_runs(ctx), step.id, poll_seconds=0.5)
+            ctx.report_progress("no client can write now; backing up the rest")
+        except EngineError:
+            if GATE not in ctx.spec.waive:
+                raise
+    _save_or_raise(ctx)
+
+
+def _check_no_insert_runs(ctx: Context) -> Verdict:
+    rows = ctx.engine.run_query(_INSERTS)
+    return Verdict(False, f"an INSERT is still running on node {rows[0]['node_id']}") if rows else DONE
+
+
+def load_newer_rows(ctx: Context, step: Step) -> None:
+    """Bring back logins, declared objects and the rows of time series. Raise TaskError if some rows are not back."""
+    snapshot = get_snapshot(ctx)
+    if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
+        certificates.create_app_user(ctx, step)
+    _apply_declared_objects(ctx, step, ("streams", *_AFTER_USERS))
+    if snapshot.backup:
+        open_newer_rows(ctx).prepare_tables(snapshot.backup, snapshot.survey)
+    _apply_declared_objects(ctx, step, ("streams",))
+    if snapshot.backup:
+        backup = f"backup {snapshot.location}/{snapshot.backup}"
+        if problems := open_newer_rows(ctx).load(snapshot.backup, snapshot.survey):
+            _raise_or_warn_of_missing_rows(
+                ctx, f"some rows of {backup} are not back: {join_first_few(problems, 3, '; ')}"
+            )
+        ctx.warn(f"{ctx.spec.name}: all but time series is as of {snapshot.since}. The newer state is in {backup}.")
+    wait_for_replicas(ctx, step.id)
+    outage.resume_scheduled_backups(ctx)
+    update_snapshot(ctx, stage=Stage.SPENT)
+
+
+def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Iterable[str]) -> None:
+    """Apply what the inventory declares. A failure is a warning: it may name a table that the snapshot lacks."""
+    spec = ctx.spec
+    ctx.spec = replace(spec, values={**spec.values, **{name: BY_NAME[name].default for name in omitted_options}})
+    try:
+        if declared.parse_declared_objects(ctx.spec.values) != declared.DeclaredObjects():
+            sql_objects.apply_sql_changes(ctx, [step])
+    except TaskError as error:
+        if error.reason in security.NO_ROLLBACK_REASONS:
+            raise
+        ctx.warn(f"{spec.name}: not all declared objects are back, so run playbook deploy: {error.why}.")
+    finally:
+        ctx.spec = spec
+
+
+def _raise_or_warn_of_missing_rows(ctx: Context, problem: str) -> None:
+    if GATE not in ctx.spec.waive:
+        remedy = (
+            "The cluster is open, and streams and backups wait. Mend the cause and run again, or go on without these "
+            f"rows with {user_option_name('waive')}={GATE}."
+        )
+        raise TaskError(problem, Reason.DIFFERS, remedy)
+    ctx.warn(f"{ctx.spec.name}: {problem}.")
+
+
+PARTS = {
+    Kind.SAVE: [Part(check_snapshot_and_save)],
+    Kind.ROLLBACK: [Part(roll_back, gates=gates_before_rollback)],
+    Kind.RELOAD: [Part(load_newer_rows)],
+}

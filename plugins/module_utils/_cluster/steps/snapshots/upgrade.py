@@ -1,0 +1,142 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Takes the snapshot, and tries the new release while no client can write."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+
+from ...._common.errors import TaskError
+from ...._common.times import format_utc, to_unix_time
+from ...._common.types import Object
+from ...._engine.errors import EngineError
+from ...._kube.errors import KubeError
+from ...context.context import Context
+from ...plan.step import RestartStep, SnapshotStep, Step
+from ...plan.step_kinds import Kind
+from ...state.snapshot import Method, Stage
+from .. import durability, security, streams
+from ..part import Part
+from ..rollout import statefulset
+from ..wait_for_replicas import wait_for_replicas
+from . import outage, way_back
+from .record import get_snapshot, update_snapshot, write_snapshot
+
+_CREATION_SECONDS = 600  # within which the pods of the trial were created, by another machine's clock
+_STATUS_SECONDS = 5  # within which a kubelet first reports a pod as not ready
+
+
+def take_snapshot(ctx: Context, step: SnapshotStep) -> None:
+    """Stop all pods and copy their stores. If that fails, start the old release again and raise TaskError."""
+    if not ctx.observed.journal.switching:
+        _shut_out_writers_and_begin(ctx, step)
+    outage.stop_and_hold_pods(ctx, step.id)
+    snapshot = get_snapshot(ctx)
+    ctx.report_progress(f"all nodes have stopped; taking the snapshot ({snapshot.method})")
+    try:
+        way_back.get_storage(ctx).take(ctx, step.id)
+    except (TaskError, KubeError) as error:
+        if isinstance(error, KubeError) and error.status not in (400, 403, 404, 422):
+            raise
+        cause = f"the snapshot could not be taken: {error.why if isinstance(error, TaskError) else error.message}"
+        reason = error.reason if isinstance(error, TaskError) else "api_refused"
+        _undo_and_raise(ctx, step, TaskError(cause, reason), Stage.RETURNED)
+    else:
+        update_snapshot(ctx, stage=Stage.TRYING)
+
+
+def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
+    durability.make_rows_durable(ctx)
+    journal = ctx.observed.journal
+    snapshot = replace(
+        step.snapshot,
+        id=format_utc(time_format="%Y%m%d-%H%M%S"),
+        image=str(ctx.observed.image),
+        target=ctx.spec.image,
+        replicas=ctx.observed.replicas,
+        streams=journal.streams,
+        hardened=journal.hardened,
+        sealed=True,
+    )
+    write_snapshot(ctx, replace(snapshot, stage=Stage.SPENT))  # after a kill, the next run begins anew
+    outage.shut_out_writers(ctx)
+    before = security.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
+    write_snapshot(ctx, replace(snapshot, since=format_utc()), switching=before)
+
+
+def _undo_and_raise(ctx: Context, step: Step, error: TaskError, stage: Stage) -> None:
+    if error.reason in security.NO_ROLLBACK_REASONS:
+        raise error
+    failure = {"reason": error.reason, "msg": error.msg, "node": error.facts.get("node")}
+    update_snapshot(ctx, stage=stage, failure=failure)
+    ctx.report_progress(f"{step.id} failed ({error.reason}): going back to {get_snapshot(ctx).image}")
+    ctx.refresh_objects()
+    way_back.undo_failed_upgrade(ctx, step)
+
+
+def try_new_release(ctx: Context, step: RestartStep) -> None:
+    """Start the new release, and let clients write once all pods serve. Otherwise go back and raise TaskError."""
+    if may_clients_have_written(ctx):
+        update_snapshot(ctx, stage=Stage.KEPT, target=ctx.spec.image)
+    else:
+        tried_at = format_utc() if outage.are_pods_held(ctx) else get_snapshot(ctx).tried_at
+        update_snapshot(ctx, watcher=ctx.call.run_id, tried_at=tried_at, target=ctx.spec.image)
+    try:
+        outage.start_all_pods(ctx, step.id, statefulset.build_updated_statefulset(ctx))
+    except TaskError as error:
+        if (snapshot := get_snapshot(ctx)).stage is Stage.TRYING:
+            _undo_and_raise(ctx, step, error, Stage.CHECKING)
+        command = snapshot.format_rollback_command(ctx.spec.name)
+        error.add_remedy(f"Clients may have written since the interrupted run, so decide on the rollback: {command}")
+        raise
+    outage.end_outage(ctx, step.id, Stage.KEPT)
+    streams.stop_streams(ctx)  # notes those that a later step starts
+    wait_for_replicas(ctx, step.id)
+    if get_snapshot(ctx).method is Method.VOLUME_SNAPSHOTS and (
+        problem := way_back.get_storage(ctx).check(ctx, step.id)
+    ):
+        update_snapshot(ctx, outdated=problem)
+        ctx.warn(f"{ctx.spec.name} is upgraded, but NO ROLLBACK IS POSSIBLE: {problem}.")
+
+
+def may_clients_have_written(ctx: Context) -> bool:
+    """Return whether the new release may have rows of its own.
+
+    It starts read-only, but somebody may have changed that while no run was watching. That needs a node that serves.
+    """
+    snapshot = get_snapshot(ctx)
+    if not snapshot.is_upgrading:
+        return True
+    if not snapshot.tried_at or snapshot.watcher == ctx.call.run_id or outage.are_pods_held(ctx):
+        return False
+    if ctx.observed.nodes is not None:
+        with suppress(EngineError):
+            return not outage.read_if_read_only(ctx)
+    tried_at, pods = to_unix_time(snapshot.tried_at) or 0.0, ctx.observed.pods.values()
+    return not pods or not all(_was_never_ready_since(pod, tried_at) for pod in pods)
+
+
+def _was_never_ready_since(pod: Object, moment: float) -> bool:
+    status = pod.get("status") or {}
+    ready: Object = next((item for item in status.get("conditions") or () if item["type"] == "Ready"), {})
+    created, started, changed = (
+        to_unix_time(text) or 0.0
+        for text in (pod["metadata"].get("creationTimestamp"), status.get("startTime"), ready.get("lastTransitionTime"))
+    )
+    return (
+        ready.get("status") != "True" and changed - started <= _STATUS_SECONDS and created - moment <= _CREATION_SECONDS
+    )
+
+
+def open_database(ctx: Context, step: Step) -> None:
+    outage.let_writers_in(ctx, step.id)
+    outage.resume_scheduled_backups(ctx)
+
+
+PARTS = {
+    Kind.SNAPSHOT: [Part(take_snapshot, gates=security.gates_before_full_restart)],
+    Kind.TRIAL: [Part(try_new_release, gates=security.gates_before_full_restart)],
+    Kind.OPEN: [Part(open_database)],
+    Kind.DISCARD: [Part(way_back.delete_snapshot)],
+}

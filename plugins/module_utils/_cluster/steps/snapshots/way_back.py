@@ -1,0 +1,89 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Puts back all stores or none, and starts the old release. Also deletes a snapshot."""
+
+from __future__ import annotations
+
+import typing as t
+from contextlib import suppress
+from dataclasses import replace
+
+from ...._common.errors import Reason, TaskError
+from ...._common.times import format_utc
+from ...context.context import Context
+from ...plan.step import Step
+from ...state.journal import Outcome
+from ...state.snapshot import Method, Stage
+from .. import security, streams
+from ..rollout import statefulset
+from . import file_copies, outage, volume_snapshots
+from .record import get_snapshot, update_snapshot, write_snapshot
+
+
+class Storage(t.Protocol):
+    """A way to keep the snapshot of all stores. Each function can be repeated."""
+
+    def take(self, ctx: Context, step_id: str, /) -> None: ...
+    def check(self, ctx: Context, step_id: str, /) -> str: ...
+    def put_back(self, ctx: Context, step_id: str, /) -> None: ...
+    def delete(self, ctx: Context, step_id: str, /) -> None: ...
+
+
+def get_storage(ctx: Context) -> Storage:
+    return volume_snapshots if get_snapshot(ctx).method is Method.VOLUME_SNAPSHOTS else file_copies
+
+
+def start_old_release(ctx: Context, step: Step) -> None:
+    """Continue from the stage CHECKING on, until the old release serves. It is still read-only then."""
+    if get_snapshot(ctx).stage is Stage.CHECKING:
+        outage.stop_and_hold_pods(ctx, step.id)
+        if problem := get_storage(ctx).check(ctx, step.id):
+            _keep_new_release_and_raise(ctx, step, problem)
+        update_snapshot(ctx, stage=Stage.RETURNING)
+    if (snapshot := get_snapshot(ctx)).stage is Stage.RETURNING:
+        outage.stop_and_hold_pods(ctx, step.id)
+        get_storage(ctx).put_back(ctx, step.id)
+        stopped = {**ctx.observed.journal.streams, **snapshot.streams}
+        returned = replace(get_snapshot(ctx), stage=Stage.RETURNED, sealed=True)
+        write_snapshot(ctx, returned, hardened=snapshot.hardened, streams=stopped)
+        ctx.report_progress(f"all stores are back as of {snapshot.since}")
+        ctx.refresh_objects()
+    if ctx.observed.journal.switching:
+        build = security.build_earlier_statefulset if snapshot.failure else statefulset.build_updated_statefulset
+        outage.start_all_pods(ctx, step.id, build(ctx))
+
+
+def _keep_new_release_and_raise(ctx: Context, step: Step, problem: str) -> t.NoReturn:
+    failure = get_snapshot(ctx).failure.get("msg", "")
+    update_snapshot(ctx, stage=Stage.KEPT, outdated=problem, failure={}, backup="", location="")
+    outage.resume_scheduled_backups(ctx)
+    with suppress(TaskError):  # it may be the reason for the rollback that they do not start
+        outage.start_all_pods(ctx, step.id, None)
+        outage.end_outage(ctx, step.id, Stage.KEPT)
+    cause = f"{failure} The snapshot cannot be used: {problem}".lstrip()
+    remedy = f"No store was replaced, and the pods have {ctx.observed.image}. For the old release, restore a backup."
+    raise TaskError(cause, Reason.SNAPSHOT, remedy)
+
+
+def undo_failed_upgrade(ctx: Context, step: Step) -> None:
+    """Complete the return from a failed upgrade. Raise its failure, unless this run asks for the old image."""
+    start_old_release(ctx, step)
+    snapshot = get_snapshot(ctx)
+    outage.end_outage(ctx, step.id, Stage.LOADING)
+    streams.start_streams(ctx, step)
+    update_snapshot(ctx, stage=Stage.SPENT)
+    with suppress(TaskError):  # the upgrade may have failed because no helper pod can run; a later run tries again
+        delete_snapshot(ctx, step)
+    if ctx.spec.image != snapshot.image:
+        ctx.write_journal(ctx.observed.journal.end_operation(format_utc(), Outcome.ROLLED_BACK))
+        failure = snapshot.failure
+        outcome = f"All pods run {snapshot.image} again, with the stores from before the upgrade. No row is lost."
+        raise TaskError(f"{failure['msg']} {outcome}", failure["reason"], node=failure.get("node"), rolled_back=True)
+
+
+def delete_snapshot(ctx: Context, step: Step) -> None:
+    update_snapshot(ctx, stage=Stage.SPENT)
+    get_storage(ctx).delete(ctx, step.id)
+    if not get_snapshot(ctx).sealed:  # otherwise only this record tells a later run to let clients write
+        write_snapshot(ctx, None)
+    ctx.report_progress("the snapshot is deleted")

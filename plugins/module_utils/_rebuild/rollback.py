@@ -1,0 +1,70 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The backup that carries the rows of time series over a rollback. It implements `context.NewerRows`."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import asdict, dataclass
+from functools import partial
+
+from .._backup.format import backup_files, retention
+from .._backup.format.backup_files import Backup
+from .._backup.reconnecting_session import RetryingSession
+from .._backup.restoring import newer_rows, newer_tables, restore
+from .._backup.restoring.loading import TableLoader
+from .._backup.restoring.newer_tables import Survey
+from .._backup.saving import run, unchanged_slices
+from .._common.errors import Reason, TaskError
+from . import workers
+from .task import BackupTask
+
+
+@dataclass(frozen=True)
+class RollbackBackup:
+    """The backup of one cluster. The task is only built when it is needed, because that opens the location."""
+
+    location: str | None
+    open_session: t.Callable[[], RetryingSession]
+    build_task: t.Callable[[], BackupTask]
+
+    def list_changed_tables(self, since: float) -> list[str]:
+        with self.open_session() as session:
+            return unchanged_slices.list_tables_changed_since(session, since)
+
+    def save(self) -> str:
+        task = self.build_task()
+        while True:  # a continued backup is of an earlier moment
+            open_session, helpers = task.connect(task.names), workers.prepare_saving(task)
+            result = run.make_backup(task.location, open_session, task.params, task.call.show, workers=helpers)
+            if not result.continued:
+                task.call.show(f"backup {result.backup.folder} has {result.backup.row_count:,} rows")
+                return result.backup.folder
+
+    def survey(self, folder: str, since: float) -> t.Mapping[str, t.Any]:
+        with self.open_session() as session:
+            return asdict(newer_tables.survey_old_stores(session, _read_backup(self.build_task(), folder), since))
+
+    def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> None:
+        task = self.build_task()
+        left_out = newer_tables.prepare_tables(_build_loader(task, folder), Survey(**survey))
+        for warning in restore.format_not_restored_warnings(left_out):
+            task.warn(warning)
+
+    def load(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
+        task = self.build_task()
+        loader = _build_loader(task, folder)
+        with retention.protect_from_removal(task.location, loader.backup, f"{task.names.namespace}-{task.names.name}"):
+            return newer_rows.load_newer_rows(loader, Survey(**survey), partial(workers.prepare_loading, task))
+
+
+def _build_loader(task: BackupTask, folder: str) -> TableLoader:
+    backup = _read_backup(task, folder)
+    return TableLoader(task.connect(task.names), task.location, backup, task.params["parallel"], task.call.show)
+
+
+def _read_backup(task: BackupTask, folder: str) -> Backup:
+    if backup := backup_files.read_backup(task.location, folder):
+        return backup
+    remedy = "Bring it back, or run this on the machine that has it."
+    raise TaskError(f"backup {folder} of this rollback is not in {task.location.url}", Reason.NOT_FOUND, remedy)
