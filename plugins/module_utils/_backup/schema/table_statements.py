@@ -26,8 +26,11 @@ _RESERVED_LATER = re.compile(
     r"|loop|sqlexception|while)\b"
 )
 # The engine writes these names without quotes, whatever characters they have (KWDB/KWDB, show_create_clauses.go of V3.2.1).
-_PARTITIONED_BY = re.compile(r"( PARTITION BY (?:LIST|RANGE|HASH) \()([^()\"]+)(?=\) \($)", re.MULTILINE)
-_RANGE = re.compile(r"^(\t+PARTITION )([^\"\n]+)(?= VALUES FROM \()", re.MULTILINE)
+_QUOTED = r'"(?:[^"]|"")+"'
+_PARTITIONED_BY = re.compile(
+    rf"( PARTITION BY (?:LIST|RANGE|HASH) \()(?!{_QUOTED}(?:, {_QUOTED})*\) \($)([^\n]+)(?=\) \($)", re.MULTILINE
+)
+_RANGE = re.compile(rf"^(\t+PARTITION )(?!{_QUOTED} VALUES FROM \()([^\n]+?)(?= VALUES FROM \()", re.MULTILINE)
 _BARE_ENCODING = re.compile(r"( ENCODE )(\w+-[\w-]+)(?=[ ,\n])")
 
 

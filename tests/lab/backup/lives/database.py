@@ -285,7 +285,13 @@ class Database:
             # A table that is interleaved in itself refuses a duplicate key with an internal error.
             outcomes["table", name, "insert"] = ["23505" if each == "XXUUU" else each for each in results]
         for name, columns in tables:
-            stable = [(each, kind) for each, kind in columns if not VOLATILE.search(each["defaultExpr"] or "")]
+            changing = [each["name"] for each, _kind in columns if VOLATILE.search(each["defaultExpr"] or "")]
+            stable = [
+                (each, kind)
+                for each, kind in columns
+                if each["name"] not in changing
+                and not any(name in (each.get("computeExpr") or "") for name in changing)
+            ]
             outcomes["table", name, "rows after the inserts"] = self._read_rows(name, stable)
         for name in self.objects["procedure"]:
             outcomes["procedure", name, "call"] = self.try_to_run(f"CALL {name}()")

@@ -29,6 +29,10 @@ FOUND = {
         """COMMENT ON INDEX notes@"primary" IS 'orphaned'""",
         "ALTER TABLE notes ADD PRIMARY KEY (k)",
     ],
+    "partition with a quote": [
+        """CREATE TABLE parts ("a""b (c)" INT4 PRIMARY KEY)""",
+        """ALTER TABLE parts PARTITION BY RANGE ("a""b (c)") (PARTITION "x""y" VALUES FROM (0) TO (3))""",
+    ],
     "later defaults": [
         "ALTER TABLE items ADD COLUMN created TIMESTAMPTZ DEFAULT now()",
         "ALTER TABLE items ADD COLUMN seen TIMESTAMP(0) DEFAULT now()",

@@ -82,3 +82,9 @@ def test_names_of_partitions_and_their_columns_are_quoted():
     text = written.format("RANGE", "id", "Low", "FROM (1) TO (10)")
     assert add_missing_quotes(text) == text.replace("(id)", '("id")').replace("Low", '"Low"')
     assert add_missing_quotes(add_missing_quotes(text)) == add_missing_quotes(text)
+
+
+def test_names_of_partitions_and_their_columns_may_have_quotes():
+    text = "CREATE TABLE t (\n\tk INT4\n) PARTITION BY RANGE ({}) (\n\tPARTITION {} VALUES FROM (0) TO (3)\n)"
+    expected = text.format('"a""b (c)"', '"x""y"')
+    assert add_missing_quotes(text.format('a"b (c)', 'x"y')) == add_missing_quotes(expected) == expected
