@@ -18,6 +18,7 @@ from ..gates.gate import Gate
 from ..plan import snapshot as planned
 from ..plan.plan import Plan
 from ..plan.step import Step
+from ..plan.step_kinds import Kind
 from ..spec.images import is_same_image
 from ..state import releases
 from ..state.observed import are_all_pods_serving
@@ -85,7 +86,8 @@ def plan_rollback_if_due(ctx: Context, *, is_first: bool) -> Plan | None:
     losses = _describe_losses(ctx, snapshot, obstacle)
     if obstacle:
         waiver = f"To accept that, set {user_option_name('waive')} to {rollback.GATE}."
-        refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, f"{losses} {waiver}")], plan.steps[-1])
+        step = next(step for step in plan.steps if step.kind is Kind.ROLLBACK)
+        refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, f"{losses} {waiver}")], step)
     if spec.confirm != spec.name:
         problem = f"{user_option_name('confirm')}: this would roll back {spec.name} to {snapshot.image}. {losses}"
         remedy = f"To confirm it: {snapshot.format_rollback_command(spec.name)}"

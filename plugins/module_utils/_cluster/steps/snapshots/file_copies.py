@@ -35,7 +35,7 @@ each() {
   done
 }
 has_reflinks() {
-  probe=kaiwudb.kubernetes.probe.$$; found=1
+  probe=kaiwudb.kubernetes.probe; found=1
   { echo > $probe && cp --reflink=always $probe $probe.clone; } 2>/dev/null && found=0
   rm -f $probe $probe.clone; return $found
 }

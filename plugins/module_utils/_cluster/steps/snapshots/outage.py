@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from copy import deepcopy
 from dataclasses import replace
 
 from ...._engine.profiles import READ_ONLY_SETTING
@@ -91,7 +92,9 @@ def start_all_pods(ctx: Context, step_id: str, desired: Manifest | None) -> None
         if live["spec"]["replicas"]:
             stop_and_hold_pods(ctx, step_id)
         if desired:
+            desired = deepcopy(desired)  # its template may be the journal's
             desired["spec"].update(replicas=0, updateStrategy={"type": "OnDelete"})
+            desired["spec"]["template"]["spec"]["schedulingGates"] = [_GATE]
             written = ctx.client.apply(desired)
             if image == ctx.spec.image:
                 objects.record_image_if_webhook_rewrote_it(ctx, written)
