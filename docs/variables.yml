@@ -276,6 +276,8 @@ sections:
     rows:
       kaiwudb_upgrade_offline:
         zh: 停机升级。有时序表的集群必须使用，除非两个版本已验证可以混合运行。
+      kaiwudb_upgrade_snapshot:
+        zh: 停机升级，并为所有数据目录创建快照。升级失败时自动回滚，以后也可以用旧镜像回滚。
       kaiwudb_pause_after:
         zh: 灰度：更新这么多个 Pod 后暂停，返回 `held=true`。`0` 为不暂停。
       kaiwudb_soak:
@@ -598,7 +600,7 @@ sections:
       kaiwudb_local_device:
         zh: 挂载到 `kaiwudb_local_path` 的块设备，建议使用 `/dev/disk/by-id` 下的名称。默认使用现有的文件系统。
       kaiwudb_local_fstype:
-        zh: 文件系统：`ext4`（默认）或 `xfs`。不会覆盖已有的文件系统。
+        zh: 文件系统：`ext4`（默认）或 `xfs`（推荐，升级时的快照几乎不占时间和空间）。不会覆盖已有的文件系统。
       kaiwudb_local_mount_options:
         zh: 挂载选项，总会加上 `nofail`。新条目默认为 `noatime`，修改在下次挂载时生效。
       kaiwudb_local_owner:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Finalises an upgrade: raises the cluster version. After this the upgrade cannot be undone.
+# Finalises an upgrade: raises the cluster version and deletes the snapshot. After this the upgrade cannot be undone.
 ---
 - name: Finalise the upgrade of KaiwuDB clusters
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"

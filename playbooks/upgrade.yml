@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Upgrades clusters to kaiwudb_image, pod by pod or offline, after the gates.
+# Upgrades clusters to kaiwudb_image, pod by pod or offline, after the gates. With the image of a snapshot, it rolls back.
 ---
 - name: Upgrade KaiwuDB clusters
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"

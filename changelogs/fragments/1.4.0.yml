@@ -4,6 +4,8 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    upgrade - the warning that an upgrade cannot be undone comes before its first step.
+  - >-
     restore and rebuild - altered tables come back, also from existing backups - with a later primary key, a later column with a default, a foreign key
     that is ``NOT VALID``, a newer interleave parent, partitions and a hash-sharded index, a default that no longer works, and in other states that
     only ``ALTER`` reaches.
@@ -72,6 +74,9 @@ breaking_changes:
     roles - with ``kaiwudb_strict``, a role fails on a wanted change that it leaves undone, unless the play has the role for it under ``roles`` or in
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
 major_changes:
+  - >-
+    upgrade - ``kaiwudb_upgrade_snapshot=true`` takes a snapshot of all stores. A failed upgrade then returns by itself, and a later upgrade to the old
+    image is a rollback that keeps the rows of time series. For VolumeSnapshots, run ``account`` again or apply ``examples/rbac``.
   - >-
     backup - in format 4, a backup costs by what is new, and a new column of a time series no longer makes it read old rows. A first backup saves the
     newest values first, and keeps its work. Existing files are reused. Earlier releases cannot read the new backups, so update all machines.

@@ -79,7 +79,17 @@ EXAMPLES = r"""
     name: orders
     namespace: orders
     image: docker.io/kwdb/kwdb:3.2.2
-    upgrade_offline: true
+    upgrade_snapshot: true
+    operations: [upgrade]
+
+- name: Roll it back to the snapshot, and keep the rows of its time series
+  kaiwudb.kubernetes.kaiwudb_cluster:
+    name: orders
+    namespace: orders
+    image: docker.io/kwdb/kwdb:3.2.1
+    confirm: orders
+    backup_options:
+      location: s3://backups/kaiwudb
     operations: [upgrade]
 
 - name: Upgrade one pod of a relational cluster as a canary, then stop

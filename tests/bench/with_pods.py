@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import threading
 import time
 from contextlib import suppress
@@ -17,7 +18,11 @@ from database import ROLLING_STAND_IN
 from kindlab import IMAGE, Place, is_ready, kubectl, on_node, read, until, workers
 from life import NAME, PATIENCE, Life, Pods
 from measure import Unmeasured
+from snapshot_storage import xfs_disks
 from table import Figure
+
+from demo.devices import Devices
+from workload.client import Session
 
 BY_HAND = ws.REPO / "tests" / "bench" / "by_hand.yaml"
 INIT = """
@@ -34,6 +39,8 @@ spec:
 
 ZONE = "topology.kubernetes.io/zone"
 PAIRS = 3
+SERIES = "(ts TIMESTAMPTZ NOT NULL, reading FLOAT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device)"
+SNAPSHOT_ROWS = (100_000, 1_000_000)
 VOLUME = """
 apiVersion: v1
 kind: PersistentVolume
@@ -110,6 +117,47 @@ def upgrade(bench: Bench) -> list[Figure]:
     return [Figure("upgrade", what, whole / own, "≤", 1.2, raw={"whole": whole, "own": own})]
 
 
+def snapshot(bench: Bench) -> list[Figure]:
+    """Compare the time for which devices cannot write in an upgrade with reflinks, and in one without a snapshot."""
+    short = IMAGE.removeprefix("docker.io/").removeprefix("library/")
+    names = itertools.cycle((f"docker.io/{'' if '/' in short else 'library/'}{short}", short))
+    figures, rows = [], 0
+    with Life(bench.home, bench.env) as life, xfs_disks(life.place):
+        place = life.place
+        life.play("deploy", image=short, replicas=3, service_type="NodePort")
+        session = Session(place.addresses(f"{NAME}-public")[:1], 120.0)
+        session.execute("CREATE TS DATABASE plant")
+        for table in ("meters", "history"):
+            session.execute(f"CREATE TABLE plant.{table} {SERIES}")
+        devices = Devices(place.addresses(f"{NAME}-public")[0], "plant.meters")
+        devices.start()
+
+        def measure_pause(**how: Any) -> float:
+            """Restart with another name of the same image, so that each upgrade begins with the same release."""
+            devices.longest_gap = 0.0
+            life.play("upgrade", image=next(names), pre_pull=False, **how)
+            written = len(devices.moments)
+            until("the devices write", lambda: len(devices.moments) > written, PATIENCE)
+            return devices.longest_gap
+
+        try:
+            for wanted in SNAPSHOT_ROWS:
+                session.drop()
+                for first in range(rows, wanted, 5000):
+                    values = (
+                        f"({1767225600000 + n // 100 * 1000}, {n / 7}, {n % 100})" for n in range(first, first + 5000)
+                    )
+                    session.execute(f"INSERT INTO plant.history VALUES {', '.join(values)}")
+                rows = wanted
+                raw = {"without": measure_pause(upgrade_offline=True), "with": measure_pause(upgrade_snapshot=True)}
+                assert place.journal(NAME)["snapshot"]["method"] == "reflinks"
+                what = f"pause of writers in an upgrade with reflinks, {rows:,} rows: × that without a snapshot"
+                figures.append(Figure("snapshot", what, raw["with"] / raw["without"], "≤", 1.2, raw=raw))
+        finally:
+            devices.finish()
+    return figures
+
+
 def scale_in(bench: Bench) -> list[Figure]:
     """Measure how much longer a scale-in takes than the database needs to move the node's replicas."""
     assert bench.life.deployed
@@ -166,4 +214,11 @@ def remove(bench: Bench) -> list[Figure]:
 
 
 # The order matters: the last three rows share a cluster, which the last one removes.
-ROWS = {"upgrade": upgrade, "together": together, "deploy": deploy, "scale-in": scale_in, "remove": remove}
+ROWS = {
+    "upgrade": upgrade,
+    "snapshot": snapshot,
+    "together": together,
+    "deploy": deploy,
+    "scale-in": scale_in,
+    "remove": remove,
+}

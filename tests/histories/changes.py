@@ -93,7 +93,7 @@ NOT_CHANGED = {
     "moves give them": "volumes backup_options operations confirm forget",
     "only the real database has them": "streams",
     "they say how a run works, not what it makes": "defer strict waive max_runtime wait_timeout stall_timeout soak "
-    "pause_after restart_together pre_pull upgrade_offline on_failure paused",
+    "pause_after restart_together pre_pull upgrade_offline upgrade_snapshot on_failure paused",
 }
 
 

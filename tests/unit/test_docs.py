@@ -217,7 +217,7 @@ def test_collection_knows_exactly_what_the_table_of_releases_says():
     proven = set()
     for older, newer, cells in rows:
         pair = (release_pairs.parse_build(older), release_pairs.parse_build(newer))
-        rolling, _offline, _rolling_back, offline_back = cells.split(" | ")
+        rolling, _offline, _rolling_back, offline_back, _by_snapshot = cells.split(" | ")
         for ability, cell in zip(release_pairs.Ability, (rolling, offline_back), strict=True):
             assert bool(release_pairs.describe_known_failures(ability, *pair)) is (cell == "no"), (pair, ability)
             proven |= {(*pair, ability)} if cell == "yes" else set()

@@ -25,6 +25,30 @@ argument_specs:
             only with playbook C(upgrade).
           - Needed when the cluster is created.
         type: str
+      kaiwudb_upgrade_snapshot:
+        description:
+          - 'Upgrade offline, and take a snapshot of all stores while the nodes are stopped: with VolumeSnapshots,
+            with reflinks, or as a copy.'
+          - A failed upgrade then returns by itself. Later, an upgrade to the old image is a rollback that keeps
+            the rows of time series. The operation V(finalize) and the next upgrade delete the snapshot.
+          - 'Default: V(false).'
+        type: str
+      kaiwudb_upgrade_offline:
+        description:
+          - Stop all nodes before the new image starts, instead of restarting them one by one. Applications cannot
+            use the database meanwhile.
+          - So nodes of the old and the new release never run at the same time. A cluster with time series needs
+            this, unless the two releases are proven to run together.
+          - 'Default: V(false).'
+        type: str
+      kaiwudb_confirm:
+        description:
+          - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, rolls back
+            to a snapshot, removes the cluster, opens an insecure one to the outside, or shortens the C(retentions)
+            of a database.
+          - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
+            To shorten the C(retentions) of one database, you can also give the name of this database.
+        type: str
       kaiwudb_soak:
         description:
           - Seconds that a restarted node must stay healthy before the next one restarts.

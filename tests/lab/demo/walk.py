@@ -236,16 +236,19 @@ class Walk:
         before, lines = self.read_pod_uids(), list[str]()
         with contextlib.suppress(Failed):
             self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}", each_line=lines.append)
-        check("kaiwudb_upgrade_offline=true" in "".join(lines), "the offline upgrade was not advised")
+        check("kaiwudb_upgrade_snapshot=true" in "".join(lines), "the upgrade with a snapshot was not advised")
         check(self.read_pod_uids() == before, "a pod was restarted")
 
     def read_pod_uids(self) -> set[str]:
         return {pod["metadata"]["uid"] for pod in self.kubernetes.items("pods", self.pods_of)}
 
     def upgrade(self) -> None:
-        """Upgrade with all nodes stopped; the writers go on afterwards"""
+        """Upgrade with all nodes stopped, and with a snapshot for the way back; the writers go on afterwards"""
         self.begin_phase("offline upgrade")
-        self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}", "kaiwudb_upgrade_offline=true")
+        self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}", "kaiwudb_upgrade_snapshot=true")
+        lines = list[str]()
+        self.play("kaiwudb.kubernetes.status", f"kaiwudb_image={self.new}", each_line=lines.append)
+        check("snapshot of" in "".join(lines), "status shows no snapshot")
         self.ready(4)
         images = {find_database_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
         check(len(images) == 1 and images.pop().endswith(self.new), images)  # a policy may have added a registry

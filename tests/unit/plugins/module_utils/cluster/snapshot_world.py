@@ -91,7 +91,9 @@ class SnapshotWorld(LivingWorld):
         held = [
             pod
             for pod in self._database_pods()
-            if self.templates[int(pod["metadata"]["labels"]["controller-revision-hash"][1:]) - 1]["spec"].get("schedulingGates")
+            if self.templates[int(pod["metadata"]["labels"]["controller-revision-hash"][1:]) - 1]["spec"].get(
+                "schedulingGates"
+            )
         ]
         if not held:
             super()._schedule_pods()
@@ -104,7 +106,9 @@ class SnapshotWorld(LivingWorld):
                 pod["metadata"]["creationTimestamp"] = format_utc(self.clock.now)
             ordinal, image = ordinal_in_name(pod["metadata"]["name"]) or 0, pod["spec"]["containers"][0]["image"]
             assert len({copy.is_returned for copy in self.copies.values()}) <= 1, "a pod runs on a mixture"
-            assert not self.series or self.releases.get(ordinal, BEFORE_NEW_ROWS) <= image, "a newer release has the store"
+            assert not self.series or self.releases.get(ordinal, BEFORE_NEW_ROWS) <= image, (
+                "a newer release has the store"
+            )
             self.releases[ordinal] = image
         if sum(row["live"] for row in self.engine.values()) >= 2 and not self.is_read_only:
             self.rows.add(len(self.acknowledged))

@@ -159,7 +159,9 @@ def test_rollback_lists_its_losses_before_it_is_confirmed(make_world):
 
 
 def test_killed_rollback_continues_whoever_scales_the_statefulset(make_world):
-    for _at, world in kill_at_each_write(lambda: make_world(upgraded=True), lambda world: run_once(world, options=BACK)):
+    for _at, world in kill_at_each_write(
+        lambda: make_world(upgraded=True), lambda world: run_once(world, options=BACK)
+    ):
         world["StatefulSet/kw"]["spec"]["replicas"] = 3
         world.settle()
         run_once(world, options=BACK)
@@ -168,7 +170,9 @@ def test_killed_rollback_continues_whoever_scales_the_statefulset(make_world):
 
 
 def test_killed_rollback_is_called_off_or_must_be_completed(make_world):
-    for _at, world in kill_at_each_write(lambda: make_world(upgraded=True), lambda world: run_once(world, options=BACK)):
+    for _at, world in kill_at_each_write(
+        lambda: make_world(upgraded=True), lambda world: run_once(world, options=BACK)
+    ):
         if stage_of(world) == "kept":
             run_once(world, options={"image": NEW})
             assert_serves_with_all_rows(world, NEW)
