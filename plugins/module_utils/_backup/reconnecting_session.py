@@ -42,6 +42,20 @@ _TEMPORARY_REASONS = (
 REFUSAL_REASONS = ("constraint", "not_found", "sql", "syntax", "unsupported", "value")
 
 
+@dataclass(frozen=True)
+class InternalSessions:
+    """Opens sessions that work while the cluster is read-only.
+
+    That mode also refuses queries of time series, except in sessions whose application name begins like those of the
+    engine itself (checkPlanNodeType in conn_executor_exec.go of KWDB 3.2.2).
+    """
+
+    open_session: OpenSession
+
+    def __call__(self, number: int, address: str | None) -> AbstractContextManager[WireSession]:
+        return self.open_session(number, address)
+
+
 class RetryingSession:
     """A database session that repeats statements after temporary failures, if necessary at another pod.
 
@@ -110,6 +124,8 @@ class RetryingSession:
         self._session = self._context.__enter__()
         for statement in SESSION_STATEMENTS:
             execute_sql(self._session, statement)
+        if isinstance(self._open, InternalSessions):
+            execute_sql(self._session, f"SET application_name = {quote_literal(f'$ internal {APPLICATION_NAME}')}")
         return self._session
 
     def _close_session(self) -> None:

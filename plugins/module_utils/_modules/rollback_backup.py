@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from .._backup.reconnecting_session import OpenSession, RetryingSession
+from .._backup.reconnecting_session import OpenSession
 from .._backup.saving.run import DEFAULTS
 from .._backup.storage.bucket import S3_ARGS
 from .._backup.storage.destination import open_destination
@@ -54,4 +54,4 @@ def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerR
 
     # Without a confirmation, playbooks only tell that some variable for backups is set.
     location = "" if given == {} and ctx.spec.confirm != ctx.spec.name else options.get("location")
-    return RollbackBackup(location, lambda: RetryingSession(connect(ctx.names)), build_task)
+    return RollbackBackup(location, lambda: connect(ctx.names), build_task)

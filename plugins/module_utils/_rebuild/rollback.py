@@ -10,7 +10,7 @@ from functools import partial
 
 from .._backup.format import backup_files, retention
 from .._backup.format.backup_files import Backup
-from .._backup.reconnecting_session import RetryingSession
+from .._backup.reconnecting_session import InternalSessions, OpenSession, RetryingSession
 from .._backup.restoring import newer_rows, newer_tables, restore
 from .._backup.restoring.loading import TableLoader
 from .._backup.restoring.newer_tables import Survey
@@ -25,24 +25,25 @@ class RollbackBackup:
     """The backup of one cluster. The task is only built when it is needed, because that opens the location."""
 
     location: str | None
-    open_session: t.Callable[[], RetryingSession]
+    connect: t.Callable[[], OpenSession]
     build_task: t.Callable[[], BackupTask]
 
     def list_changed_tables(self, since: float) -> list[str]:
-        with self.open_session() as session:
+        with RetryingSession(InternalSessions(self.connect())) as session:
             return unchanged_slices.list_tables_changed_since(session, since)
 
-    def save(self) -> str:
+    def save(self, *, is_read_only: bool) -> str:
         task = self.build_task()
+        open_session = InternalSessions(task.connect(task.names)) if is_read_only else task.connect(task.names)
         while True:  # a continued backup is of an earlier moment
-            open_session, helpers = task.connect(task.names), workers.prepare_saving(task)
+            helpers = run.NO_WORKERS if is_read_only else workers.prepare_saving(task)
             result = run.make_backup(task.location, open_session, task.params, task.call.show, workers=helpers)
             if not result.continued:
                 task.call.show(f"backup {result.backup.folder} has {result.backup.row_count:,} rows")
                 return result.backup.folder
 
     def survey(self, folder: str, since: float) -> t.Mapping[str, t.Any]:
-        with self.open_session() as session:
+        with RetryingSession(InternalSessions(self.connect())) as session:
             return asdict(newer_tables.survey_old_stores(session, _read_backup(self.build_task(), folder), since))
 
     def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> None:

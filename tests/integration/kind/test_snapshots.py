@@ -106,7 +106,7 @@ def test_failed_upgrade_returns_and_a_later_rollback_keeps_every_value(method, d
         )
 
         unconfirmed = plant.play("upgrade", image=OLD, fails=True)
-        assert "changed or new: shop.pumps." in unconfirmed or STANDIN
+        assert "(changed or new: shop.pumps)" in unconfirmed or STANDIN
         assert "ALL THAT WAS WRITTEN" in plant.play("upgrade", **ROLL_BACK, backup_location=None, fails=True)
         folder = re.search(r"newer state is in\s+backup\s+\S+/([\w-]+)", plant.play("upgrade", **ROLL_BACK))[1]
         assert_serves_with_all_values(plant, devices, OLD)

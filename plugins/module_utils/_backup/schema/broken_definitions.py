@@ -136,7 +136,7 @@ def _find_problem(
     except TaskError as error:
         if error.reason not in (*REFUSAL_REASONS, Reason.EXISTS):
             raise
-        cannot_explain = error.reason == Reason.UNSUPPORTED or "syntax error" in error.msg or "read-only" in error.msg
+        cannot_explain = error.reason == Reason.UNSUPPORTED or "syntax error" in error.msg
         if error.reason in reasons and not cannot_explain:
             return f"it no longer works: {error.msg}"
     return ""

@@ -47,7 +47,7 @@ class NewerRows(t.Protocol):
     def list_changed_tables(self, since: float) -> list[str]:
         """Return the relational tables that may have changed."""
 
-    def save(self) -> str:
+    def save(self, *, is_read_only: bool) -> str:
         """Make a backup with all that was written until now, and return its folder."""
 
     def survey(self, folder: str, since: float) -> t.Mapping[str, t.Any]:

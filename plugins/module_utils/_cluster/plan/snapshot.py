@@ -92,7 +92,7 @@ def _describe_change(spec: Spec, before: Snapshot | None, after: Snapshot | None
 
 
 def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapshot) -> list[Step]:
-    title = f"{upgrade.title}. If they fail, the snapshot returns"
+    title = f"all pods start with {spec.image}, and clients write when all serve; otherwise the snapshot returns"
     trial = replace(upgrade, id=f"trial/{spec.name}", title=title)
     if snapshot.stage is not Stage.TAKING:
         return [trial]
@@ -103,7 +103,7 @@ def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapsho
     elif snapshot.method is Method.VOLUME_SNAPSHOTS:
         speed = ", and what the storage needs"
     downtime = f"adds about {format_rounded_duration(seconds)} of downtime{speed}"
-    title = f"{snapshot.method}: {snapshot.describe_space()}; {downtime}"
+    title = f"THE WHOLE CLUSTER STOPS; {snapshot.method}: {snapshot.describe_space()}; {downtime}"
     taking = SnapshotStep(
         f"snapshot/{spec.name}", title, "upgrade", options=upgrade.options, pre_pull=upgrade.pre_pull, snapshot=snapshot
     )

@@ -130,9 +130,9 @@ def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
         tables = rollback.open_newer_rows(ctx).list_changed_tables(snapshot.seconds)
         changed = f"changed or new: {join_first_few(tables, _MOST_NAMED_TABLES) or 'none'}"
     return (
-        f"Time series keep their rows. Relational tables return to {moment}; {changed}. So do users, grants, settings "
-        "and streams that the inventory does not declare. Dropped tables and deleted rows come back. A backup will "
-        "have the newer state."
+        f"Time series keep their rows. Back to {moment} go: relational tables ({changed}), and the users, grants, "
+        "settings and streams that the inventory does not declare. Dropped tables and deleted rows come back. A backup "
+        "will have the newer state."
     )
 
 

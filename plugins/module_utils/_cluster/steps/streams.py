@@ -35,7 +35,8 @@ def stop_streams(ctx: Context) -> None:
 
     If the database is down in part and does not answer, go on without: the step may be its repair.
     """
-    if ctx.observed.nodes is None:
+    snapshot = ctx.observed.snapshot
+    if ctx.observed.nodes is None or (snapshot and snapshot.sealed):  # they were stopped before it became read-only
         return
     try:
         streams = [stream for stream in read_streams(ctx.engine) if stream.is_wanted]

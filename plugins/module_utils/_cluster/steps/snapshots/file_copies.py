@@ -43,7 +43,7 @@ has_reflinks() {
 _MEASURE = f"""{_FUNCTIONS}
 has_reflinks && echo 1 || echo 0
 each du -sk 2>/dev/null | {{ sum=0; while read -r size name; do sum=$((sum + size)); done; echo $sum; }}
-stat -f -c '%a %b %S' .; stat -c %d .
+stat -f -c '%a %f %b %S' .; stat -c %d .
 """
 # The lock keeps out the helper pod of a killed run, which may not have ended yet.
 _PRELUDE = f"""{_FUNCTIONS}set -e
@@ -95,12 +95,13 @@ def _measure_store(ctx: Context, pod: str) -> StoreSpace:
     command = ("timeout", "-s", "KILL", str(_MEASURING_SECONDS), *script)
     result = ctx.engine.run(pod, command, _MEASURING_SECONDS + 5)
     try:
-        has_reflinks, kibibytes, free_blocks, blocks, block_size, device = map(int, result.stdout.split())
+        has_reflinks, kibibytes, available, free, blocks, block_size, device = map(int, result.stdout.split())
     except ValueError as error:
         cause = f"the store of {pod} cannot be measured: {result.stderr.strip() or 'no answer in time'}"
         raise Refusal(cause, Reason.COMMAND_FAILED, node=pod) from error
     disk = f"{ctx.observed.kube_node_of(pod)} {device}"
-    return StoreSpace(pod, disk, bool(has_reflinks), kibibytes * 1024, free_blocks * block_size, blocks * block_size)
+    usable = blocks - free + available  # without reserved blocks, as df counts
+    return StoreSpace(pod, disk, bool(has_reflinks), kibibytes * 1024, available * block_size, usable * block_size)
 
 
 def take(ctx: Context, step_id: str) -> None:

@@ -65,7 +65,7 @@ def _save_or_raise(ctx: Context) -> None:
         if obstacle := explain_impossible_backup(ctx):
             raise TaskError(obstacle, GATE)
         rows = open_newer_rows(ctx)
-        update_snapshot(ctx, backup=rows.save(), location=rows.location)
+        update_snapshot(ctx, backup=rows.save(is_read_only=get_snapshot(ctx).sealed), location=rows.location)
     except TaskError as error:
         if error.reason in security.NO_ROLLBACK_REASONS:
             raise

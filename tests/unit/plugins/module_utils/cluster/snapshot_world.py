@@ -45,7 +45,8 @@ class Backups:
     def list_changed_tables(self, _since: float) -> list[str]:
         return ["shop.pumps"]
 
-    def save(self) -> str:
+    def save(self, *, is_read_only: bool) -> str:
+        assert is_read_only or not self.world.is_read_only
         if self.failure:
             raise TaskError(self.failure, "destination")
         folder = f"kw-1/{len(self.saved)}"
@@ -116,7 +117,9 @@ class SnapshotWorld(LivingWorld):
 
     def exec(self, namespace: str, pod: str, container: str, argv: Sequence[str], *, timeout: float) -> ExecResult:
         if SCRIPTS["measure"] in argv:
-            return ExecResult(0, f"{self.has_reflinks:d} {20 * GIB // 1024} {self.free} {100 * GIB} 1 2049", "")
+            return ExecResult(
+                0, f"{self.has_reflinks:d} {20 * GIB // 1024} {self.free} {self.free} {100 * GIB} 1 2049", ""
+            )
         return super().exec(namespace, pod, container, argv, timeout=timeout)
 
     def _answer_sql(self, statement: str, number: int) -> str:

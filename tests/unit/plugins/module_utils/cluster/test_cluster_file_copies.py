@@ -71,5 +71,5 @@ def test_changed_or_missing_copy_is_noticed_and_replaces_nothing(tmp_path):
 def test_measuring_leaves_no_file(tmp_path):
     write(tmp_path, {"tsdb/rows": "x" * 100_000, "logs/large": "x" * 1_000_000})
     _has_reflinks, kibibytes, *file_system = map(int, run("measure", tmp_path).stdout.split())
-    assert kibibytes < 200 and len(file_system) == 4
+    assert kibibytes < 200 and len(file_system) == 5
     assert len(read(tmp_path)) == 2
