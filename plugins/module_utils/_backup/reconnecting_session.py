@@ -8,6 +8,7 @@ import threading
 import time
 import typing as t
 from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import dataclass
 
 from .._common.errors import TaskError
 from .._common.parallel import TaskQueue
