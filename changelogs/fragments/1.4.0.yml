@@ -89,7 +89,7 @@ major_changes:
   - >-
     kaiwudb_cluster - the option ``durability`` says whether time series reach the disk before they are acknowledged. New production clusters get
     ``sync``, also from ``rebuild``. They survive power failures, but write up to ten times slower: set ``fast`` for the former behaviour. Existing
-    clusters stay as they are. ``size`` counts the price, and ``status`` says what a power failure would do.
+    clusters stay as they are. Use ``sync`` with KWDB 3.2.2 or later. ``size`` counts the price, and ``status`` says what a power failure would do.
 minor_changes:
   - >-
     size - it calculates the size of backups, and the time for the first one and for a restore.

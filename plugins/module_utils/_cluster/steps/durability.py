@@ -16,12 +16,15 @@ from ..._sql.objects.change import quote_literal
 from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..plan.step_kinds import Kind
-from ..state.releases import should_database_answer
+from ..state.releases import running_releases, should_database_answer
 from ..state.verdict import DONE, Verdict
 from .part import Part
 
 # For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
 _DURABLE_VALUES = {"ts.wal.wal_level": ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}
+# At level 1, earlier releases sync the log while its last write is still in a buffer of the process
+# (st_wal_internal_logfile_mgr.cpp). A killed node loses that write.
+_SAFE_AT_LEVEL_1 = (3, 2, 2)
 
 
 def make_rows_durable(ctx: Context) -> None:
@@ -50,7 +53,12 @@ def make_rows_durable(ctx: Context) -> None:
 def _read_unsafe_settings(ctx: Context, pod: str | None = None) -> dict[str, str]:
     """Return the settings that have a value with which a killed node loses rows, as this or any pod knows them."""
     values = ctx.engine.read_settings(_DURABLE_VALUES, pod)
-    return {name: value for name, value in values.items() if value not in _DURABLE_VALUES[name]}
+    is_older = any(release < _SAFE_AT_LEVEL_1 for release in running_releases(ctx.observed))
+    return {
+        name: value
+        for name, value in values.items()
+        if value not in _DURABLE_VALUES[name] or (is_older and (name, value) == ("ts.wal.wal_level", "1"))
+    }
 
 
 def _check_each_node_is_durable(ctx: Context) -> Verdict:

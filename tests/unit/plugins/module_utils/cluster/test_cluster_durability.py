@@ -47,9 +47,16 @@ def test_no_pod_ends_with_rows_only_in_memory_wherever_the_run_is_killed(clock, 
         assert FAST.items() <= world.settings.items() and not world.journal.hardened, at
 
 
+def test_log_of_3_2_1_is_flushed_instead_of_synced_while_pods_end(clock):
+    world = WatchedWorld(clock, {WAL: "1", SYNC: "00:00:00"})
+    stop_and_start(world)
+    assert world.at_end == {("2", "00:00:00")} and world.settings[WAL] == "1"
+
+
 @pytest.mark.parametrize("level", "123")
 def test_durable_settings_are_left_alone(clock, level):
     world = WatchedWorld(clock, {WAL: level, SYNC: "00:00:00"})
+    world.builds = dict.fromkeys(world.images(), "V3.2.2")
     stop_and_start(world)
     assert not [write for write in world.writes if WAL in write or SYNC in write]
 
