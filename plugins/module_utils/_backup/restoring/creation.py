@@ -47,7 +47,7 @@ def create_databases_and_tables(
                 else:
                     _create_table(session, plan, target, leftovers, release)
         again = [target for target in pending if target.item.id in refused]
-        items, broken = remove_broken_defaults(session, (target.item for target in again))
+        items, broken = remove_broken_defaults(session, (target.item for target in again), plan.backup.catalogue)
         broken_defaults |= broken
         if len(again) in (0, len(pending)) and not broken:
             return refused, broken_defaults

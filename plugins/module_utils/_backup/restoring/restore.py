@@ -213,7 +213,7 @@ def _create_view(
     """Create a view. If that is not possible, add the view to `missing`, and return its name with the reason."""
     title = f"view {view.display_name}"
     left_out = dict[str, str]()
-    if missing & {view.resolve_table_name(name)[0] for name in list_table_names(view.item.create)}:
+    if missing & {view.item.resolve_table_name(name)[0] for name in list_table_names(view.item.create)}:
         left_out[title] = "it uses a table that differs from the backup or was not restored"
     else:
         with catch_and_record_refusal(left_out, title):

@@ -59,12 +59,6 @@ class RestoredItem:
         """The object's database, schema and name in the backup."""
         return self.item.database, self.item.schema, self.item.name
 
-    def resolve_table_name(self, name: TableName) -> tuple[SavedName, ...]:
-        """Return the full names that a partly qualified table name in this object's SQL may mean, most likely first."""
-        database = name[0] if len(name) > 1 else self.item.database
-        schemas = (name[1],) if len(name) > 2 else dict.fromkeys((self.item.schema, "public"))
-        return tuple((database, schema, name[-1]) for schema in schemas)
-
 
 @dataclass(frozen=True)
 class RestorePlan:
@@ -106,7 +100,7 @@ class RestorePlan:
         """
 
         def convert_to_current_name(name: TableName) -> TableName:
-            candidates = target.resolve_table_name(name)
+            candidates = target.item.resolve_table_name(name)
             table = next(filter(None, map(self._tables_by_name_in_backup.get, candidates)), None)
             if (
                 target.name_in_backup in candidates
@@ -202,7 +196,7 @@ def _remove_dangling_foreign_keys(plan: RestorePlan) -> RestorePlan:
         kept = []
         for statement in target.item.alter:
             # The first name is that of the table itself.
-            referenced = [target.resolve_table_name(name) for name in list_table_names(statement)[1:2]]
+            referenced = [target.item.resolve_table_name(name) for name in list_table_names(statement)[1:2]]
             if not referenced or restored.intersection(referenced[0]):
                 kept.append(statement)
             else:

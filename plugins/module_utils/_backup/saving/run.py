@@ -227,7 +227,8 @@ def _raise_if_tables_are_unreadable(backup: Backup) -> None:
         raise TaskError(
             f"backup {backup.name} has everything but {join_first_few(unreadable, 3, '; ')}",
             Reason.SQL,
-            "Create the missing function again, or drop the broken CHECK or computed column. Older backups stay until then.",
+            "Create the missing function again, or drop the broken CHECK or computed column; SHOW COLUMNS also lists the "
+            "hidden one of a dropped hash-sharded index. Older backups stay until then.",
         )
 
 

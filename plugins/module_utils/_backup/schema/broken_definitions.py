@@ -25,16 +25,22 @@ from .items import FOREIGN_KEY, IDENTIFIER, Item, remove_quotes, split_identifie
 # A default with a function or a cast. A constant fits each type to which its column can be altered.
 _DEFAULT = re.compile(rf"^(\t({IDENTIFIER}) (\S+) (?:NOT )?NULL) DEFAULT (.*?(?:\(|::).*?)(?=,?$)", re.MULTILINE)
 _EXPRESSION = re.compile(r" CHECK \(|\) STORED")
+_TABLE_IS_GONE = re.compile(r"works: (?!column ).*does not exist")
 _COMPUTED = re.compile(rf"^\t({IDENTIFIER}) .*? NULL.*? AS (\(.*\)) STORED,?$", re.MULTILINE)
 _CHANGING_TYPE = re.compile(r"DECIMAL\(|TIME|BYTES|VARBYTES")  # a default may not fit it, or a column is altered to it
 _TYPES_OF_INSERT = {"TIMESTAMP": "TIMESTAMP(6)", "TIMESTAMPTZ": "TIMESTAMPTZ(6)"}
+_COMMA_IN_SCHEMA = (
+    "a restore cannot create it in a schema whose name has a comma. The rows of a table are saved: "
+    "restore it into another schema with the option tables"
+)
 _PROCEDURE_NAME = re.compile(r'(?<=^CREATE PROCEDURE )(?:"[^"]*"|[^"(])+')
 
 
 def find_broken_definitions(session: RetryingSession, catalogue: Catalogue) -> dict[str, str]:
     """Return the names of the definitions that no longer work, with the reasons."""
     tables = list(map(make_creatable, catalogue.tables))
-    problems = remove_broken_defaults(session, tables)[1] | _find_broken_foreign_keys(session, tables)
+    problems = remove_broken_defaults(session, tables, catalogue)[1] | _find_broken_foreign_keys(session, tables)
+    problems |= {item.display_name: _COMMA_IN_SCHEMA for item in catalogue.items if "," in item.schema}
     problems |= remove_mismatched_parents(tables)[1]
     for view in (item for item in catalogue.items if item.kind == "view"):
         problems[f"view {view.display_name}"] = _find_problem(session, view.database, view.schema, view.create)
@@ -50,14 +56,29 @@ def find_broken_definitions(session: RetryingSession, catalogue: Catalogue) -> d
     return {name: problem for name, problem in problems.items() if problem}
 
 
-def remove_broken_defaults(session: RetryingSession, items: t.Iterable[Item]) -> tuple[list[Item], dict[str, str]]:
+def remove_broken_defaults(
+    session: RetryingSession, items: t.Iterable[Item], catalogue: Catalogue
+) -> tuple[list[Item], dict[str, str]]:
     """Return the items without the defaults that the engine refuses, and the names of these with the reasons."""
     find_problem = cache(partial(_find_problem, session, "system", "public"))
+    saved = {(item.database, item.schema, item.name) for item in catalogue.items}
     broken = {}
+
+    def find_missing_sequence(table: Item, default: str) -> str:
+        """EXPLAIN does not look for the sequence of nextval, which DROP SCHEMA drops with the column that owns it."""
+        for name in list_table_names(default) if "nextval(" in default else ():
+            candidates = table.resolve_table_name(name)
+            if saved.isdisjoint(candidates):
+                problems = [
+                    find_problem(f"SELECT 1 FROM {'.'.join(map(quote_identifier, each))}") for each in candidates
+                ]
+                if all(problems):
+                    return problems[0]
+        return ""
 
     def remove_if_broken(table: Item, match: re.Match[str]) -> str:
         definition, column, column_type, default = match.groups()
-        if problem := find_problem(f"SELECT ({default}):::{column_type}"):
+        if problem := find_problem(f"SELECT ({default}):::{column_type}") or find_missing_sequence(table, default):
             broken[f"default of column {remove_quotes(column)} of {table.display_name}"] = problem
         return definition if problem else match[0]
 
@@ -75,10 +96,10 @@ def find_unreadable_tables(session: RetryingSession, catalogue: Catalogue) -> di
     problems = {
         table: _find_problem(session, table.database, table.schema, f"SELECT * FROM {table.sql_name}")
         for table in catalogue.tables
-        if _EXPRESSION.search(table.create)
+        if _EXPRESSION.search(table.create) or any(column.computed for column in table.columns)
     }
     # A table that was dropped or renamed just now can still be read as of the backup's moment.
-    return {table: problem for table, problem in problems.items() if problem and "does not exist" not in problem}
+    return {table: problem for table, problem in problems.items() if problem and not _TABLE_IS_GONE.search(problem)}
 
 
 def find_stale_computed_columns(session: RetryingSession, catalogue: Catalogue, previous: Catalogue) -> dict[str, str]:

@@ -91,6 +91,12 @@ class Item:
     def is_materialized_view(self) -> bool:
         return self.create.startswith("CREATE MATERIALIZED VIEW ")
 
+    def resolve_table_name(self, name: tuple[str, ...]) -> tuple[tuple[str, str, str], ...]:
+        """Return the full names that a partly qualified table name in this object's SQL may mean, most likely first."""
+        database = name[0] if len(name) > 1 else self.database
+        schemas = (name[1],) if len(name) > 2 else dict.fromkeys((self.schema, "public"))
+        return tuple((database, schema, name[-1]) for schema in schemas)
+
 
 def normalize_table_name(typed_name: str) -> str:
     """Remove the schema public from a table name: `shop.public.orders` becomes `shop.orders`."""

@@ -130,7 +130,7 @@ def _is_announced(key, titles):
         "outboundFks": "foreign key of",
     }
     return any(
-        title in (f"{kind} {plain}", f"view {plain}", f"table {plain}")
+        title in (plain, f"{kind} {plain}", f"view {plain}", f"table {plain}")
         or (fact in prefixes and title.startswith(prefixes[fact]) and f" {plain}" in title)
         for title in titles
     )

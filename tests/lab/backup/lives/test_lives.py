@@ -46,6 +46,12 @@ FOUND = {
         "DELETE FROM notes WHERE k = 3",
     ],
     "owner of a sequence": ["ALTER SEQUENCE numbers OWNED BY items.title"],
+    "sequence dropped with its owner": [
+        "ALTER SEQUENCE numbers OWNED BY side.orders.n",
+        "CREATE TABLE t (k INT4 PRIMARY KEY, n INT8 DEFAULT nextval('shop.public.numbers'))",
+        "DROP SCHEMA side CASCADE",
+    ],
+    "schema with a comma": ['CREATE SCHEMA "a,b"', 'CREATE TABLE shop."a,b".t (k INT4 PRIMARY KEY)'],
     "sequence of schema public": ["ALTER TABLE side.orders ALTER COLUMN n SET DEFAULT nextval('numbers')"],
     "sequence with a later start": ["ALTER SEQUENCE numbers INCREMENT 10 START 50"],
     "empty zone": [f"ALTER TABLE plant.meters PARTITION BY HASHPOINT (PARTITION {name} VALUES IN [1])" for name in "ab"],
@@ -154,8 +160,15 @@ def test_found_history_comes_back(product, tmp_path, case):
     assert len(life.history) == len(moves)
 
 
-def test_unreadable_table_fails_the_backup_which_has_all_others(product, tmp_path):
-    moves = ["ALTER TABLE log ADD CHECK (lower(what) != 'x')", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"]
+@pytest.mark.parametrize(
+    "moves",
+    [
+        ["ALTER TABLE log ADD CHECK (lower(what) != 'x')", "ALTER TABLE log ALTER COLUMN what TYPE BYTES"],
+        ["CREATE INDEX ON log (n) USING HASH WITH BUCKET_COUNT = 4", "ALTER TABLE log DROP COLUMN n CASCADE"],
+    ],
+    ids=["check", "shard"],
+)
+def test_unreadable_table_fails_the_backup_which_has_all_others(product, tmp_path, moves):
     life = Life(product, tmp_path)
     with pytest.raises(TaskError, match=r"has everything but table shop\.log"):
         life.find_unannounced_differences(map(Move, moves))

@@ -54,8 +54,21 @@ def test_failure_of_the_cluster_is_not_taken_for_a_broken_definition():
         find_broken(SessionWithoutFunction("timeout"))
 
 
+def test_default_is_removed_if_its_sequence_is_neither_saved_nor_in_the_cluster():
+    session = SessionWithoutFunction(message="relation does not exist")
+    session.run_in_database = lambda *call, run=session.run_in_database: "nextval" in call[2] or run(*call)
+    table = Item(
+        "shop", "side", "t", "table", 78, "CREATE TABLE t (\n\tn INT8 NULL DEFAULT nextval('twice':::STRING)\n)"
+    )
+    saved = Catalogue(items=(Item("shop", "public", "twice", "sequence", 77, ""),))
+    assert broken_definitions.remove_broken_defaults(session, [table], saved) == ([table], {})
+    assert list(broken_definitions.remove_broken_defaults(session, [table], Catalogue())[1]) == [
+        "default of column n of shop.side.t"
+    ]
+
+
 def test_only_the_broken_default_is_removed_and_each_is_tried_once_for_many_tables():
     session = SessionWithoutFunction()
-    tables, _broken = broken_definitions.remove_broken_defaults(session, [TABLE] * 100)
+    tables, _broken = broken_definitions.remove_broken_defaults(session, [TABLE] * 100, Catalogue())
     assert {table.create for table in tables} == {f"CREATE TABLE t (\n{COLUMNS.format('')}\n)"}
     assert session.statements == ["EXPLAIN SELECT (twice(1)):::INT8", "EXPLAIN SELECT (now()):::TIMESTAMPTZ"]
