@@ -12,6 +12,7 @@ These forms are not generated:
 | `SPLIT AT`, `UNSPLIT`, `SCATTER`, `RELOCATE` | they place ranges, which a restore leaves to the new cluster |
 | `CREATE STATISTICS`, `INJECT STATISTICS` | the new cluster collects its own |
 | a foreign key to a hidden `rowid` | KWDB cannot validate it, so a restore warns that it is NOT VALID |
+| a schema whose name has a comma | a restore fails by design; `test_lives.py` has the way on |
 | temporary tables, views and sequences | they end with their session |
 | `CREATE`, `ALTER` and `DROP STREAM` | a stream writes rows at times of its own; see `test_series_schema.py` |
 | `ALTER RANGE` | it belongs to the whole cluster; see `test_restore.py` |
@@ -58,6 +59,7 @@ CHOICES = {
     "options": ("", "START 5 INCREMENT 3", "INCREMENT -1", "MINVALUE 0 MAXVALUE 1000", "NO MINVALUE NO MAXVALUE"),
     "placement": ("USING gc.ttlseconds = 95000", "USING num_replicas = 5", "USING DEFAULT", "DISCARD"),
 }  # fmt: skip
+CHOICES["new_schema"] = tuple(name.replace(",", "") for name in CHOICES["new"])
 
 # The schema with which every life begins.
 BEGINNING = """
@@ -86,7 +88,7 @@ ALTER DATABASE {database} CONFIGURE ZONE {placement}
 COMMENT ON DATABASE {database} IS {comment}
 DROP DATABASE {database} {cascade}
 DROP DATABASE {ts_database} {cascade}
-CREATE SCHEMA {new}
+CREATE SCHEMA {new_schema}
 DROP SCHEMA {bare_schema} {cascade}
 CREATE TABLE {schema}.{new} (k INT4 PRIMARY KEY, n {type}, title {filled})
 CREATE TABLE {schema}.{new} (k INT4 NOT NULL, n {type} NOT NULL, {new} {type}) COMMENT 'made'

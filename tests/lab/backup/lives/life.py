@@ -58,7 +58,7 @@ class Life:
 
     def find_unannounced_differences(self, moves, most_changes=99):
         """Make the moves and a backup, restore it into a new cluster, and compare the two."""
-        with self._start_cluster("lost") as (side, database):
+        with self.start_cluster("lost") as (side, database):
             for statement in BEGINNING:
                 database.run(statement)
             database.read_objects()
@@ -68,7 +68,7 @@ class Life:
                     self._make(move, side, database)
             backup = backup_files.read_backup(self.place, self._back_up(side).folder)
             lost = database.describe() | database.try_out()
-        with self._start_cluster("restored") as (side, database):
+        with self.start_cluster("restored") as (side, database):
             plan = restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE)
             left_out = restore.restore_backup(side.session, self.place, plan, 2, print).left_out
             database.try_to_run("SET database = shop")
@@ -81,7 +81,7 @@ class Life:
         return differences | {title: why for title, why in left_out.items() if title not in backup.catalogue.left_out}
 
     @contextmanager
-    def _start_cluster(self, name):
+    def start_cluster(self, name):
         with Cluster(self.kwbase, self.folder / name, join=(1,)) as cluster:
             cluster.form(1)
             database = Database(cluster.nodes[1].sql)
@@ -130,7 +130,7 @@ def _is_announced(key, titles):
         "outboundFks": "foreign key of",
     }
     return any(
-        title in (plain, f"{kind} {plain}", f"view {plain}", f"table {plain}")
+        title in (f"{kind} {plain}", f"view {plain}", f"table {plain}")
         or (fact in prefixes and title.startswith(prefixes[fact]) and f" {plain}" in title)
         for title in titles
     )

@@ -10,6 +10,7 @@ import os
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import restore, restore_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from hypothesis import HealthCheck, Phase, given, note, seed, settings
 from hypothesis import strategies as st
@@ -51,7 +52,6 @@ FOUND = {
         "CREATE TABLE t (k INT4 PRIMARY KEY, n INT8 DEFAULT nextval('shop.public.numbers'))",
         "DROP SCHEMA side CASCADE",
     ],
-    "schema with a comma": ['CREATE SCHEMA "a,b"', 'CREATE TABLE shop."a,b".t (k INT4 PRIMARY KEY)'],
     "sequence of schema public": ["ALTER TABLE side.orders ALTER COLUMN n SET DEFAULT nextval('numbers')"],
     "sequence with a later start": ["ALTER SEQUENCE numbers INCREMENT 10 START 50"],
     "empty zone": [f"ALTER TABLE plant.meters PARTITION BY HASHPOINT (PARTITION {name} VALUES IN [1])" for name in "ab"],
@@ -175,6 +175,19 @@ def test_unreadable_table_fails_the_backup_which_has_all_others(product, tmp_pat
     [backup] = backup_files.list_backups(life.place).backups
     assert backup.finished
     assert (backup.tables, backup.rows) == (4, 12)
+
+
+def test_table_in_a_schema_with_a_comma_is_announced_and_comes_back_in_another_schema(product, tmp_path):
+    moves = ['CREATE SCHEMA "a,b"', 'CREATE TABLE shop."a,b".t (k) AS VALUES (7)']
+    life = Life(product, tmp_path)
+    with pytest.raises(TaskError, match=r"shop\.a,b\.t cannot be created"):
+        life.find_unannounced_differences(map(Move, moves))
+    backup = backup_files.read_backup(life.place, backup_files.list_backups(life.place).backups[0].folder)
+    assert "with the option tables" in backup.catalogue.left_out["shop.a,b.t"]
+    with life.start_cluster("other") as (side, database):
+        plan = restore_plan.plan_restore(backup, None, {"shop.a,b.t": "defaultdb.public.t"}, ())
+        restore.restore_backup(side.session, life.place, plan, 1, print)
+        assert database.run("SELECT 1 FROM defaultdb.t WHERE k = 7")
 
 
 @seed(int(os.environ.get("KAIWUDB_SEED", "1")))
