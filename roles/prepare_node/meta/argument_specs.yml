@@ -23,7 +23,7 @@ argument_specs:
       kaiwudb_local_fstype:
         description:
           - Filesystem for O(kaiwudb_local_device). The default V(ext4) is what the database's guide recommends.
-            Prefer V(xfs), whose reflinks make the snapshot of an upgrade cheap.
+          - Prefer V(xfs), whose reflinks make the snapshot of an upgrade cheap.
           - An existing filesystem is never replaced. If it is another one, the run refuses.
           - Without O(kaiwudb_local_device), the filesystem that O(kaiwudb_local_path) must be on.
           - One of V(ext4), V(xfs).
