@@ -163,7 +163,7 @@ def test_run_that_is_killed_in_each_stage_continues(method, tmp_path):
 def test_damaged_snapshot_is_refused_and_a_new_node_ends_it(tmp_path):
     with plant_with_devices(tmp_path) as (plant, devices):
         place = plant.place
-        plant.play("upgrade", image=NEW, upgrade_snapshot=True)
+        plant.play("rollout", image=NEW, upgrade_snapshot=True)
         before = place.uids(NAME)
         damage = f'rm "$(find {place.directory(NAME, 1)}/{SNAPSHOT}/*/files -type f | head -n 1)"'
         on_node(place.kube_node_of_volume(NAME, 1), "sh", "-ec", damage)
