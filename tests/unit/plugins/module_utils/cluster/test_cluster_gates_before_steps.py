@@ -7,6 +7,7 @@
 
 import contextlib
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context import gate_checks
@@ -18,6 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     ReleaseVersionStep,
     ReplaceStep,
     RestartStep,
+    SnapshotStep,
     Step,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
@@ -25,7 +27,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     PodDiagnosis,
     Replacement,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.snapshot import Method, Snapshot, Stage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.snapshots.record import write_snapshot
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from .factories import spec_for
@@ -38,6 +42,7 @@ HEALTH_GATES = (
 )  # fmt: skip
 LEAVING = (*HEALTH_GATES, "nodes_needed", "zone_constraints", "ranges_can_move", "one_node", "rollout_idle", "space")
 RESTART_GATES = (*HEALTH_GATES, "claims_kept", "nodes_caught_up", "place_kept", "version_path")
+FULL_STOP = ("jobs_running", "claims_kept", "place_kept", "version_path", "image_pullable", "template_expected")
 LOST = ("engine_answers", "ranges_unavailable", "node_dead", "process_ended", "ranges_can_move", "majority_steady")
 # By the kind of step: the gates before its first write, and those that are checked again in its middle.
 GATES = {
@@ -46,10 +51,10 @@ GATES = {
     "reconfigure": ((*RESTART_GATES, "template_expected"), ()),
     "revert": (RESTART_GATES, ()),
     "security": ((*HEALTH_GATES, "claims_kept", "rollout_idle", "place_kept", "template_expected"), ()),
-    "full_stop": (
-        ("jobs_running", "claims_kept", "place_kept", "version_path", "image_pullable", "template_expected"),
-        (),
-    ),
+    "full_stop": (FULL_STOP, ()),
+    "snapshot": (FULL_STOP, ()),
+    "trial": (FULL_STOP, ()),
+    "rollback": (("jobs_running", "claims_kept", "place_kept"), ()),
     "finalize": (("engine_answers", "nodes_live", "nodes_settled", "ranges_unavailable", "one_build"), ()),
     "stop": ((*HEALTH_GATES, "claims_kept", "rollout_idle", "place_kept"), ()),
     "start": (("claims_kept",), ()),
@@ -68,6 +73,7 @@ GATES = {
     "extend": ((*HEALTH_GATES, "nodes_caught_up", "claims_kept", "majority_kept"), ()),
     "evict": ((*HEALTH_GATES, "nodes_caught_up", "claims_kept", "majority_kept"), ()),
 }
+SNAPSHOT = Snapshot(stage=Stage.KEPT, method=Method.COPY)
 ASKED = {
     "stop": {},
     "upgrade": {"image": NEWER},
@@ -76,6 +82,8 @@ ASKED = {
     "amend": {"cache": "1GiB"},
     "security": {"security": "generated"},
     "full_stop": {"image": NEWER, "cache": "1GiB"},
+    "snapshot": {"image": NEWER, "cache": "1GiB"},
+    "trial": {"image": NEWER, "cache": "1GiB"},
     "scale_in": {"replicas": 3},
     "rebind": {"storage_size": "20Gi"},
     "renew": {"storage_size": "20Gi"},
@@ -86,10 +94,12 @@ def prepare_step(kind, world):
     """Return a step of this kind for kw-3, the last of four pods, and change the cluster so that the step is needed."""
     name, pod, node = f"{kind}/kw-3", "kw-3", "w4"
     claim, volume = world["PersistentVolumeClaim/datadir-kw-3"], world["PersistentVolume/db.kw-3"]
-    if kind in ("upgrade", "reconfigure", "revert", "security", "full_stop", "stop", "amend"):
+    if kind in ("upgrade", "reconfigure", "revert", "security", "full_stop", "stop", "amend", "trial", "rollback"):
         options = {"security": ("security",), "upgrade": (), "revert": (), "stop": ()}.get(kind, ("cache",))
-        pre_pull = (node,) if kind in ("upgrade", "full_stop") else ()
+        pre_pull = (node,) if kind in ("upgrade", "full_stop", "trial") else ()
         return RestartStep(name, "", pod=pod, options=options, pre_pull=pre_pull)
+    if kind == "snapshot":
+        return SnapshotStep(name, "", pod=pod, options=("cache",), pre_pull=(node,), snapshot=SNAPSHOT)
     if kind == "finalize":
         return ReleaseVersionStep(kind, "")
     if kind == "decommission":
@@ -126,6 +136,9 @@ def prepare_run_before_step(kind, clock):
         step = prepare_step(kind, world)
     ctx = context(world)
     ctx.spec = spec_for(ctx.refresh_observed_state(), **ASKED.get(kind, {}))
+    if kind == "rollback":
+        write_snapshot(ctx, SNAPSHOT)
+        ctx.open_newer_rows = Mock(side_effect=TaskError("the step ends here", "rollback_backup"))
     ctx.refresh_observed_state()
     world.writes.clear()
     return world, ctx, step
@@ -183,8 +196,9 @@ def test_step_checks_exactly_the_gates_listed_for_its_kind(kind, clock, monkeypa
 
 
 def test_gate_catalog_has_exactly_the_gates_that_are_checked():
-    # Before a removal, or for some releases.
+    # Before a removal, while planning, or for some releases.
     elsewhere = {"confirmed", "protected", "rolling_proven", "series_readable", "setting_lasts"}
+    elsewhere |= {"snapshot_possible", "rollback_backup"}
     assert {name for first, again in GATES.values() for name in first + again} | elsewhere == set(gate_catalog.BY_NAME)
 
 

@@ -100,7 +100,9 @@ def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_conce
     world, monkeypatch, requested, volumes_only, warnings
 ):
     monkeypatch.setattr(planning.sql_objects, "warn_of_missing_objects", lambda _ctx: ["stream"])
-    monkeypatch.setattr(planning.upgrade_warnings, "list_upgrade_warnings", lambda _ctx, _plan: ["upgrade"])
+    monkeypatch.setattr(
+        planning.upgrade_warnings, "add_upgrade_warnings", lambda _ctx, plan: plan.with_early_warnings(["upgrade"])
+    )
     result = run_once(world, options=requested, volumes_only=volumes_only, check=True)
     assert sorted(text for text in result["warnings"] if text in ("stream", "upgrade")) == warnings
 

@@ -50,7 +50,10 @@ def test_refusal_gives_the_command_that_works_with_its_downtime_and_the_newest_b
     message = failure(run_once, world, options={"image": NEW, "pause_after": 1}).msg
     assert re.search(r"plant.meters.*Backup: there is none yet.* down for about \d+ s", message)
     assert "ansible-playbook -i hosts.yml --limit kw kaiwudb.kubernetes.upgrade" in message
-    assert f"-e kaiwudb_image={NEW} -e kaiwudb_upgrade_offline=true -e kaiwudb_pause_after=0" in message
+    assert (
+        f"-e kaiwudb_image={NEW} -e kaiwudb_upgrade_offline=true -e kaiwudb_upgrade_snapshot=true -e kaiwudb_pause_after=0"
+        in message
+    )
     run_once(world, options={"image": NEW, **OFFLINE})
     assert world.images() == {NEW} and not world.poisoned
 

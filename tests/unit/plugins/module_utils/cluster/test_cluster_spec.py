@@ -311,7 +311,7 @@ def test_option_table_has_valid_kinds_scopes_texts_and_defaults():
 
 def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving():
     assert set(WAIVABLE) == {
-        "nodes_caught_up", "nodes_settled", "ranges_underreplicated", "ranges_steady", "jobs_running",
+        "nodes_caught_up", "nodes_settled", "ranges_underreplicated", "ranges_steady", "jobs_running", "rollback_backup",
         "nodes_live", "place_kept", "ranges_can_move", "rolling_proven", "series_readable", "space", "template_expected",
     }  # fmt: skip
 

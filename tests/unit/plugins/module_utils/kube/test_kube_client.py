@@ -608,4 +608,5 @@ def test_api_paths_are_built_for_each_kind():
 def test_only_cluster_wide_kinds_have_paths_without_a_namespace():
     assert {kind for kind in resources.KINDS if "/db/" not in resources.build_rest_path(kind, "a", "db")} == {
         "Namespace", "Node", "PersistentVolume", "StorageClass", "ClusterRole", "ClusterRoleBinding", "SelfSubjectAccessReview",
+        "VolumeSnapshotClass",
     }  # fmt: skip
