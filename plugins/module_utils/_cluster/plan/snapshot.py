@@ -21,7 +21,7 @@ from .step import Changes, RestartStep, SnapshotStep, Step
 from .step_kinds import Kind, Trait
 
 _FULLEST_DISK = 0.85  # after a plain copy
-_HELPER_SECONDS = 5  # to start the pods that copy, and to let clients in again
+_FIXED_SECONDS = 10  # to shut clients out, to start the pods that copy, and to let clients in again
 _COPY_SPEED = 200e6  # bytes per second that a plan assumes
 
 
@@ -96,7 +96,7 @@ def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapsho
     trial = replace(upgrade, id=f"trial/{spec.name}", title=title)
     if snapshot.stage is not Stage.TAKING:
         return [trial]
-    seconds, speed = float(_HELPER_SECONDS), ""
+    seconds, speed = float(_FIXED_SECONDS), ""
     if snapshot.method is Method.COPY:
         seconds += snapshot.size / _COPY_SPEED
         speed = f" at {_COPY_SPEED / 1e6:.0f} MB/s"
