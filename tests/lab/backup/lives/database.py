@@ -178,12 +178,12 @@ class Database:
                 facts["audit", name.replace('"', ""), ""] = [self.names.get(int(target)), *values]
         return facts | self._read_comments()
 
-    def _read_rows(self, table, columns):
+    def _read_rows(self, table, columns, changing=()):
         """Return the rows, with the digits that the types allow. The default of a new column can have filled in more."""
         computed = [
             quote(each["name"])
             for each in self.objects["table"].get(table, {}).get("columns", ())
-            if each["computeExpr"] and not each["hidden"]
+            if each["computeExpr"] and not each["hidden"] and not any(name in each["computeExpr"] for name in changing)
         ]
         casts = {"TIMESTAMP": "::STRING::TIMESTAMP(6)", "TIMESTAMPTZ": "::STRING::TIMESTAMPTZ(6)"}
         values = [
@@ -286,13 +286,8 @@ class Database:
             outcomes["table", name, "insert"] = ["23505" if each == "XXUUU" else each for each in results]
         for name, columns in tables:
             changing = [each["name"] for each, _kind in columns if VOLATILE.search(each["defaultExpr"] or "")]
-            stable = [
-                (each, kind)
-                for each, kind in columns
-                if each["name"] not in changing
-                and not any(name in (each.get("computeExpr") or "") for name in changing)
-            ]
-            outcomes["table", name, "rows after the inserts"] = self._read_rows(name, stable)
+            stable = [(each, kind) for each, kind in columns if each["name"] not in changing]
+            outcomes["table", name, "rows after the inserts"] = self._read_rows(name, stable, changing)
         for name in self.objects["procedure"]:
             outcomes["procedure", name, "call"] = self.try_to_run(f"CALL {name}()")
         return outcomes | {("function", "twice", "call"): self.try_to_run("SELECT twice(4)")}

@@ -65,7 +65,10 @@ def assert_serves_with_all_rows(world, image):
 @pytest.mark.parametrize(
     ("has_reflinks", "text"),
     [
-        (True, "reflinks: up to 20.0 GiB on each disk, as the database replaces its files; adds about 10 s of downtime"),
+        (
+            True,
+            "reflinks: up to 20.0 GiB on each disk, as the database replaces its files; adds about 10 s of downtime",
+        ),
         (False, "plain copy: 20.0 GiB on each disk; adds about 2 min of downtime at 200 MB/s"),
     ],
 )
