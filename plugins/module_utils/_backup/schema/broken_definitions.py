@@ -69,9 +69,7 @@ def remove_broken_defaults(
         for name in list_table_names(default) if "nextval(" in default else ():
             candidates = table.resolve_table_name(name)
             if saved.isdisjoint(candidates):
-                problems = [
-                    find_problem(f"SELECT 1 FROM {'.'.join(map(quote_identifier, each))}") for each in candidates
-                ]
+                problems = [find_problem(f"SELECT 1 FROM {quote_identifier(*each)}") for each in candidates]
                 if all(problems):
                     return problems[0]
         return ""

@@ -107,8 +107,8 @@ def _build_cached_query_function(ctx: Context) -> RunQuery:
     return functools.cache(lambda statement: ctx.engine.run_queries(statement)[0])
 
 
-def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
-    """Bring all SQL objects to their declared state. Plan again first, because the database may have changed."""
+def apply_sql_changes(ctx: Context, steps: t.Sequence[Step], omitted_options: t.Collection[str] = ()) -> None:
+    """Bring SQL objects to their declared state. Plan again first, because the database may have changed."""
     current_step = steps[0].id
     has_changed_nodes = any(Trait.STOPS_STREAMS in STEP_KINDS[kind_of_step(done)].traits for done in ctx.handover.steps)
     if has_changed_nodes and any(step.id.startswith("sql/stream/") for step in steps):
@@ -120,7 +120,8 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
         pods = list_database_pods(list(ctx.refresh_pods().values()))
         with open_admin_session(ctx.client, ctx.names, pods) as session:
             logins = read_login_secrets(ctx.client, ctx.spec, ctx.observed)
-            changes, _desired, new_passwords = _plan_changes(ctx, functools.cache(session.read_text_rows), logins)
+            run_query = functools.cache(session.read_text_rows)
+            changes, _desired, new_passwords = _plan_changes(ctx, run_query, logins, omitted_options=omitted_options)
             refuse_unconfirmed_deletion(changes, ctx.spec.confirm, ctx.spec.name)
             if new_passwords:
                 # Store new passwords before the users are created. If a password were lost, nobody could log in.
@@ -141,13 +142,18 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step]) -> None:
 
 
 def _plan_changes(
-    ctx: Context, run_query: RunQuery, logins: LoginSecrets, open_constraints: tuple[str, ...] = ()
+    ctx: Context,
+    run_query: RunQuery,
+    logins: LoginSecrets,
+    open_constraints: tuple[str, ...] = (),
+    omitted_options: t.Collection[str] = (),
 ) -> tuple[list[Change], declared.DeclaredObjects, dict[str, str]]:
     """Return the SQL changes, the declared objects with their passwords, and the newly generated passwords by user.
 
     Streams that wait for a table are left out.
     """
-    desired = _list_desired_objects(ctx, run_query, logins).without_streams_that_lack_tables(run_query)
+    desired = replace(_list_desired_objects(ctx, run_query, logins), **dict.fromkeys(omitted_options, ()))
+    desired = desired.without_streams_that_lack_tables(run_query)
     if ctx.observed.journal.window:  # a maintenance has changed this setting, and restores it at its end
         desired = replace(desired, settings=tuple(item for item in desired.settings if item.name != STORE_DEAD_SETTING))
     passwords, new_passwords = _read_or_generate_passwords(ctx, desired.users, run_query, logins)
@@ -185,9 +191,17 @@ def _read_or_generate_passwords(
             hashes = users.read_password_hashes(run_query)
             # An existing user may have a password already, or log in with a certificate. A login Secret needs one.
             has_login = user.secret or user.name in _list_logins_without_password(ctx, logins)
-            if user.name not in hashes or (has_login and not hashes[user.name]):
+            if user.name not in hashes or ((has_login or _is_becoming_secure(ctx)) and not hashes[user.name]):
                 new_passwords[user.name] = secrets.token_urlsafe(24)
     return passwords, new_passwords
+
+
+def _is_becoming_secure(ctx: Context) -> bool:
+    """Return whether this run, or the operation that it continues, ends the time in which nobody needed a password."""
+    journal = ctx.observed.journal
+    steps = [*ctx.handover.steps, journal.operation.step, *(step["step"] for step in journal.operation.steps)]
+    was_insecure = ctx.observed.stored_options.get("security") == "insecure"
+    return was_insecure or any(step.startswith(f"{Kind.SECURITY}/") for step in steps)
 
 
 def _read_password_from_secret(ctx: Context, user: users.User, stored_hash: str) -> str:

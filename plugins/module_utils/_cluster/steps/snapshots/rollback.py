@@ -18,7 +18,6 @@ from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
 from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Kind
-from ...spec.options import BY_NAME
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
 from .. import certificates, durability, security, sql_objects
@@ -135,14 +134,14 @@ def _check_no_insert_runs(ctx: Context) -> Verdict:
 
 
 def load_newer_rows(ctx: Context, step: Step) -> None:
-    """Bring back logins, declared objects and the rows of time series. Raise TaskError if some rows are not back."""
+    """Bring back logins, declared objects and the rows of time series. Raise TaskError if some are not back."""
     snapshot = get_snapshot(ctx)
     if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
         certificates.create_app_user(ctx, step)
     _apply_declared_objects(ctx, step, ("streams", *_AFTER_USERS))
     if snapshot.backup:
         open_newer_rows(ctx).prepare_tables(snapshot.backup, snapshot.survey)
-    _apply_declared_objects(ctx, step, ("streams",))
+    failure = _apply_declared_objects(ctx, step, ("streams",))
     if snapshot.backup:
         backup = f"backup {snapshot.location}/{snapshot.backup}"
         if problems := open_newer_rows(ctx).load(snapshot.backup, snapshot.survey):
@@ -153,21 +152,21 @@ def load_newer_rows(ctx: Context, step: Step) -> None:
     wait_for_replicas(ctx, step.id)
     outage.resume_scheduled_backups(ctx)
     update_snapshot(ctx, stage=Stage.SPENT)
+    if failure:
+        cause = f"the rollback has brought back the rows, but not all that the inventory declares: {failure.why}"
+        raise TaskError(cause, failure.reason, "Create or restore what is missing, then run playbook deploy.")
 
 
-def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Iterable[str]) -> None:
-    """Apply what the inventory declares. A failure is a warning: it may name a table that the snapshot lacks."""
-    spec = ctx.spec
-    ctx.spec = replace(spec, values={**spec.values, **{name: BY_NAME[name].default for name in omitted_options}})
+def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Collection[str]) -> TaskError | None:
+    """Apply what the inventory declares. Return a failure, which must not keep the rows from coming back."""
     try:
         if declared.parse_declared_objects(ctx.spec.values) != declared.DeclaredObjects():
-            sql_objects.apply_sql_changes(ctx, [step])
+            sql_objects.apply_sql_changes(ctx, [step], omitted_options)
     except TaskError as error:
         if error.reason in security.NO_ROLLBACK_REASONS:
             raise
-        ctx.warn(f"{spec.name}: not all declared objects are back, so run playbook deploy: {error.why}.")
-    finally:
-        ctx.spec = spec
+        return error
+    return None
 
 
 def _raise_or_warn_of_missing_rows(ctx: Context, problem: str) -> None:
