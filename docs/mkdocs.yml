@@ -54,6 +54,7 @@ nav:
           - docs/en/users-and-databases.md
       - Operations:
           - docs/en/day-to-day.md
+          - docs/en/sql.md
           - docs/en/scale.md
           - docs/en/upgrade.md
           - docs/en/disks.md
@@ -94,6 +95,7 @@ nav:
           - docs/zh/users-and-databases.md
       - 运维:
           - docs/zh/day-to-day.md
+          - docs/zh/sql.md
           - docs/zh/scale.md
           - docs/zh/upgrade.md
           - docs/zh/disks.md

@@ -487,6 +487,23 @@ sections:
       kaiwudb_database:
         option: kaiwudb_sql.database
         zh: 当前数据库，默认为 `defaultdb`。
+      kaiwudb_sql_single_transaction:
+        option: kaiwudb_sql.single_transaction
+        zh: 在一个事务中执行全部语句；迁移时每个文件一个事务。
+      kaiwudb_sql_statement_timeout:
+        en: Seconds that one statement may take; 0 for no limit. `migrate` has none by default.
+        zh: 单条语句的最长秒数，0 表示不限。`migrate` 默认不限。
+        default: '300'
+      kaiwudb_sql_csv_file:
+        en: File that gets the last result as [CSV](sql.md#csv-export-and-import).
+        zh: 把最后一个结果集写入这个 [CSV](sql.md#csv-导出与导入) 文件。
+      kaiwudb_migrations:
+        en: Folder with the [migrations](sql.md#schema-migrations) for `migrate`.
+        zh: '`migrate` 使用的[迁移文件](sql.md#表结构迁移)目录。'
+      kaiwudb_migrations_database:
+        en: Relational database in which the files begin, and which records them.
+        zh: 迁移文件开始时的当前库，迁移记录也保存在其中；必须是关系库。
+        default: defaultdb
       kaiwudb_sql_transport:
         option: kaiwudb_sql.transport
         zh: '`wire` 使用 psycopg；`exec` 使用 Pod 中的命令行，不需要 psycopg，但每条语句各用一个会话，所有值都是文本。'
@@ -641,8 +658,8 @@ sections:
         en: Image of the execution environment.
         zh: 执行环境的镜像。
       kaiwudb_awx_kubeconfig_file:
-        en: Kubeconfig for the jobs.
-        zh: 作业使用的 kubeconfig。
+        en: Kubeconfig for the jobs. Only needed at first, and to replace it.
+        zh: 作业使用的 kubeconfig。仅首次配置和替换时需要。
       kaiwudb_awx_replace_kubeconfig:
         en: Replace the kubeconfig in AWX.
         zh: 替换 AWX 中的 kubeconfig。
@@ -670,6 +687,24 @@ sections:
       kaiwudb_awx_renewal_credential:
         en: AWX credential for [token rotation](awx.md#token-rotation).
         zh: 用于[令牌轮换](awx.md#令牌轮换)的 AWX 凭证。
+      kaiwudb_awx_vault_credential:
+        en: AWX credential that opens the inventory's `!vault` values.
+        zh: 用于解密清单中 `!vault` 值的 AWX 凭证。
+      kaiwudb_awx_registry_credential:
+        en: AWX credential for the registry of the image.
+        zh: 访问镜像仓库的 AWX 凭证。
+      kaiwudb_awx_instance_group:
+        en: Instance group or container group in which the jobs run.
+        zh: 运行作业的实例组或容器组。
+      kaiwudb_awx_notification:
+        en: Notification template of the organisation, for failed jobs and approvals.
+        zh: 本组织的通知模板，用于作业失败和审批。
+      kaiwudb_awx_operators:
+        en: Team that may [launch](awx.md#teams-credentials-and-notifications) the workflows and most jobs.
+        zh: 可以[启动](awx.md#团队凭证与通知)工作流和大部分作业的团队。
+      kaiwudb_awx_approvers:
+        en: Team that may launch everything, and approve.
+        zh: 可以启动全部作业并审批的团队。
       kaiwudb_awx_schedules:
         en: The schedules. By default those of `job-templates.yml`.
         zh: 定时任务，默认见 `job-templates.yml`。

@@ -12,5 +12,10 @@
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
   tasks:
-    - name: List the backups
-      ansible.builtin.import_tasks: tasks/backups.yml
+    - name: Backups
+      block:
+        - name: List the backups
+          ansible.builtin.import_tasks: tasks/backups.yml
+      always:
+        - name: Keep the results
+          ansible.builtin.import_tasks: tasks/artifacts.yml

@@ -11,10 +11,15 @@
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
   tasks:
-    - name: Write the report
-      ansible.builtin.import_tasks: tasks/report.yml
+    - name: Report
+      block:
+        - name: Write the report
+          ansible.builtin.import_tasks: tasks/report.yml
 
-    - name: Show the result
-      kaiwudb.kubernetes.kaiwudb_show:
-        lines: "{{ [kaiwudb_result.msg] }}"
-        msg: "{{ kaiwudb_result.msg }}"
+        - name: Show the result
+          kaiwudb.kubernetes.kaiwudb_show:
+            lines: "{{ [kaiwudb_result.msg] }}"
+            msg: "{{ kaiwudb_result.msg }}"
+      always:
+        - name: Keep the results
+          ansible.builtin.import_tasks: tasks/artifacts.yml

@@ -18,6 +18,7 @@
           if kaiwudb_replicas | default('') in ['', none] else '' }}
       vars:
         __kaiwudb_reason: invalid_option
+        __kaiwudb_reads: [replicas] # names a misspelt one
 
     - name: Scale
       block:

@@ -11,10 +11,15 @@
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
   tasks:
-    - name: Run SQL
-      ansible.builtin.import_tasks: tasks/sql.yml
+    - name: SQL
+      block:
+        - name: Run SQL
+          ansible.builtin.import_tasks: tasks/sql.yml
 
-    - name: Show the result
-      kaiwudb.kubernetes.kaiwudb_show:
-        lines: "{{ ([inventory_hostname ~ ':'] if ansible_play_hosts_all | length > 1 else []) + kaiwudb_result | kaiwudb.kubernetes.sql_answer }}"
-        msg: "{{ kaiwudb_result.rows | default(kaiwudb_result.msg, true) }}"
+        - name: Show the result
+          kaiwudb.kubernetes.kaiwudb_show:
+            lines: "{{ ([inventory_hostname ~ ':'] if ansible_play_hosts_all | length > 1 else []) + kaiwudb_result | kaiwudb.kubernetes.sql_answer }}"
+            msg: "{{ kaiwudb_result.rows | default(kaiwudb_result.msg, true) }}"
+      always:
+        - name: Keep the results
+          ansible.builtin.import_tasks: tasks/artifacts.yml

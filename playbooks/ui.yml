@@ -34,5 +34,14 @@
       when: kaiwudb_page.dest is defined
 
     - name: Open their HTTP ports, too # as 1.0.0 did: jobs rely on it until 2.0.0. At a terminal the page is served instead
-      ansible.builtin.include_tasks: tasks/http_port.yml
-      when: kaiwudb_page.dest is defined and inventory_hostname not in kaiwudb_page.others
+      when: not kaiwudb_page.served | default(true) and inventory_hostname not in kaiwudb_page.others
+      block:
+        - name: Say that this will end
+          kaiwudb.kubernetes.kaiwudb_show:
+            lines:
+              - >-
+                [DEPRECATION WARNING]: without a terminal, playbook ui opens the HTTP port of {{ inventory_hostname }} unasked. This ends in 2.0.0.
+                To keep the port, set kaiwudb_ui=nodeport; to close it, kaiwudb_ui=none. For a page without it, set kaiwudb_ui_seconds, or use playbook report.
+
+        - name: Open the HTTP port
+          ansible.builtin.include_tasks: tasks/http_port.yml

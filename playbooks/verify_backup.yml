@@ -19,6 +19,9 @@
           ansible.builtin.set_fact:
             __kaiwudb_succeeded: true
       always:
+        - name: Keep the results
+          ansible.builtin.import_tasks: tasks/artifacts.yml
+
         - name: End the turn
           ansible.builtin.import_tasks: tasks/turn/end.yml
 

@@ -4,6 +4,23 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    kaiwudb_sql - it refuses ``COPY``, and a transaction that changes something and is never committed, before the first statement. A failure says which
+    statements stay. Results are streamed. ``src`` is also looked for in ``files``, and control characters in values no longer reach the terminal.
+  - >-
+    AWX - plans, tables and refusals are no longer cut. ``backup``, ``report`` and ``support_bundle`` refuse a directory that ends with the job's container.
+  - >-
+    examples/awx - an empty answer no longer means all clusters. ``configure.yml`` works in several organisations, and keeps what was set by hand. Copy the
+    example again, and delete ``collections/requirements.yml`` and ``ansible.cfg`` from your project.
+  - >-
+    monitoring - ``KaiwuDBRangesUnavailable`` and its panel also notice a lost majority. Run ``deploy``, or import the examples again.
+  - >-
+    status and report - they work with Services that have further ports, and no longer show an operation as interrupted that was completed, or the
+    collection's own statements as failed or slow.
+  - >-
+    kaiwudb_cluster - declared users get passwords when an insecure cluster becomes secure.
+  - >-
+    all playbooks and roles - an empty ``kaiwudb_context`` gets a warning that names the context in use.
+  - >-
     upgrade - the warning that an upgrade cannot be undone comes before its first step.
   - >-
     restore and rebuild - altered tables come back, also from existing backups - with a later primary key, a later column with a default, a foreign key
@@ -75,6 +92,8 @@ breaking_changes:
     ``import_role``. If you combine them with ``include_role``, use ``import_role``.
 major_changes:
   - >-
+    migrate - this new playbook applies a folder of schema migrations to each cluster once. ``kaiwudb_sql`` has the option ``migrations``.
+  - >-
     upgrade - ``kaiwudb_upgrade_snapshot=true`` takes a snapshot of all stores. A failed upgrade then returns by itself, and a later upgrade to the old
     image is a rollback that keeps the rows of time series. For VolumeSnapshots, run ``account`` again or apply ``examples/rbac``.
   - >-
@@ -90,7 +109,15 @@ major_changes:
     kaiwudb_cluster - the option ``durability`` says whether time series reach the disk before they are acknowledged. New production clusters get
     ``sync``, also from ``rebuild``. They survive power failures, but write up to ten times slower: set ``fast`` for the former behaviour. Existing
     clusters stay as they are. Use ``sync`` with KWDB 3.2.2 or later. ``size`` counts the price, and ``status`` says what a power failure would do.
+deprecated_features:
+  - >-
+    ui - without a terminal it opens each cluster's HTTP port unasked. This ends in 2.0.0; set ``kaiwudb_ui=nodeport`` to keep it.
 minor_changes:
+  - >-
+    sql - it can write a result as CSV (``kaiwudb_sql_csv_file``), and has ``kaiwudb_sql_single_transaction`` and ``kaiwudb_sql_statement_timeout``.
+  - >-
+    examples/awx - a workflow upgrades with a backup and a snapshot. There are templates for migrations, health and certificates, and options for teams,
+    notifications, instance groups, and Vault and registry credentials. The artifact ``kaiwudb_job`` has ``unfinished`` and ``files``.
   - >-
     size - it calculates the size of backups, and the time for the first one and for a restore.
   - >-

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The job templates, their schedules and their workflow, as data for configure.yml.
+# The job templates, their schedules and their workflows, as data for configure.yml.
 #
 # Answers override the inventory, and so do default answers. So questions about values of the inventory have no default, and are choices, because a blank
 # text may arrive as "". Every job that changes something asks for its clusters, because a blank limit would mean all of them.
+# A required text needs min: 1, because for AWX's API an empty one is an answer. for_approvers: only that team may launch the template.
 ---
 # One cluster after the other. The job ends at the first failure.
 kaiwudb_awx_careful: &careful {kaiwudb_serial: 1, kaiwudb_max_fail_percentage: 0}
@@ -19,14 +20,21 @@ kaiwudb_awx_job_templates:
         variable: kaiwudb_hosts
         type: text
         required: true
+        min: 1
       - &shorter
         question_name: Database that may lose values
         question_description: Only if the inventory now keeps its values for a shorter time; blank deletes none
         variable: kaiwudb_confirm
         type: text
         required: false
+  - name: KaiwuDB renew certificates
+    playbook: deploy.yml
+    description: The same as deploy, which renews certificates in time; it goes on after a cluster has failed
+    extra_vars: {kaiwudb_serial: 1, kaiwudb_max_fail_percentage: 100}
+    survey: [*clusters]
   - name: KaiwuDB rollout
     playbook: rollout.yml
+    for_approvers: true
     description: Whatever the inventory says now, first on one cluster, then on more and more of them
     survey:
       - *clusters
@@ -53,6 +61,10 @@ kaiwudb_awx_job_templates:
         variable: kaiwudb_hosts
         type: text
         required: false
+  - name: KaiwuDB health
+    playbook: health.yml
+    description: The same as status, but it fails if a cluster has a problem or does not exist
+    survey: [*looked_at]
   - name: KaiwuDB drift
     playbook: drift.yml
     description: What differs between the inventory and its clusters, and who changed it; fails where something does, and changes nothing
@@ -65,6 +77,11 @@ kaiwudb_awx_job_templates:
   - name: KaiwuDB support bundle
     playbook: support_bundle.yml
     description: Everything about a cluster but secrets, in one file for somebody who cannot look at it (kaiwudb_support_bundle_dest)
+    survey: [*clusters]
+  - name: KaiwuDB migrate
+    playbook: migrate.yml
+    description: The schema migrations of the project (kaiwudb_migrations) that a cluster has not got yet
+    extra_vars: *careful
     survey: [*clusters]
   - name: KaiwuDB scale
     playbook: scale.yml
@@ -89,11 +106,24 @@ kaiwudb_awx_job_templates:
         default: ""
   - name: KaiwuDB upgrade
     playbook: upgrade.yml
-    description: Another image, pod by pod behind gates; launched again it continues
+    for_approvers: true
+    description: Another image, or with the old one a rollback; launched again it continues
     extra_vars: *careful
     survey:
       - *clusters
-      - &image {question_name: Image, variable: kaiwudb_image, type: text, required: true}
+      - &image {question_name: Image, variable: kaiwudb_image, type: text, required: true, min: 1}
+      - question_name: Offline, with a snapshot
+        question_description: Time series need it; the whole cluster stops, and a rollback is possible. Blank is what the inventory says
+        variable: kaiwudb_upgrade_snapshot
+        type: multiplechoice
+        required: false
+        choices: ["true", "false"]
+        default: ""
+      - question_name: Cluster to roll back
+        question_description: Its name, after you have read what a rollback to the snapshot loses
+        variable: kaiwudb_confirm
+        type: text
+        required: false
       - question_name: Canary
         question_description: So many pods of each cluster get the image, then the job holds; blank for all pods
         variable: kaiwudb_pause_after
@@ -110,6 +140,7 @@ kaiwudb_awx_job_templates:
       - {question_name: Clusters at a time, question_description: Blank is 1, variable: kaiwudb_serial, type: integer, required: false, min: 1}
   - name: KaiwuDB finalize
     playbook: finalize.yml
+    for_approvers: true
     description: The end of an upgrade; there is no way back afterwards
     extra_vars: *careful
     survey: [*clusters]
@@ -120,7 +151,7 @@ kaiwudb_awx_job_templates:
     survey:
       - *clusters
       - question_name: Name of this restart
-        question_description: The same name again continues a job that was killed; blank is a new restart
+        question_description: A name that a cluster has finished restarts nothing; blank restarts, or continues a restart that was interrupted
         variable: kaiwudb_restart
         type: text
         required: false
@@ -150,7 +181,7 @@ kaiwudb_awx_job_templates:
     extra_vars: *careful
     survey:
       - *clusters
-      - {question_name: Node (pod or ordinal), variable: kaiwudb_node, type: text, required: true}
+      - {question_name: Node (pod or ordinal), variable: kaiwudb_node, type: text, required: true, min: 1}
       - question_name: Kubernetes node that takes it
         question_description: Blank is computed
         variable: kaiwudb_kubernetes_node
@@ -169,7 +200,7 @@ kaiwudb_awx_job_templates:
     extra_vars: *careful
     survey:
       - *clusters
-      - {question_name: Kubernetes node, variable: kaiwudb_kubernetes_node, type: text, required: true}
+      - {question_name: Kubernetes node, variable: kaiwudb_kubernetes_node, type: text, required: true, min: 1}
       - question_name: State
         variable: kaiwudb_maintenance_state
         type: multiplechoice
@@ -239,16 +270,17 @@ kaiwudb_awx_job_templates:
     extra_vars: *careful
     survey:
       - *clusters
-      - {question_name: Table (such as shop.orders), variable: kaiwudb_table, type: text, required: true}
-      - {question_name: As it was (such as -2h), variable: kaiwudb_as_of, type: text, required: true}
+      - {question_name: Table (such as shop.orders), variable: kaiwudb_table, type: text, required: true, min: 1}
+      - {question_name: As it was (such as -2h), variable: kaiwudb_as_of, type: text, required: true, min: 1}
       - {question_name: New name, question_description: Blank is the old one with _recovered, variable: kaiwudb_new_name, type: text, required: false}
   - name: KaiwuDB remove
     playbook: remove.yml
+    for_approvers: true
     description: The end of a cluster
     extra_vars: *careful
     survey:
       - *clusters
-      - {question_name: The cluster's name again, variable: kaiwudb_confirm, type: text, required: true}
+      - {question_name: The cluster's name again, variable: kaiwudb_confirm, type: text, required: true, min: 1}
       - question_name: Its volumes
         question_description: What becomes of the data; blank is what the inventory says, or retain
         variable: kaiwudb_volumes
@@ -264,13 +296,15 @@ kaiwudb_awx_renewal:
   description: New tokens for the account of these jobs, where they are older than 30 days
   schedule: {name: KaiwuDB renew the account every Saturday, template: KaiwuDB renew the account, at: "0530", every: WEEKLY;BYDAY=SA}
 
-# Jobs that run by themselves. at: time of the day. every: FREQ and more, as in iCalendar.
+# Jobs that run by themselves. at: time of the day. every: FREQ and more, as in iCalendar. enabled and extra_data only count for a new schedule.
 kaiwudb_awx_schedules:
   - {name: KaiwuDB backup every night, template: KaiwuDB backup, at: "0230", every: DAILY, extra_data: &all {kaiwudb_hosts: kaiwudb}}
   - {name: KaiwuDB backups every morning, template: KaiwuDB backups, at: "0700", every: DAILY}
   - {name: KaiwuDB verify the backup every Sunday, template: KaiwuDB verify the backup, at: "0430", every: WEEKLY;BYDAY=SU, extra_data: *all}
   - {name: KaiwuDB drift every morning, template: KaiwuDB drift, at: "0630", every: DAILY}
-  # For test systems: set enabled to true, and kaiwudb_hosts to their group.
+  - {name: KaiwuDB health every hour, template: KaiwuDB health, at: "0015", every: HOURLY}
+  - {name: KaiwuDB renew certificates every day, template: KaiwuDB renew certificates, at: "1000", every: DAILY, extra_data: *all}
+  # For test systems: turn them on in AWX, and enter their group there.
   - name: KaiwuDB stop every evening
     template: KaiwuDB stop
     at: "2000"
@@ -280,15 +314,26 @@ kaiwudb_awx_schedules:
   - {name: KaiwuDB start every morning, template: KaiwuDB start, at: "0600", every: "WEEKLY;BYDAY=MO,TU,WE,TH,FR", enabled: false, extra_data: *asleep}
 
 # Each node runs after the one before it has succeeded. All get the answers of the workflow's survey.
-kaiwudb_awx_workflow:
-  name: KaiwuDB upgrade with approval
-  description: The plan, one pod of each cluster, and the other pods; a person says yes in between
-  survey: [*clusters, *image]
-  nodes:
-    - {identifier: plan, template: KaiwuDB upgrade, job_type: check, diff_mode: true}
-    - identifier: approve the plan
-      approval: {name: "Upgrade as planned?", description: The plan is in the output of the job before}
-    - {identifier: canary, template: KaiwuDB upgrade, extra_data: {kaiwudb_pause_after: 1}}
-    - identifier: approve the canary
-      approval: {name: "Upgrade the other pods?", description: One pod of each cluster runs the new image; upgrade with the old image undoes it}
-    - {identifier: the rest, template: KaiwuDB upgrade}
+kaiwudb_awx_workflows:
+  - name: KaiwuDB upgrade with snapshot
+    description: The plan, a backup, and after a person's yes an offline upgrade that can be rolled back; for all kinds of data
+    survey: [*clusters, *image]
+    nodes:
+      - {identifier: plan, template: KaiwuDB upgrade, job_type: check, diff_mode: true, extra_data: &snapshot {kaiwudb_upgrade_snapshot: "true"}}
+      - {identifier: backup, template: KaiwuDB backup}
+      - identifier: approve the plan
+        approval: {name: "Stop the clusters and upgrade them?", description: The plan is in the output of the first job}
+      - {identifier: upgrade, template: KaiwuDB upgrade, extra_data: *snapshot}
+      - &health {identifier: health, template: KaiwuDB health}
+  - name: KaiwuDB upgrade with approval
+    description: The plan, one pod of each cluster, and the other pods; a person says yes in between. Without downtime, but not for time series
+    survey: [*clusters, *image]
+    nodes:
+      - {identifier: plan, template: KaiwuDB upgrade, job_type: check, diff_mode: true}
+      - identifier: approve the plan
+        approval: {name: "Upgrade as planned?", description: The plan is in the output of the job before}
+      - {identifier: canary, template: KaiwuDB upgrade, extra_data: {kaiwudb_pause_after: 1}}
+      - identifier: approve the canary
+        approval: {name: "Upgrade the other pods?", description: One pod of each cluster runs the new image; upgrade with the old image undoes it}
+      - {identifier: the rest, template: KaiwuDB upgrade}
+      - *health

@@ -5,7 +5,9 @@ groups:
   - name: kaiwudb
     rules:
       - alert: KaiwuDBRangesUnavailable
-        expr: sum by (cluster, namespace, app_kubernetes_io_instance) (ranges_unavailable{app_kubernetes_io_name="kaiwudb"})
+        expr: ((max by (cluster, namespace, app_kubernetes_io_instance) (replicas{app_kubernetes_io_name="kaiwudb"})
+          and max by (cluster, namespace, app_kubernetes_io_instance) (liveness_livenodes{app_kubernetes_io_name="kaiwudb"})
+          == 0) or sum by (cluster, namespace, app_kubernetes_io_instance) (ranges_unavailable{app_kubernetes_io_name="kaiwudb"}))
           > 0
         for: 1m
         labels:

@@ -6,10 +6,12 @@
     aggregate: false
     data:
       kaiwudb_job:
-        changed: "{{ __kaiwudb_changed | default(__kaiwudb_rows | selectattr('1.changed', 'defined') | selectattr('1.changed') | map('first')) }}"
+        changed: "{{ __kaiwudb_changed | default(__kaiwudb_artifact.changed) }}"
         failed: "{{ __kaiwudb_failed_hosts | default(ansible_play_hosts_all | reject('in', ansible_play_hosts)) }}"
-        reasons: "{{ dict(__kaiwudb_rows | map('first') | zip(__kaiwudb_rows | map(attribute='1.reason', default='')) | selectattr('1')) }}"
+        unfinished: "{{ __kaiwudb_artifact.unfinished }}"
+        reasons: "{{ __kaiwudb_artifact.reasons }}"
+        files: "{{ __kaiwudb_artifact.files }}"
   vars:
-    __kaiwudb_rows: "{{ __kaiwudb_results | dictsort }}"
+    __kaiwudb_artifact: "{{ __kaiwudb_results | kaiwudb.kubernetes.artifact }}"
   run_once: true
   when: lookup('ansible.builtin.env', 'JOB_ID') != '' or lookup('ansible.builtin.env', 'AWX_ISOLATED_DATA_DIR') != '' # AWX, or ansible-runner

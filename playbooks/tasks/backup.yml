@@ -18,4 +18,5 @@
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]
+    __kaiwudb_keeps: location
   register: kaiwudb_result

@@ -11,4 +11,5 @@
     max_runtime: "{{ kaiwudb_max_runtime | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]
+    __kaiwudb_keeps: dest
   register: kaiwudb_result

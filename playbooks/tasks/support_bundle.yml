@@ -12,4 +12,5 @@
     log_lines: "{{ kaiwudb_support_bundle_log_lines | default(omit, true) }}"
   vars:
     __kaiwudb_reads: [connection, s3_*]
+    __kaiwudb_keeps: dest
   register: kaiwudb_result

@@ -11,11 +11,12 @@ import sys
 from ansible.utils.display import Display
 
 from ..module_utils._modules import kaiwudb_live_page
-from ..plugin_utils.module_action import AWX, ModuleAction, Result
+from ..plugin_utils import awx
+from ..plugin_utils.module_action import ModuleAction, Result
 
 # Whether a user watches the run in a terminal. This is found out in Ansible's main process, because its workers have no
 # terminal. AWX and some CI systems emulate one.
-ATTENDED = sys.stdout is not None and sys.stdout.isatty() and not any(map(os.environ.get, (*AWX, "CI")))
+ATTENDED = sys.stdout is not None and sys.stdout.isatty() and not (awx.is_job() or os.environ.get("CI"))
 
 
 class ActionModule(ModuleAction):

@@ -119,6 +119,11 @@ others:
   returned: success
   type: list
   elements: str
+served:
+  description: Whether the page was served instead of written to a file, or in check mode would be.
+  returned: when a cluster is on the page
+  type: bool
+  version_added: 1.4.0
 dest:
   description: Path of the file.
   returned: when a file was written

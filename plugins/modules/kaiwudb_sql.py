@@ -14,7 +14,9 @@ author:
 description:
   - Runs SQL statements from a text or a file. The connection goes through the Kubernetes API server, so no route to the pods, no NodePort and no kubectl is
     needed.
-  - All statements share one connection. Each is its own transaction, unless you set O(single_transaction). The first failure ends the run.
+  - All statements share one connection. Each is its own transaction, unless you set O(single_transaction). The first failure ends the run,
+    and its message says which statements stay.
+  - Before anything runs, the module refuses C(COPY), and a transaction that changes something and is never committed.
   - The module uses any ready pod. If it cannot connect to one, it tries the next.
 options:
   pod:
@@ -25,13 +27,22 @@ options:
     description:
       - The statements, as one text or a list of texts. Semicolons separate the statements of a text. It can also have procedures and triggers with C(BEGIN) and
         C(END), and lines such as C(DELIMITER \\\\).
-      - Give either O(query) or O(src).
+      - Give one of O(query), O(src) and O(migrations).
     type: raw
   src:
     description:
       - Path of a file with the statements, on the machine that runs the module. It must be UTF-8, or UTF-16 with a byte order mark, and at most 134 MB.
+      - On the controller, a relative path is also looked for in the folder C(files) of the role or the play.
     type: path
     aliases: [file]
+  migrations:
+    description:
+      - Path of a folder with files named as Flyway names them, such as C(V2__add_index.sql). The module applies each once, in the order of their versions.
+      - It records versions and checksums in the table C(kaiwudb_migrations) of O(database), which must be relational. It refuses a changed or
+        half-applied file, a file that another run is applying, and a paused cluster.
+      - O(single_transaction) then holds for each file. Check mode lists the pending files, and does not send their statements.
+    type: path
+    version_added: 1.4.0
   positional_args:
     description:
       - Values for each C(%s) in the statement, in order. This works with one statement only. Write a percent sign of the statement itself as C(%%).
@@ -96,6 +107,7 @@ options:
   single_transaction:
     description:
       - Run all statements in one transaction. Either all of them take effect or none. Statements that change cluster settings do not work in it.
+      - Time series know no transactions. The database refuses changes of their schema in one, and does not roll back their rows.
       - If the transaction fails only because of a conflict with another one (SQLSTATE 40001), the module runs it again, at most three times.
     type: bool
     default: false
@@ -116,10 +128,18 @@ options:
     default: 1000
   result_file:
     description:
-      - Path of a file on the machine that runs the module. It gets all rows of the last statement that returned rows, each as a line of JSON. O(max_rows) does
-        not limit it.
+      - Path of a file on the machine that runs the module. It gets all rows of the last statement that returned rows. O(max_rows) does not limit it.
       - Only its owner can read the file. Check mode does not write it.
     type: path
+  result_format:
+    description:
+      - Format of O(result_file). V(jsonl) writes each row as a line of JSON.
+      - V(csv) is for spreadsheets. It has a header and a byte order mark, and a text that could be taken for a formula, such as C(=cmd), gets an apostrophe
+        before it.
+    type: str
+    choices: [jsonl, csv]
+    default: jsonl
+    version_added: 1.4.0
 notes:
   - The module reports a change according to the kind of statement. C(SELECT), C(SHOW), C(EXPLAIN) and statements about the session or transaction are no
     change. C(INSERT), C(UPDATE), C(UPSERT) and C(DELETE) are a change if they affect a row. All other statements are a change. It does not notice if a function
@@ -127,7 +147,7 @@ notes:
   - Integers, floats, booleans, JSON and arrays keep their type. C(DECIMAL), C(INTERVAL), C(UUID), C(INET) and C(TIME) are returned as text, so that no digit is
     lost, C(DATE), C(TIMESTAMP) and C(TIMESTAMPTZ) as ISO 8601, and C(BYTES) as Base64 (use C(b64decode) in Jinja). NULL is V(null). If two columns have the
     same name, the second becomes C(name_2).
-  - The module keeps all rows of a result in memory. Use C(EXPORT) for the contents of a large table.
+  - The result of a query is streamed, and only O(max_rows) rows stay in memory. With O(transport=exec), all do.
   - Ansible prints the statements, but not the values of O(positional_args) and O(named_args). So give secrets there. To set passwords of users, use
     M(kaiwudb.kubernetes.kaiwudb_user).
 requirements:
@@ -195,6 +215,12 @@ EXAMPLES = r"""
     namespace: orders
     src: migration.sql
     single_transaction: true
+
+- name: Apply the migrations that the database has not got yet
+  kaiwudb.kubernetes.kaiwudb_sql:
+    name: orders
+    namespace: orders
+    migrations: migrations
 
 - name: Write all rows to a file
   kaiwudb.kubernetes.kaiwudb_sql:
@@ -274,6 +300,29 @@ unjudged:
   returned: in check mode
   type: list
   elements: int
+schema_version:
+  description: The highest version that is wholly applied. Empty if there is none.
+  returned: with O(migrations), also if a file fails or is refused
+  type: str
+  sample: "2.1"
+  version_added: 1.4.0
+applied:
+  description: Names of the files that this task has applied.
+  returned: with O(migrations)
+  type: list
+  elements: str
+  version_added: 1.4.0
+pending:
+  description: Names of the files that check mode has left.
+  returned: with O(migrations)
+  type: list
+  elements: str
+  version_added: 1.4.0
+did:
+  description: What was applied, for a table.
+  returned: with O(migrations)
+  type: str
+  version_added: 1.4.0
 result_file:
   description: Path of the file.
   returned: when O(result_file) was written
@@ -293,7 +342,8 @@ reason:
     - "Errors of the database: V(syntax), V(not_found), V(exists), V(constraint), V(forbidden), V(value), V(serialization), V(outcome_unknown),
       V(statement_timeout), V(resources), V(unsupported), V(read_only), V(not_in_transaction), V(sql)."
     - "Other errors: V(connection), V(draining), V(login), V(security), V(timeout), V(no_pod), V(library_missing),
-      V(input), V(unless), V(output), or C(api_) and a reason of the API server, such as V(api_forbidden)."
+      V(input), V(unless), V(output), V(migration_changed), V(migration_incomplete), V(locked), V(paused),
+      or C(api_) and a reason of the API server, such as V(api_forbidden)."
   returned: failure
   type: str
 status:
@@ -313,6 +363,11 @@ statement:
   description: Number of the statement that failed.
   returned: failure of a statement
   type: int
+kept_statements:
+  description: Number of statements before the failure that stay applied. V(0) if they have changed nothing.
+  returned: failure of a statement
+  type: int
+  version_added: 1.4.0
 may_have_run:
   description: Whether the statement may have taken effect although it failed, because the answer was lost (V(outcome_unknown)).
   returned: failure

@@ -29,9 +29,12 @@ from ..module_utils._cluster.plan import deferred
 from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Reason, Refusal
 from ..module_utils._common.paths import parse_local_path
+from ..module_utils._kube.errors import KubeError
+from ..module_utils._kube.kubeconfig import read_kubeconfig
 from ..module_utils._modules.module import Module
 from ..module_utils._page.files import load_page_files
 from . import (
+    awx,
     in_process,
     mistyped_variables,
     option_variables,
@@ -46,7 +49,6 @@ Result = dict[str, t.Any]
 # Durations in seconds of the calls of one run over a remote connection. The first ones are short, because progress only
 # shows after a call. Later ones are longer, because each call starts the module again.
 CALL_SECONDS = (5.0, 10.0, 20.0, 30.0)
-AWX = ("JOB_ID", "AWX_JOB_ID")  # environment variables of its jobs
 # On macOS, system libraries kill a forked process, for example when boto3 asks for the proxies.
 _IS_FORK_SAFE = sys.platform != "darwin"
 _COLLECTION = "kaiwudb.kubernetes."
@@ -82,6 +84,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         try:
             with interruption.interrupt_on_signal(os.getppid()):
                 self._refuse_or_warn_of_bad_variables()
+                self._refuse_file_that_is_lost()
                 self._tell_module_of_its_role()
                 result.update(self._run_module())
         except Refusal as refusal:
@@ -142,6 +145,8 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                 self._variables, self._used_variables, self._reader, extra_vars
             ):
                 self._display.warning(line)
+            if self._reader.rendered.get("kaiwudb_context", {}).get("kaiwudb_context", "unset") in ("", None):
+                self._warn_of_empty_context()
         problems = mistyped_variables.explain_values_cut_at_a_space(context.CLIARGS.get("extra_vars") or ())
         problems += typed_arguments.explain_invalid_values(self.MODULE.arguments, self._task.args, self._variable_names)
         name = self._variable_names.get("paused") if "paused" in self.MODULE.arguments else None
@@ -156,6 +161,25 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                     problems.append(error.msg)
         if problems:
             raise Refusal("; ".join(problems), Reason.INVALID_OPTION, resumable=False)
+
+    def _warn_of_empty_context(self) -> None:
+        """Name the context that is used. An unset environment variable may have emptied the inventory's."""
+        arguments = self._task.args
+        if arguments.get("in_cluster") or arguments.get("host"):
+            return
+        name = ""
+        if self._connection.transport == "local":
+            with suppress(KubeError):  # the module reports it
+                kubeconfig = arguments.get("kubeconfig") or os.environ.get("K8S_AUTH_KUBECONFIG")
+                name = os.environ.get("K8S_AUTH_CONTEXT") or read_kubeconfig(kubeconfig).current
+        chosen = f"context {name}" if name else "the kubeconfig's current context"
+        self._display.warning(f"kaiwudb_context of {self._choose_line_prefix()} is empty, so this run uses {chosen}")
+
+    def _refuse_file_that_is_lost(self) -> None:
+        """Check the path in the option that a playbook's task names in `__kaiwudb_keeps`, because it is the result."""
+        option = self._task.vars.get("__kaiwudb_keeps")
+        if option and self._connection.transport == "local":
+            awx.refuse_path_that_is_lost(self._variable_names[option], str(self._task.args.get(option) or ""))
 
     def _tell_module_of_its_role(self) -> None:
         """Pass the roles of the play to the module, if the task belongs to one that does only a part of the work."""
@@ -275,7 +299,7 @@ def format_inventory_arguments(sources: t.Iterable[str]) -> str:
 
     Return nothing in AWX, whose inventory files do not exist after the job.
     """
-    if any(os.environ.get(name) for name in AWX):
+    if awx.is_job():
         return ""
     here = os.path.join(os.getcwd(), "")
     return " -i ".join(quote(source.removeprefix(here)) for source in sources)

@@ -1,21 +1,21 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""The table at the end of every run, with a line for each cluster and hints for what to do next. Pure."""
+"""The table at the end of every run, with a line for each cluster and hints for what to do next."""
 
 from __future__ import annotations
 
 import typing as t
-from shlex import quote
 
 from ..module_utils._common.tables import format_table
 from ..module_utils._common.wording import pluralize
-from . import unsaved_extra_vars
+from . import awx, unsaved_extra_vars
 
 Result = t.Mapping[str, t.Any]
 
 _MAX_CAUSES = 5  # clusters whose error message is repeated below the table
 HEAD = ("cluster", "asked", "did", "nodes", "ranges", "took", "note")
+_MIGRATION_HEAD = ("cluster", "asked", "did", "version", "note")
 
 
 def format_run_summary(results: t.Mapping[str, Result], asked: str) -> list[str]:
@@ -26,13 +26,17 @@ def format_run_summary(results: t.Mapping[str, Result], asked: str) -> list[str]
         asked: name of the playbook.
     """
     reached = {host: result for host, result in results.items() if result}
+    head, format_cells = (
+        (_MIGRATION_HEAD, _format_migration_cells) if asked == "migrate" else (HEAD, format_result_cells)
+    )
     return [
-        *format_table(HEAD, [[host, asked, *format_result_cells(result)] for host, result in reached.items()]),
+        *format_table(head, [[host, asked, *format_cells(result)] for host, result in reached.items()]),
         *name_clusters_not_begun(results),
         *_repeat_error_messages(reached),
         *_name_new_backups(reached),
         *_explain_how_to_connect(reached),
         *_explain_how_to_continue_rollout(reached),
+        *_name_unfinished_clusters(reached),
         *format_inventory_advice(reached),
     ]
 
@@ -42,10 +46,8 @@ def name_clusters_not_begun(results: t.Mapping[str, Result]) -> list[str]:
     hosts = [host for host, result in results.items() if not result]
     if not hosts:
         return []
-    return [
-        "",
-        f"The run ended before {pluralize(len(hosts), 'cluster')}. Go on with --limit {quote(','.join(hosts))}",
-    ]
+    choice = awx.describe_cluster_choice(",".join(hosts))
+    return ["", f"The run ended before {pluralize(len(hosts), 'cluster')}. Go on with {choice}"]
 
 
 def _name_new_backups(results: t.Mapping[str, Result]) -> list[str]:
@@ -55,7 +57,7 @@ def _name_new_backups(results: t.Mapping[str, Result]) -> list[str]:
 
 
 def _has_written_backup(result: Result) -> bool:
-    return "continued" in result and bool(result.get("did"))
+    return "continued" in result and bool(result["backup"]["finished"])
 
 
 def _repeat_error_messages(results: t.Mapping[str, Result]) -> list[str]:
@@ -81,6 +83,11 @@ def _explain_how_to_continue_rollout(results: t.Mapping[str, Result]) -> list[st
     ]
 
 
+def _name_unfinished_clusters(results: t.Mapping[str, Result]) -> list[str]:
+    hosts = ", ".join(host for host, result in results.items() if result.get("in_progress"))
+    return ["", f"Not finished within kaiwudb_max_runtime: {hosts}. Run the same again to continue."] if hosts else []
+
+
 def _explain_how_to_connect(results: t.Mapping[str, Result]) -> list[str]:
     """Return how to connect to clusters that were created in this run."""
     new = {host: result for host, result in results.items() if "initialize" in (result.get("steps") or ())}
@@ -88,7 +95,7 @@ def _explain_how_to_connect(results: t.Mapping[str, Result]) -> list[str]:
     if not shells:
         return []
     if new.keys() != results.keys() or shells[1:]:
-        where = "To see how to connect to one: playbook status with --limit NAME."
+        where = f"To see how to connect to one: playbook status with {awx.describe_cluster_choice('NAME')}."
         return ["", f"New: {', '.join(new)}. {where} To make backups: kaiwudb_backup_schedule."]
     following = "Next: playbook status shows how applications connect. To make backups: kaiwudb_backup_schedule."
     return ["", "A SQL shell:", *shells, following]
@@ -98,7 +105,7 @@ def format_inventory_advice(results: t.Mapping[str, Result]) -> list[str]:
     """Return lines that ask the user to save values of `-e` in the inventory. Equal advice is given once."""
     hosts: dict[tuple[str, ...], list[str]] = {}
     for host, result in results.items():
-        if result.get("inventory") and not result.get("held"):  # it may still be undone
+        if result.get("inventory") and not (result.get("held") or result.get("in_progress")):  # it may be undone
             hosts.setdefault(tuple(unsaved_extra_vars.format_inventory_lines(result["inventory"])), []).append(host)
     advice = []
     for lines, names in hosts.items():
@@ -115,13 +122,49 @@ def format_result_cells(result: Result) -> list[str]:
     total = cluster.get("replicas") or ready  # without a StatefulSet, count the pods
     # For some seconds after a pod has ended, the database still counts its node as live.
     is_outdated = live is not None and ready is not None and ready < live
-    note = "held" if result.get("held") else ""
-    if result.get("in_progress"):
-        note = "continues"
     return [
         result.get("did") or ("failed" if failed else "nothing to do"),
         "" if live is None or not total else f"{ready if is_outdated else live}/{total}",
         "" if is_outdated else cluster.get("ranges") or "",
         result.get("took") or "",
-        str(result.get("reason") or "failed") if failed else note,
+        _format_note(result),
     ]
+
+
+def _format_migration_cells(result: Result) -> list[str]:
+    did = result.get("did") or ("failed" if result.get("failed") else "nothing to do")
+    return [did, result.get("schema_version", "?") or "none", _format_note(result)]
+
+
+def _format_note(result: Result) -> str:
+    """Return why the cluster has failed, or that work is left."""
+    if result.get("failed"):
+        return str(result.get("reason") or "failed")
+    if result.get("in_progress"):
+        return "continues"
+    if result.get("held"):
+        return "held"
+    return f"{pluralize(len(result['remaining']), 'step')} left" if result.get("remaining") else ""
+
+
+def build_artifact(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
+    """Return what the next job of a workflow learns from these results."""
+    results = dict(sorted(results.items()))
+    return {
+        "changed": [host for host, result in results.items() if result.get("changed")],
+        "unfinished": [host for host, result in results.items() if not result or _has_work_left(result)],
+        "reasons": {host: result["reason"] for host, result in results.items() if result.get("reason")},
+        "files": {host: file for host, result in results.items() if (file := _find_file(result))},
+    }
+
+
+def _has_work_left(result: Result) -> bool:
+    return any(result.get(key) for key in ("in_progress", "held", "remaining"))
+
+
+def _find_file(result: Result) -> str:
+    """Return the address that a run has written, or the name of the backup that it has verified or found as the newest."""
+    if _has_written_backup(result):
+        return str(result["location"])
+    backup = result.get("newest") or (result.get("backup") if "sample" in result else None) or {}
+    return str(result.get("dest") or result.get("result_file") or backup.get("name") or "")

@@ -13,6 +13,8 @@ from contextlib import suppress
 from ansible import constants
 from ansible.utils.display import Display
 
+from . import awx
+
 _JSON_CALLBACKS = re.compile(r"(?:^|\.)jsonl?$")  # they print one JSON document, such as ansible.posix.json
 
 
@@ -25,7 +27,8 @@ with suppress(OSError):
 def print_immediately(text: str) -> None:
     """Print text at once, even while the task runs. If the output is a JSON document, print to standard error."""
     if not _is_output_closed():
-        Display().display(text, stderr=bool(_JSON_CALLBACKS.search(constants.DEFAULT_STDOUT_CALLBACK)))
+        for part in awx.split_into_events(text) if awx.is_job() else [text]:
+            Display().display(part, stderr=bool(_JSON_CALLBACKS.search(constants.DEFAULT_STDOUT_CALLBACK)))
 
 
 def _is_output_closed() -> bool:

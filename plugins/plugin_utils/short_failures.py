@@ -5,11 +5,14 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
 
 from ansible import constants
 from ansible.errors import AnsibleAction
 from ansible.utils.display import Display
+
+from . import awx, screen
 
 Result = dict[str, t.Any]
 _SHORT_FIELDS = ("changed", "msg", "reason", "warnings")
@@ -23,13 +26,17 @@ class Failure(AnsibleAction):  # type: ignore[misc]  # Ansible ships no types
 
 def shorten_for_terminal(result: Result) -> Result:
     """Leave out plan, gates and other details, unless the user asks for them with -v or a program reads the output."""
-    if Display().verbosity or constants.DEFAULT_STDOUT_CALLBACK not in ("default", "ansible.builtin.default"):
+    is_read_by_people = awx.is_job() or constants.DEFAULT_STDOUT_CALLBACK in ("default", "ansible.builtin.default")
+    if Display().verbosity or not is_read_by_people:
         return result
-    return {name: result[name] for name in _SHORT_FIELDS if name in result}
+    fields = (*_SHORT_FIELDS, "schema_version", "did") if "schema_version" in result else _SHORT_FIELDS
+    return {name: result[name] for name in fields if name in result}
 
 
 def fail_once(result: Result) -> Result:
     """Raise the failure. Before ansible-core 2.19, which does not repeat failures, return it."""
+    if awx.is_job() and len(json.dumps(result, ensure_ascii=False, default=str)) > awx.EVENT_CHARACTERS:
+        screen.print_immediately(result["msg"])  # AWX cuts the line of the failure
     if hasattr(AnsibleAction, "omit_exception_key"):
         raise Failure(result["msg"], result=result)
     return {**result, "failed": True}

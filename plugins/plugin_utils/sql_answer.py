@@ -20,22 +20,29 @@ MAX_ROWS = 100  # rows shown in a table
 MAX_ROWS_BY_VALUE = 20  # rows shown with one value on each line
 MAX_WIDTH = 120  # of a table; wider rows are shown with one value on each line
 _NUMERIC = re.compile(r"(?:int|float|dec|num|real|double|oid)", re.IGNORECASE)  # type names begin so
+_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")  # a terminal would obey them
 
 
 def format_sql_result(result: Result) -> list[str]:
     """Format a result of kaiwudb_sql as lines: for each statement a table of its rows, or its tag, such as INSERT 0 1.
 
-    Consecutive equal results are shown once, with their count.
+    Consecutive equal tags are shown once, with their count.
     """
     results = result.get("results") or []
     if not results:
         return [str(result["msg"])]
     lines: list[str] = []
-    for answer_lines, equal_results in itertools.groupby(_format_statement_result(result, entry) for entry in results):
+    for answer, equal_results in itertools.groupby(_format_statement_result(result, entry) for entry in results):
         count = len(list(equal_results))
-        last = f"{answer_lines[-1]}, {count:,} times" if count > 1 else answer_lines[-1]
-        lines += ["", *answer_lines[:-1], last]
-    return lines[1:]
+        if count > 1 and len(answer) == 1:
+            lines += ["", f"{answer[0]}, {count:,} times"]
+        else:
+            lines += ["", *answer] * count
+    if result.get("unjudged") or (result.get("changed") and "unjudged" in result):  # check mode
+        lines += ["", str(result["msg"])]
+    if result.get("result_file"):
+        lines += ["", f"wrote {pluralize(result['rowcount'], 'row')} to {result['result_file']}"]
+    return [_CONTROL.sub(lambda match: f"\\x{ord(match[0]):02x}", line) for line in lines[1:]]
 
 
 def _format_statement_result(result: Result, entry: Result) -> list[str]:
@@ -57,7 +64,7 @@ def _format_rows(columns: t.Sequence[t.Mapping[str, t.Any]], rows: Rows, count: 
         cells = cells[:MAX_ROWS_BY_VALUE]
         lines = _format_rows_vertically(names, cells)
     if count > len(cells):
-        return [*lines, f"({len(cells)} of {count:,} rows; use LIMIT and OFFSET to see the others)"]
+        return [*lines, f"({len(cells)} of {count:,} rows; kaiwudb_sql_csv_file gets all)"]
     return [*lines, f"({pluralize(count, 'row')})"]
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Shows the state of one cluster in full, or of several in a table, from results of kaiwudb_cluster_info. Pure.
+"""Shows the state of one cluster in full, or of several in a table, from results of kaiwudb_cluster_info.
 
 States and their names are the same as on the web page.
 """
@@ -21,6 +21,7 @@ from ..module_utils._page import health, report
 from ..module_utils._page.language import Translator
 from ..module_utils._page.model import ClusterData
 from ..module_utils._page.operation_data import build_current_operation
+from . import awx
 from .run_table import name_clusters_not_begun
 
 Result = t.Mapping[str, t.Any]
@@ -56,7 +57,7 @@ def format_status(results: t.Mapping[str, Result], details: t.Any, now: datetime
     return [
         *format_table(HEAD, rows),
         f"{healthy} of {pluralize(len(reached), 'cluster')} {'has' if 1 in (healthy, len(reached)) else 'have'} no problems. One "
-        "in full: --limit NAME; all in full: -e kaiwudb_details=true",
+        f"in full: {awx.describe_cluster_choice('NAME')}{'' if awx.is_job() else '; all in full: -e kaiwudb_details=true'}",
         *name_clusters_not_begun(results),
     ]
 

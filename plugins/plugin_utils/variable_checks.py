@@ -20,7 +20,17 @@ _SECURITY = (
     "deletion_protection",
 )  # fmt: skip
 _BACKUPS = ("backup_*", "restore_*", "s3_*", "verify_*")
-_SQL = ("database*", "users", "grants", "zones", "settings", "streams", "sql_unless")
+_SQL = (
+    "database*",
+    "users",
+    "grants",
+    "zones",
+    "settings",
+    "streams",
+    "sql_unless",
+    "sql_single_transaction",
+    "migrations*",
+)
 _ROLLOUTS = ("waves", "wave_*", "freeze")
 # All plays use these outside their tasks, so every task checks them.
 _OF_PLAYS = select_variables(("hosts", "serial", "max_fail_percentage", "strict"))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see LICENSES/GPL-3.0-or-later.txt or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""A rollout in waves: checks its variables, assigns clusters to waves, and makes the table at the end. Pure."""
+"""A rollout in waves: checks its variables, assigns clusters to waves, and makes the table at the end."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import typing as t
 from ..module_utils._cluster.run.condition import judge_cluster_health
 from ..module_utils._common import values
 from ..module_utils._common.tables import format_table
-from . import freeze
+from . import awx, freeze
 from .run_table import Result, format_inventory_advice, format_result_cells
 
 Wave = int | str  # a number of clusters, or a percentage such as `10%`
@@ -140,10 +140,9 @@ def find_clusters_to_leave_out(cluster_infos: t.Mapping[str, Result], limit: str
     """
     reasons = {host: obstacle for host, info in cluster_infos.items() if (obstacle := _find_rollout_obstacle(info))}
     others = ("," if "," in limit else ":").join(filter(None, (limit, *(f"!{host}" for host in reasons))))
-    advice = (
-        f"To change only the others, use --limit '{others}', or -e kaiwudb_max_fail_percentage=100, which "
-        "leaves these out."
-    )
+    advice = f"To change only the others, use --limit '{others}', or -e kaiwudb_max_fail_percentage=100, which leaves these out."
+    if awx.is_job():
+        advice = f"To change only the others, add {''.join(f',!{host}' for host in reasons)} under Clusters."
     lines = format_table((), list(reasons.items())) + [advice] * (0 < len(reasons) < len(cluster_infos))
     stopped = {
         host: since for host, info in cluster_infos.items() if (since := (info.get("cluster") or {}).get("stopped"))

@@ -10,7 +10,7 @@ from unittest import mock
 
 from bench import Bench
 from fleet import NAME, namespace, without_server_fields
-from measure import cheapest
+from measure import cheapest, measure
 from table import Figure
 
 FLEET = (1, 10, 50, 200)
@@ -117,5 +117,31 @@ def sql(bench: Bench) -> list[Figure]:
     ]
 
 
+def export(bench: Bench) -> list[Figure]:
+    """Compare the memory of playbook sql for a CSV file with 5 million rows and with 500,000."""
+    bench.fleet.grow(1)
+    megabytes, file = {}, bench.home / "rows.csv"
+    for rows in (500_000, 5_000_000):
+        series = f"generate_series(1, {rows // 1000}) AS a(i), generate_series(1, 1000) AS b(j)"
+        variables = {"kaiwudb_query": f"SELECT i, j, 'a text' FROM {series}", "kaiwudb_sql_csv_file": str(file)}
+        command = [
+            "ansible-playbook",
+            "-i",
+            bench.fleet.inventory(1),
+            "kaiwudb.kubernetes.sql",
+            "-e",
+            json.dumps(variables),
+        ]
+        megabytes[f"{rows} rows"] = measure(command, bench.fleet.env, bench.home / "export.log").memory
+        with file.open("rb") as lines:
+            assert sum(1 for _line in lines) == 1 + rows
+    few, many = megabytes.values()
+    return [
+        Figure(
+            "export", "playbook sql, memory for 5 million rows: × that for 500,000", many / few, "≤", 1.2, raw=megabytes
+        )
+    ]
+
+
 QUICK = {"requests": requests, "settled": settled, "objects": objects, "memory": memory, "sql": sql, "fleet": fleet}
-ROWS = {**QUICK, "objects-fleet": objects_fleet}
+ROWS = {**QUICK, "objects-fleet": objects_fleet, "export": export}

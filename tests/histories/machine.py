@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""A state machine that makes moves on a cluster, and checks the five laws of docs/en/how-it-works.md after each."""
+"""A state machine that makes moves on a cluster, and checks the six laws of docs/en/how-it-works.md after each."""
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import (
     BY_NAME,
@@ -8,6 +8,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.o
     OPERATIONS,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.volumes import is_smaller
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
 from hypothesis import assume, currently_in_test_context, note, strategies
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule
 
@@ -24,6 +25,10 @@ OTHER_MOVES = [
     ("edit_by_hand", "delete", "Service", "kw-public"),
     ("edit_by_hand", "delete", "Secret", "writer"),
     ("edit_by_hand", "annotate", "Service", "kw-public"),
+    ("edit_by_hand", "recreate", "Service", "kw-public"),
+    ("edit_by_hand", "recreate", "PodDisruptionBudget", "kw"),
+    ("scale_by_hand",),
+    ("add_ports_by_hand",),
     ("remove_and_deploy", "retain"),
     ("remove_and_deploy", "wipe"),
 ]
@@ -31,6 +36,10 @@ SQL_OBJECTS = ("users", "databases", "grants", "settings", "zones")
 SCHEDULE = {"backup_schedule", "backup_options"}
 FLEETING = ("resources", "sql_node_port", "outside_port")  # other options can take their meaning away
 while_running = precondition(lambda machine: not machine.is_stopped)
+
+
+def list_addresses(info):
+    return [line for line in info["status"] if "://" in line], info["cluster"]["ui_node_port"]
 
 
 class History(RuleBasedStateMachine):
@@ -45,7 +54,7 @@ class History(RuleBasedStateMachine):
         super().__init__()
         self.site = open_site()
         self.subjects, self.inventory, self.options = [], {}, {}
-        self.is_stopped = self.has_quota = self.has_two_cas = False
+        self.is_stopped = self.has_quota = self.has_two_cas = self.has_failed = False
         self.dropped_passwords = set()
 
     def teardown(self):
@@ -135,6 +144,20 @@ class History(RuleBasedStateMachine):
             self.site.edit(verb, kind, name)
             assert self.deploy(self.inventory), "an edit is not repaired"
 
+    def scale_by_hand(self):
+        replicas = self.site.options_in_force()["replicas"]
+        if not self.has_quota:
+            self.site.edit("scale", "StatefulSet", "kw")
+            assert self.deploy({**self.inventory, "replicas": replicas}), (
+                "a StatefulSet that was scaled is not repaired"
+            )
+
+    def add_ports_by_hand(self):
+        before = self.check_health()
+        with self.site.with_foreign_ports():
+            after = self.check_health()
+        assert list_addresses(after) == list_addresses(before), "law 6: status names a port of others"
+
     def remove_and_deploy(self, volumes):
         self.set_quota({})
         before = self.site.snapshot()
@@ -170,6 +193,7 @@ class History(RuleBasedStateMachine):
         if currently_in_test_context():
             note(f"    {outcome}")
         if not outcome:
+            self.has_failed |= bool(outcome.writes)
             assert check.is_doubtful, f"law 2: check mode accepts what fails: {outcome}"
             assert check or not outcome.writes, f"law 2: a refused run writes: {outcome}"
             return outcome
@@ -197,7 +221,21 @@ class History(RuleBasedStateMachine):
             self.has_two_cas = any(step.startswith("certificates/") for step in outcome.result["remaining"])
         self.check_derived_objects()
         self.compare_with_inventory_and_new_cluster()
+        self.check_health()
         return bool(outcome)
+
+    def check_health(self):
+        """Law 6: after a run that has succeeded, the pods are as wished, and status and report find no fault."""
+        info, report, writes = self.site.read_status(self.inventory)
+        assert not writes, "law 6: status writes"
+        wished = self.options.get("replicas", info["cluster"]["replicas"])
+        pods = [(node["image"], node["ready"], node["live"]) for node in info["nodes"] if node["pod"]]
+        assert pods == [(self.options["image"], True, True)] * wished, "law 6: the run was green too early"
+        assert self.has_two_cas or info["drift"] == [], "law 6: status shows drift"
+        assert describe_cluster_problems(info) == [], "law 6: a healthy cluster has problems"
+        outcomes = {operation["outcome"] for operation in report["operations"]}
+        assert self.has_failed or outcomes <= {"done"}, "law 6: a finished operation looks unfinished"
+        return info
 
     def accept(self, inventory, forget):
         self.inventory = inventory

@@ -4,17 +4,24 @@
 
 import json
 import threading
+from contextlib import contextmanager
 from dataclasses import dataclass
 from types import SimpleNamespace
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import parse_option
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import IDENTITY, OPTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
+    parse_option,
+    parse_requested_options,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import IDENTITY, OPTIONS, Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import BY_NAME
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import create_task
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.report import build_report
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import parse_certificates
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed
 
@@ -29,6 +36,8 @@ INCIDENTAL_FIELDS = ("clusterIP", "clusterIPs", "updateStrategy", "persistentVol
 # The first gate takes 15 s before each restart, and the stand-in's releases are proven nowhere.
 WAIVED = ["ranges_steady", "rolling_proven", "series_readable"]
 BY_HAND = "example.com/by-hand"
+COPIED_METADATA = ("name", "namespace", "labels", "annotations")
+FOREIGN_PORT = {"name": "mesh", "port": 15020, "targetPort": 15020, "protocol": "TCP"}
 
 
 @dataclass(frozen=True)
@@ -123,9 +132,9 @@ class Site:
 
     def run(self, arguments, *, check=False, kill_at=0):
         """Run the module kaiwudb_cluster."""
-        arguments = json.loads(json.dumps(arguments).replace(f'"{APPS}/', f'"{self.apps}/'))
-        params = {"name": "kw", "namespace": self.namespace, "state": "present", "waive": WAIVED, **arguments}
-        module = SimpleNamespace(params=params, warn=print)
+        module = SimpleNamespace(
+            params={"state": "present", "waive": WAIVED, **self._build_params(arguments)}, warn=print
+        )
         client = MortalClient(self.client, kill_at)
         try:
             result = run_task(create_task(module), client, ModuleCall(who="ann", run_id=f"r{id(client)}", check=check))
@@ -135,6 +144,10 @@ class Site:
             result = {"msg": "killed", "reason": "killed"}
             self.client.delete("Lease", "kw-lock", self.namespace)  # instead of waiting until it expires
         return Outcome(result, client.writes)
+
+    def _build_params(self, arguments):
+        arguments = json.loads(json.dumps(arguments).replace(f'"{APPS}/', f'"{self.apps}/'))
+        return {"name": "kw", "namespace": self.namespace, **arguments}
 
     def deploy_anew(self, arguments):
         """Create the cluster. Its tables have to exist before grants can name them."""
@@ -150,10 +163,37 @@ class Site:
     def edit(self, verb, kind, name):
         if verb == "delete":
             self.client.delete(kind, name, self.namespace)
+        elif verb == "recreate":  # as a tool for backups of Kubernetes does
+            item = self.client.get(kind, name, self.namespace)
+            self.client.delete(kind, name, self.namespace)
+            metadata = {key: value for key, value in item["metadata"].items() if key in COPIED_METADATA}
+            self.client.create({**_without_addresses(item), "metadata": metadata})
+        elif verb == "scale":
+            replicas = self.client.get(kind, name, self.namespace)["spec"]["replicas"]
+            self.client.patch(kind, name, self.namespace, {"spec": {"replicas": replicas + 1}})
         else:
             self.client.patch(kind, name, self.namespace, {"metadata": {"annotations": {BY_HAND: "yes"}}})
 
+    @contextmanager
+    def with_foreign_ports(self):
+        """Put another port before the first of each Service, until the end of the block."""
+        services = self.client.list("Service", self.namespace, labels={"app.kubernetes.io/instance": "kw"})[0]
+        ports = {item["metadata"]["name"]: item["spec"]["ports"] for item in services}
+        for name, own in ports.items():
+            self.client.patch("Service", name, self.namespace, {"spec": {"ports": [dict(FOREIGN_PORT), *own]}})
+        yield
+        for name, own in ports.items():
+            self.client.patch("Service", name, self.namespace, {"spec": {"ports": own}})
+
     # ---- observations
+
+    def read_status(self, inventory):
+        """Return what playbooks status and report see, and the writes that they have made."""
+        client = MortalClient(self.client, 0)
+        requested = parse_requested_options(self._build_params(inventory))
+        info = read_cluster_info(client, requested, ModuleCall(who="ann", run_id="status"))
+        names = Names("kw", self.namespace)
+        return info, build_report(info, {}, {}, created_at=format_utc(), names=names, server=""), client.writes
 
     def options_in_force(self):
         statefulset = self.client.get("StatefulSet", "kw", self.namespace)
@@ -202,6 +242,11 @@ class Site:
         if "StatefulSet/kw" in found:
             found["SQL"] = self.read_sql_objects()
         return found
+
+
+def _without_addresses(item):
+    spec = {key: value for key, value in item.get("spec", {}).items() if not key.startswith("clusterIP")}
+    return {**{key: value for key, value in item.items() if key != "status"}, **({"spec": spec} if spec else {})}
 
 
 def _describe_secret(name, texts):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Invented histories of a cluster break none of the five laws.
+"""Invented histories of a cluster break none of the six laws.
 
 KAIWUDB_HISTORIES is their number, and KAIWUDB_SEED chooses others. A failure shows a short history that leads to it.
 """

@@ -2,6 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Short histories that break a law if one part of a plan is missing. They have the same checks as invented ones."""
 
+import itertools
+
 import pytest
 
 from .changes import APPS, NOW, ONLY_APPS, READ_ALL, logins
@@ -10,6 +12,7 @@ from .simulation import SimulatedSite
 
 USERS = {"users": logins(f"{APPS}/reader", "writer")}
 SCHEDULE = {"backup_schedule": "daily 02:30"}
+SECURE = {"security": "generated"}
 SMALL = {"requests": {"memory": "32Mi"}}
 ON_SSD = [{"database": "defaultdb", "constraints": ["+zone=a", "+ssd"]}]
 QUOTA = {"requests.memory": "100Mi"}
@@ -25,6 +28,13 @@ def left_out(name):
 
 # A dictionary is a change of the inventory that must work. A tuple is another move of the machine.
 HISTORIES = {
+    "others add ports to all Services": [{"outside": "nodeport", "ui": "nodeport"}, ("add_ports_by_hand",)],
+    "others create objects again": [
+        ("edit_by_hand", "recreate", "Service", "kw-public"),
+        ("edit_by_hand", "recreate", "PodDisruptionBudget", "kw"),
+    ],
+    "others scale the StatefulSet": [("scale_by_hand",)],
+    "a new cluster has a schedule": [SCHEDULE, ("remove_and_deploy", "wipe")],
     "logins follow a new CA": [USERS, {"ca_since": NOW}, ("finalize",)],
     "logins of users that are left out follow a new CA": [USERS, left_out("users"), {"ca_since": NOW}, ("finalize",)],
     "a size over the quota": [("set_quota", {"requests.storage": "10Gi"}), refused(storage_size="20Gi")],
@@ -227,3 +237,15 @@ def test_login_for_a_database_that_will_not_exist_gets_a_warning(history, databa
     users = [{"name": "report", "secret": "report", "database": "shop"}]
     outcome = history.site.run({**history.inventory, "users": users, "databases": databases}, check=True)
     assert ("names database shop, which does not exist" in str(outcome.result["warnings"])) == is_warned_of
+
+
+def test_users_of_an_insecure_cluster_get_passwords_when_it_becomes_secure_even_after_a_kill():
+    for write in itertools.count(1):
+        history = KnownHistory(SimulatedSite)
+        history.begin({**history.site.defaults("dynamic"), "security": "insecure", "users": ["report"]})
+        is_complete = history.site.run(history.with_permissions(history.inventory | SECURE), kill_at=write)
+        history.make_move(SECURE)
+        assert history.site.accepts_login("report", history.site.read_secrets()["kw-users"]["report"])
+        history.teardown()
+        if is_complete:
+            break

@@ -14,9 +14,9 @@ dependencies:
     package_pip: ansible-core~=2.19.0
   ansible_runner:
     package_pip: ansible-runner~=2.4
-  galaxy: ../project/collections/requirements.yml # the source of the collection
+  galaxy: requirements.yml # the source of the collection
 additional_build_files:
-  - src: ../project/collections/* # for a collection that is a file there
+  - src: "*" # for a collection that is a file here
     dest: collections
 additional_build_steps:
   prepend_galaxy:

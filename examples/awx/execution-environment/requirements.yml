@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The source of the collection, for the image of the jobs. If the organisation has a Galaxy credential, AWX also installs the collection with every update of
-# the project.
+# The source of the collection, for the image of the jobs. Keep this file out of the project: there AWX would install the collection before every job.
 ---
 collections:
   - {name: https://git.example.com/databases/kaiwudb.kubernetes.git, type: git, version: main} # your clone of the collection

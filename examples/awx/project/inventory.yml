@@ -15,6 +15,7 @@ kaiwudb:
     kaiwudb_verify_namespace: "{{ kaiwudb_namespace }}" # the jobs' account has rights only here
     kaiwudb_report_dest: s3://backups/reports
     kaiwudb_support_bundle_dest: s3://backups/support
+    kaiwudb_migrations: migrations # a folder of this project, with files like V1__create_tables.sql
   children:
     staging:
       hosts:

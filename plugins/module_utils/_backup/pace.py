@@ -12,6 +12,7 @@ from .._common.times import format_rounded_duration
 from .._common.wording import pluralize
 
 MESSAGE_INTERVAL = 10.0  # seconds between messages
+_ESTIMATE_SECONDS = 60.0  # earlier, the preparations would make an estimate far too long
 
 
 class ProgressReporter:
@@ -30,7 +31,7 @@ class ProgressReporter:
         if now - self._last_report < MESSAGE_INTERVAL:
             return
         self._last_report = now
-        if total > done > 0:
+        if total > done > 0 and (done >= total / 10 or now - self._began >= _ESTIMATE_SECONDS):
             text += f", {format_rounded_duration((now - self._began) * (total / done - 1))} left"
         self._say(text)
 

@@ -74,6 +74,8 @@ class Reason(StrEnum):
     LOOK_LOST = "look_lost"
     MAINTENANCE = "maintenance"
     MAJORITY_LOST = "majority_lost"
+    MIGRATION_CHANGED = "migration_changed"
+    MIGRATION_INCOMPLETE = "migration_incomplete"
     MONITORING_MISSING = "monitoring_missing"
     NAMESPACE_COPIED = "namespace_copied"
     NAMESPACE_MISSING = "namespace_missing"

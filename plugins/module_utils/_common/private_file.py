@@ -15,16 +15,24 @@ from .errors import InputError
 
 def write_private_file(path: str, data: bytes, option: str = "dest") -> None:
     """Write a file atomically and with mode 0600. If that fails, raise InputError for `option`."""
+    with open_private_file(path, option) as file:
+        file.write(data)
+
+
+@contextmanager
+def open_private_file(path: str, option: str) -> t.Iterator[t.BinaryIO]:
+    """Yield a file with mode 0600, which gets this path if the block succeeds. Convert OSError to InputError."""
     temporary = ""
     try:
         handle, temporary = tempfile.mkstemp(dir=os.path.dirname(path) or ".", prefix=".")
         with os.fdopen(handle, "wb") as file:
-            file.write(data)
+            yield file
         os.replace(temporary, path)
     except OSError as error:
-        if os.path.exists(temporary):
-            os.unlink(temporary)
         raise InputError(option, f"{path} cannot be written: {error.strerror or error}") from error
+    finally:
+        with suppress(OSError):
+            os.unlink(temporary)
 
 
 @contextmanager

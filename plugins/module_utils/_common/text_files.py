@@ -61,8 +61,8 @@ def read_text_file(path: str, max_bytes: int) -> str:
     If that fails, raise OSError or ValueError. The message of a ValueError has no subject: put the file's name in front.
     """
     with open(path, "rb") as file:
-        size = os.fstat(file.fileno()).st_size
-        if size > max_bytes:
-            megabytes, max_megabytes = size // 10**6, max_bytes // 10**6
-            raise ValueError(f"has {megabytes} MB, but the limit is {max_megabytes} MB; divide it into several files")
-        return decode_text(file.read())
+        size = os.fstat(file.fileno()).st_size  # 0 for a pipe or a device
+        if size <= max_bytes and len(data := file.read(max_bytes + 1)) <= max_bytes:
+            return decode_text(data)
+    found = f"{size // 10**6} MB" if size else "more"
+    raise ValueError(f"has {found}, but the limit is {max_bytes // 10**6} MB; divide it into several files")

@@ -83,9 +83,10 @@ class KubeError(Exception):
             resource = f"{entry.plural}.{entry.group}".rstrip(".") if entry else self.kind
             named = f" {self.name}" if self.name else ""
             role = f"a Role{where}" if where else "a ClusterRole with a ClusterRoleBinding"
+            hint = "" if where else " (playbook account with kaiwudb_account_cluster_wide=true)"
             return (
                 f"not allowed to {self.verb} {resource}{named}{where} (HTTP 403): {role} needs verb '{self.verb}' on "
-                f"resource '{resource}'. Server: {self.message}"
+                f"resource '{resource}'{hint}. Server: {self.message}"
             )
         if self.status == 401:
             return f"the API server does not accept the credentials (HTTP 401): {self.verb} {target}{where}"

@@ -27,7 +27,7 @@ TABLE_SIZES_QUERY = (
 # Statements of applications on the queried node, of the last hour or two. The engine removes their constants.
 SLOW_STATEMENTS_QUERY = (
     "SELECT key, database, count, service_lat_avg FROM {0}.node_statement_statistics "
-    "WHERE application_name NOT LIKE '$ %' AND application_name != 'kaiwudb.kubernetes' "
+    "WHERE application_name NOT LIKE '$ %' AND application_name NOT LIKE '%kaiwudb.kubernetes%' "
     "AND key NOT LIKE '%{0}%' ORDER BY service_lat_avg DESC LIMIT 40"
 )
 # Every cluster has a job TS TXN that never ends.

@@ -82,7 +82,9 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         "location": url,
         "continued": was_continued,
         "removed": removed,
-        "did": f"{pluralize(backup.row_count, 'row')}, {format_bytes(backup.size)}" if backup.finished else "",
+        "did": f"{pluralize(backup.row_count, 'row')}, {format_bytes(backup.size)}"
+        if backup.finished
+        else "would back up",
         "took": format_duration(time.monotonic() - began),
         "msg": f"{params['name']}: {format_result_message(backup, location.url, removed)}",
         "warnings": [*backup.catalogue.left_out_warnings, *warnings],

@@ -104,6 +104,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     load_templates()  # the threads of the server could not report a missing library
     count = pluralize(len(shown), "cluster")
     is_served = seconds is not None if params["serve"] is None else params["serve"]
+    result["served"] = is_served
     if module.check_mode:
         return {**result, "msg": f"would {'serve' if is_served else 'write'} the page of {count}"}
     fleet = Fleet(shown, call, live=is_served, inventory=params["inventory"])

@@ -4,20 +4,21 @@
 
 from __future__ import annotations
 
-import json
-from collections.abc import Mapping
-from contextlib import AbstractContextManager, nullcontext
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.spec.names import Names
+from .._cluster.plan.plan import END_PAUSE_REMEDY
+from .._cluster.spec.names import PAUSED, Names, annotations_of
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
-from .._common.errors import Reason
+from .._common.errors import Reason, Refusal
 from .._common.paths import parse_local_path, refuse_unwritable_path
-from .._common.private_file import write_private_file
+from .._common.private_file import open_private_file
 from .._common.wording import pluralize, user_option_name
 from .._engine.engine import Engine, build_pod_command_runner
 from .._engine.profiles import PROFILES
@@ -25,13 +26,17 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._sql.command_line_session import CommandLineSession
 from .._sql.errors import SqlError
-from .._sql.login import open_logged_in_session
+from .._sql.login import open_admin_session, open_logged_in_session
+from .._sql.migrations.files import Migration, read_migrations
+from .._sql.migrations.history import History
+from .._sql.migrations.run import MigrationRun
 from .._sql.pods import DatabasePod, list_database_pods
 from .._sql.psycopg_session import import_psycopg
+from .._sql.result_rows import RowCollector
 from .._sql.run import StatementReport, StatementRequest, run_statements
 from .._sql.script import read_statements
 from .._sql.session import Login, Outcome, Session
-from .._sql.statements import split_statements
+from .._sql.statements import Statement, split_statements
 from .discreet_module import iterate_nested_texts
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
@@ -40,6 +45,7 @@ ARGUMENTS: ArgumentSpec = {
     "pod": {"type": "str"},
     "query": {"type": "raw"},
     "src": {"type": "path", "aliases": ["file"]},
+    "migrations": {"type": "path"},
     "positional_args": {"type": "list", "elements": "raw", "no_log": True},
     "named_args": {"type": "dict", "no_log": True},
     "unless": {"type": "str"},
@@ -61,31 +67,43 @@ ARGUMENTS: ArgumentSpec = {
     "connect_timeout": {"type": "int", "default": 10},
     "max_rows": {"type": "int", "default": 1000},
     "result_file": {"type": "path"},
+    "result_format": {"type": "str", "choices": ["jsonl", "csv"], "default": "jsonl"},
 }
 
 
 def build_statement_request(params: dict[str, Any], check_mode: bool) -> StatementRequest:
     """Return the statements that the module's options ask for. Raise SqlError (input) if an option is not valid."""
     if params["query"] is None and params["src"] is None:
-        raise _build_input_error("query", f"must be given, or a file with statements in {user_option_name('src')}")
+        others = f"a file in {user_option_name('src')}, or a folder in {user_option_name('migrations')}"
+        raise _build_input_error("query", f"must be given, or {others}")
     statements = read_statements(params["query"], params["src"])
     arguments = params["positional_args"] if params["positional_args"] is not None else params["named_args"]
     if arguments is not None and len(statements) != 1:
         raise SqlError(Reason.INPUT, f"arguments need exactly one statement, but there are {len(statements)}")
-    for option in ("positional_args", "named_args", "password", "tls", "single_transaction"):
+    _refuse_invalid_options(params)
+    _refuse_impossible_transactions(params, statements)
+    unless = split_statements(params["unless"] or "", 0)
+    if len(unless) > 1:
+        raise _build_input_error("unless", "must be one query")
+    return StatementRequest(statements, arguments, next(iter(unless), None), params["single_transaction"], check_mode)
+
+
+def _refuse_invalid_options(params: dict[str, Any]) -> None:
+    for option in ("positional_args", "named_args", "password", "tls", "single_transaction", "migrations"):
         if params[option] and params["transport"] == "exec":
             raise _build_input_error(option, "needs transport: wire; the database's command line does not support it")
     for option, minimum in (("statement_timeout", 0), ("connect_timeout", 1), ("max_rows", 0)):
         if params[option] < minimum:
             raise _build_input_error(option, f"{params[option]} is too small; use {minimum} or more")
+
+
+def _refuse_impossible_transactions(params: dict[str, Any], statements: Sequence[Statement], file: str = "") -> None:
     for statement in statements:
+        name = f"statement {statement.number} ({statement.keyword}){file and f' of {file}'}"
         if params["single_transaction"] and (statement.is_transaction_control or statement.sets_cluster_setting):
-            problem = f"statement {statement.number} ({statement.keyword}) cannot run in a transaction"
-            raise _build_input_error("single_transaction", f"{problem}; run it in a task of its own")
-    unless = split_statements(params["unless"] or "", 0)
-    if len(unless) > 1:
-        raise _build_input_error("unless", "must be one query")
-    return StatementRequest(statements, arguments, next(iter(unless), None), params["single_transaction"], check_mode)
+            raise _build_input_error("single_transaction", f"{name} cannot run in a transaction; run it on its own")
+        if params["transport"] == "exec" and statement.ends_transaction:
+            raise _build_input_error("transport", f"with exec each statement has its own session, so {name} needs wire")
 
 
 def _build_input_error(option: str, problem: str) -> SqlError:
@@ -157,12 +175,12 @@ def outcome_to_dict(outcome: Outcome) -> Result:
     }
 
 
-def build_module_result(report: StatementReport, params: dict[str, Any], check_mode: bool) -> Result:
-    last, max_rows = report.last_result_with_rows, params["max_rows"]
+def build_module_result(report: StatementReport, check_mode: bool) -> Result:
+    last = report.last_result_with_rows
     rows = (last and last.rows) or []
     several = sum(outcome.rows is not None for outcome in report.outcomes) > 1
     results = [
-        outcome_to_dict(outcome) | ({"rows": outcome.rows[:max_rows]} if several and outcome.rows is not None else {})
+        outcome_to_dict(outcome) | ({"rows": outcome.rows} if several and outcome.rows is not None else {})
         for outcome in report.outcomes
     ]
     shown = last or (report.outcomes[-1] if report.outcomes else None)
@@ -170,10 +188,10 @@ def build_module_result(report: StatementReport, params: dict[str, Any], check_m
         "msg": f"{report.pod}: {summarize_outcomes(report, check_mode)}",
         "changed": report.changed,
         "pod": report.pod,
-        "rows": rows[:max_rows],
+        "rows": rows,
         "rowcount": shown.count if shown else 0,
         "columns": outcome_to_dict(last)["columns"] if last else [],
-        "truncated": len(rows) > max_rows,
+        "truncated": bool(last and last.count > len(rows)),
         "results": results,
         "skipped_by_unless": report.skipped,
         **({"unjudged": report.unjudged} if check_mode else {}),
@@ -190,6 +208,8 @@ def summarize_outcomes(report: StatementReport, check_mode: bool) -> str:
         parts.append(f"and {len(report.outcomes) - 5} more")
     if check_mode:
         parts.append("would change something" if report.changed else "would change nothing")
+    if report.unjudged:
+        parts.append(f"{pluralize(len(report.unjudged), 'statement')} not checked, from number {report.unjudged[0]} on")
     return ", ".join(parts) or "done"
 
 
@@ -216,32 +236,80 @@ def _mask_statement_arguments(error: SqlError, params: Mapping[str, Any]) -> Sql
     return replace(error, message=mask(error.message), detail=detail, hint=hint)
 
 
-def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
+class _NoRows(Exception):
+    """Ends the block of a result file without writing the file."""
+
+
+@contextmanager
+def _open_collector(params: dict[str, Any], check_mode: bool) -> Iterator[RowCollector]:
+    if check_mode or not params["result_file"]:
+        yield RowCollector(params["max_rows"])
+        return
+    with suppress(_NoRows), open_private_file(params["result_file"], "result_file") as file:
+        yield RowCollector(params["max_rows"], file, is_csv=params["result_format"] == "csv")
+
+
+def _run_statements(module: AnsibleModule, params: dict[str, Any]) -> Result:
+    request = build_statement_request(params, module.check_mode)
+    if params["transport"] == "wire":
+        import_psycopg()
+    client = Client(read_connection_options(module))
+    with _open_collector(params, module.check_mode) as collector:
+        report = run_statements_in_cluster(client, params, replace(request, collector=collector))
+        result = build_module_result(report, module.check_mode) | {"server": client.server}
+        if collector.file and not report.last_result_with_rows:
+            module.warn(f"no statement has returned rows, so {params['result_file']} was not written")
+            raise _NoRows
+        if collector.file:
+            result["result_file"] = params["result_file"]
+        elif result["truncated"]:
+            advice = f"set {user_option_name('result_file')} to get all"
+            module.warn(f"only {params['max_rows']} of {result['rowcount']} rows are returned; {advice}")
+    return result
+
+
+def _migrate(module: AnsibleModule, params: dict[str, Any], call: ModuleCall) -> Result:
+    _refuse_invalid_options(params)
+    files = read_migrations(params["migrations"])
+    import_psycopg()
+    client, login = Client(read_connection_options(module)), build_login(params)
+    names = Names(params["name"], params["namespace"])
+    pods = list_running_pods_or_fail(client, names, params["pod"], login.password)
+
+    def build_request(migration: Migration) -> StatementRequest:
+        statements = migration.read_statements()
+        _refuse_impossible_transactions(params, statements, migration.name)
+        return StatementRequest(statements, None, None, params["single_transaction"], collector=RowCollector(0))
+
+    open_session = partial(open_admin_session, client, names, pods, login, params["statement_timeout"])
+    refuse_pause = partial(_refuse_paused_cluster, client, names)
+    run = MigrationRun(History(login.database), open_session, build_request, refuse_pause, call)
+    return run.migrate(files) | {"server": client.server}
+
+
+def _refuse_paused_cluster(client: Client, names: Names) -> None:
+    notes = annotations_of(client.get("StatefulSet", names.name, names.namespace))
+    if PAUSED in notes:
+        cause = f"{names.name} is paused ({notes[PAUSED] or 'somebody'}), but needs a migration"
+        raise Refusal(cause, Reason.PAUSED, END_PAUSE_REMEDY, resumable=False)
+
+
+def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params = dict(module.params)
     if params["result_file"]:
         params["result_file"] = parse_local_path("result_file", params["result_file"])
         refuse_unwritable_path("result_file", params["result_file"])  # before any statement runs
     try:
-        request = build_statement_request(params, module.check_mode)
-        if params["transport"] == "wire":
-            import_psycopg()
-        client = Client(read_connection_options(module))
-        report = run_statements_in_cluster(client, params, request)
+        return _run_statements(module, params) if params["migrations"] is None else _migrate(module, params, call)
     except SqlError as error:
         hint = _explain_missing_shell_quotes(error, params)
         raise _mask_statement_arguments(error, params).to_task_error(hint) from None
-    result = build_module_result(report, params, module.check_mode) | {"server": client.server}
-    if params["result_file"] and report.last_result_with_rows and not module.check_mode:
-        lines = "".join(f"{json.dumps(row, ensure_ascii=False)}\n" for row in report.last_result_with_rows.rows or [])
-        write_private_file(params["result_file"], lines.encode(), "result_file")
-        result["result_file"] = params["result_file"]
-    elif result["truncated"]:
-        module.warn(f"only {params['max_rows']} of {result['rowcount']} rows are returned; set result_file to get all")
-    return result
 
 
-MODULE = Module(
-    {**AUTH_ARGS, **ARGUMENTS},
-    run_module,
-    rules={"mutually_exclusive": [("query", "src"), ("positional_args", "named_args")]},
-)
+_NOT_WITH_MIGRATIONS = ("query", "src", "positional_args", "named_args", "unless", "result_file")
+_EXCLUSIVE = [
+    ("query", "src"),
+    ("positional_args", "named_args"),
+    *(("migrations", name) for name in _NOT_WITH_MIGRATIONS),
+]
+MODULE = Module({**AUTH_ARGS, **ARGUMENTS}, run_module, rules={"mutually_exclusive": _EXCLUSIVE})

@@ -72,7 +72,7 @@ def build_report(
         "nodes": nodes,
         "disks": known_info.get("disks"),
         "time_series": known_info.get("time_series") or [],
-        "operations": [_build_operation_entry(item, cluster.get("replicas")) for item in operations if item],
+        "operations": _build_operation_entries(operations, cluster.get("replicas")),
         "events": _summarize_warning_events(objects.get("Event", ()), journal.get("history") or ()),
         "missing": dict(missing),
     }
@@ -206,6 +206,17 @@ def _summarize_warning_events(events: t.Sequence[Object], history: t.Iterable[Da
         entry = {"about": about, "reason": reason, "message": event.get("message") or "", "count": count}
         newest[about, reason] = {**entry, "at": get_last_event_time(event)}
     return list(reversed(newest.values()))[:_MAX_EVENTS]
+
+
+def _build_operation_entries(newest_first: t.Iterable[Data | None], replicas: int | None) -> list[dict[str, t.Any]]:
+    """Return the report's operations. One that has made way for another and was completed later counts as done."""
+    entries = [_build_operation_entry(item, replicas) for item in newest_first if item]
+    later_outcomes: dict[str, str] = {}
+    for entry in entries:
+        if entry["outcome"] == Outcome.INTERRUPTED and later_outcomes.get(entry["kind"]) == Outcome.DONE:
+            entry["outcome"] = str(Outcome.DONE)
+        later_outcomes[entry["kind"]] = entry["outcome"]
+    return entries
 
 
 def _build_operation_entry(journal_entry: Data, current_replicas: int | None) -> dict[str, t.Any]:

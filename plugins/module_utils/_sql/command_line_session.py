@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from .._common.errors import Reason
 from .._common.wording import user_option_name
@@ -12,6 +12,7 @@ from .._engine import parse
 from .._engine.engine import Engine
 from .._engine.errors import EngineError
 from .errors import SqlError, classify_sql_error
+from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Login, Outcome
 from .statements import Statement
 
@@ -33,12 +34,14 @@ class CommandLineSession:
     login: Login
     statement_timeout: int = 0  # seconds; 0 means no limit
 
-    def run(self, statement: Statement, arguments: Arguments) -> Outcome:
-        return self._run_in_pod(statement, arguments, statement.text, repeatable=statement.is_read_only)
+    def run(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
+        outcome = self._run_in_pod(statement, arguments, statement.text, repeatable=statement.is_read_only)
+        return _collect_rows(outcome, collector)
 
-    def run_read_only(self, statement: Statement, arguments: Arguments) -> Outcome:
+    def run_read_only(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
         # Without the newline, a comment at the end of the statement would hide the ROLLBACK.
-        return self._run_in_pod(statement, arguments, f"BEGIN READ ONLY; {statement.text}\n; ROLLBACK", repeatable=True)
+        text = f"BEGIN READ ONLY; {statement.text}\n; ROLLBACK"
+        return _collect_rows(self._run_in_pod(statement, arguments, text, repeatable=True), collector)
 
     def begin(self) -> None:
         raise _build_unsupported_error("hold a transaction open over several statements")
@@ -70,6 +73,13 @@ class CommandLineSession:
                 pod=error.pod or None,
                 may_have_run=error.reason in ("timeout", "cut") and not repeatable,
             ) from error
+
+
+def _collect_rows(outcome: Outcome, collector: RowCollector) -> Outcome:
+    if outcome.rows is None:
+        return outcome
+    kept, _count = collector.collect([name for name, _kind in outcome.columns], map(dict.values, outcome.rows))
+    return replace(outcome, rows=kept)
 
 
 def _build_unsupported_error(action: str, statement: int | None = None) -> SqlError:

@@ -66,6 +66,8 @@ class SqlError(Exception):
     hint: str | None = None
     pod: str | None = None
     may_have_run: bool = False  # the answer was lost, so the statement may have taken effect
+    kept_statements: int = 0  # so many statements before it were committed; 0 if these have changed nothing
+    is_rolled_back: bool = False  # whether it has ended a transaction that had written
 
     def __post_init__(self) -> None:
         self.may_have_run = self.may_have_run or self.reason == Reason.OUTCOME_UNKNOWN
@@ -75,9 +77,18 @@ class SqlError(Exception):
         position = f"statement {self.statement}{line}: " if self.statement else ""
         sqlstate = f" (SQLSTATE {self.sqlstate})" if self.sqlstate else ""
         warning = ". The answer was lost, so the statement may have taken effect" if self.may_have_run else ""
-        return f"{position}{self.message}{sqlstate}{warning}"
+        return f"{position}{self.message}{sqlstate}{warning}{self._describe_what_stays()}"
+
+    def _describe_what_stays(self) -> str:
+        text = ". Its transaction was rolled back, except in time series" if self.is_rolled_back else ""
+        if count := self.kept_statements:
+            kept = "Statement 1 stays" if count == 1 else f"Statements 1 to {count} stay"
+            text += f". {kept} applied"
+        return text
 
     def to_task_error(self, message_suffix: str = "") -> TaskError:
-        names = ("sqlstate", "statement", "detail", "hint", "pod", "may_have_run")
+        names = ("sqlstate", "statement", "detail", "hint", "pod", "may_have_run", "kept_statements")
         facts = {name: getattr(self, name) for name in names}
+        if self.kept_statements:
+            facts["changed"] = True
         return TaskError(f"{self}{message_suffix}", self.reason, error=self.message, **facts)

@@ -85,7 +85,11 @@ def _add_cluster_certificates(
 
 @contextmanager
 def open_admin_session(
-    client: Client, names: ClusterNames, pods: Sequence[DatabasePod], login: Login | None = None
+    client: Client,
+    names: ClusterNames,
+    pods: Sequence[DatabasePod],
+    login: Login | None = None,
+    statement_timeout: int = _ADMIN_TIMEOUT,
 ) -> Iterator[WireSession]:
     """Yield a session for managing users, databases and the like, with the first pod that can be reached.
 
@@ -94,7 +98,7 @@ def open_admin_session(
     last_error = SqlError(Reason.NO_POD, "no database pod is running")
     login = login or Login(database="system")
     for target in pods[:PODS_TO_TRY]:
-        opening = open_logged_in_session(client, names, target, login, statement_timeout=_ADMIN_TIMEOUT)
+        opening = open_logged_in_session(client, names, target, login, statement_timeout=statement_timeout)
         with ExitStack() as stack:
             try:
                 session = stack.enter_context(opening)

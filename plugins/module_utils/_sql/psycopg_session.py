@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import re
 import socket
@@ -19,9 +20,10 @@ from .._common.wording import user_option_name
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
 from .errors import SqlError, classify_sql_error
-from .json_values import format_argument, make_names_unique, to_iso_time, to_json_value
+from .json_values import format_argument, make_names_unique, to_iso_time
 from .objects.change import Change
 from .pods import DatabasePod
+from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Login, Outcome
 from .statements import Statement, add_limit_all
 
@@ -86,12 +88,14 @@ class WireSession:
     def __exit__(self, *_exc: object) -> None:
         self._stack.close()
 
-    def run(self, statement: Statement, arguments: Arguments) -> Outcome:
+    def run(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
+            if collector.max_rows is not None and statement.is_query:
+                return self._stream_result(statement, arguments, cursor, collector)
             cursor.execute(_lift_row_limit_if_internal(statement), _format_arguments(arguments))
-            results = [self._read_current_result(statement, cursor)]
+            results = [self._read_current_result(statement, cursor, collector)]
             while cursor.nextset():
-                results.append(self._read_current_result(statement, cursor))
+                results.append(self._read_current_result(statement, cursor, collector))
         # A procedure's first result is empty and has no command tag.
         first, *others = [result for result in results if result.tag] or results[:1]
         return replace(first, further=tuple(others))
@@ -113,10 +117,36 @@ class WireSession:
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
             for type_info in self._connection.adapters.types:
                 cursor.adapters.register_loader(type_info.oid, text_loader)
-            # libpq before version 17 cannot fetch chunks, only single rows, which is slower.
-            capabilities = getattr(self._psycopg, "capabilities", None)
-            options = {"size": _CHUNK_SIZE} if capabilities and capabilities.has_stream_chunked() else {}
-            yield from cursor.stream(_lift_row_limit_if_internal(statement), **options)
+            yield from self._stream(cursor, statement, None)
+
+    def _stream(self, cursor: Any, statement: Statement, arguments: Arguments) -> Any:
+        # libpq before version 17 cannot fetch chunks, only single rows, which is slower.
+        capabilities = getattr(self._psycopg, "capabilities", None)
+        options = {"size": _CHUNK_SIZE} if capabilities and capabilities.has_stream_chunked() else {}
+        return cursor.stream(_lift_row_limit_if_internal(statement), _format_arguments(arguments), **options)
+
+    def _stream_result(
+        self, statement: Statement, arguments: Arguments, cursor: Any, collector: RowCollector
+    ) -> Outcome:
+        rows = self._stream(cursor, statement, arguments)
+        try:
+            first = list(itertools.islice(rows, 1))
+            # psycopg learns the columns from the first row. Without one, the server still knows the query.
+            described = cursor.pgresult if first else self._connection.pgconn.describe_prepared(b"")
+            columns = self._list_columns(described)
+            kept, count = collector.collect([name for name, _kind in columns], itertools.chain(first, rows))
+        except BaseException:
+            if self._connection.info.transaction_status.name == "ACTIVE":
+                self._shut_down_socket()  # otherwise psycopg would read the rest of the result
+            raise
+        finally:
+            rows.close()
+        return Outcome(statement.number, f"SELECT {count}", count, columns, kept)
+
+    def _list_columns(self, result: Any) -> list[tuple[str, str]]:
+        """Return the names and types of the columns of libpq's result."""
+        names = make_names_unique(result.fname(index).decode() for index in range(result.nfields))
+        return [(name, _find_type_name(self._connection, result.ftype(index))) for index, name in enumerate(names)]
 
     @contextmanager
     def _watch_for_errors_and_timeout(self, statement: Statement) -> Iterator[None]:
@@ -135,10 +165,10 @@ class WireSession:
         finally:
             watchdog.cancel()
 
-    def run_read_only(self, statement: Statement, arguments: Arguments) -> Outcome:
+    def run_read_only(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
         self.run_internal_sql("BEGIN READ ONLY")
         try:
-            return self.run(statement, arguments)
+            return self.run(statement, arguments, collector)
         finally:
             self.rollback()
 
@@ -149,8 +179,8 @@ class WireSession:
         self.run_internal_sql("COMMIT")
 
     def rollback(self) -> None:
-        """Roll the transaction back; do nothing if the connection is lost."""
-        if not self._connection.broken:
+        """Roll the transaction back; do nothing if there is none, or the connection is lost."""
+        if self._connection.info.transaction_status.name in ("INTRANS", "INERROR"):
             self.run_internal_sql("ROLLBACK")
 
     def _connect(self, host: str, port: int) -> Any:
@@ -200,14 +230,13 @@ class WireSession:
             message = f"no SQL connection to {self.pod}: {cause}"
         return SqlError(Reason.CONNECTION, message, pod=self.pod)
 
-    def _read_current_result(self, statement: Statement, cursor: Any) -> Outcome:
+    def _read_current_result(self, statement: Statement, cursor: Any, collector: RowCollector) -> Outcome:
         tag = cursor.statusmessage
         if cursor.description is None:
             return Outcome(statement.number, tag, max(cursor.rowcount, 0))
-        names = make_names_unique(column.name for column in cursor.description)
-        types = [_find_type_name(self._connection, column.type_code) for column in cursor.description]
-        rows = [dict(zip(names, map(to_json_value, row), strict=True)) for row in cursor]
-        return Outcome(statement.number, tag, len(rows), list(zip(names, types, strict=True)), rows)
+        columns = self._list_columns(cursor.pgresult)
+        kept, count = collector.collect([name for name, _kind in columns], cursor)
+        return Outcome(statement.number, tag, count, columns, kept)
 
     def _build_statement_error(self, error: Any, statement: Statement) -> SqlError:
         text, diag, sqlstate = (
@@ -236,6 +265,9 @@ class WireSession:
     def _cut_connection_after_timeout(self) -> None:
         """Cut the connection from the watchdog's thread, so that libpq stops waiting for an answer."""
         self._timed_out = True
+        self._shut_down_socket()
+
+    def _shut_down_socket(self) -> None:
         self._relay.close_all_connections()
         with suppress(OSError, self._psycopg.Error), socket.socket(fileno=os.dup(self._connection.fileno())) as copy:
             copy.shutdown(socket.SHUT_RDWR)  # a scheduled backup has no relay

@@ -14,6 +14,7 @@ from .._common.wording import user_option_name
 from .._kube.errors import KubeError
 from .errors import POD_UNAVAILABLE, SqlError
 from .pods import DatabasePod
+from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Outcome, Session
 from .statements import Statement, is_changing_command
 
@@ -30,6 +31,8 @@ class StatementRequest:
     unless: Statement | None = None  # a query; if it returns a row, no statement runs
     single_transaction: bool = False
     check: bool = False
+    collector: RowCollector = KEEP_ALL
+    on_commit: Callable[[int], object] | None = None  # gets the number of statements that are committed so far
 
 
 @dataclass
@@ -62,7 +65,7 @@ def run_statements(
         report = StatementReport(pod=target.pod)
         try:
             with open_session(target) as session:
-                _run_request_in_session(session, request, report)
+                run_request_in_session(session, request, report)
             return report
         except SqlError as error:
             error.pod = error.pod or target.pod
@@ -76,26 +79,46 @@ def run_statements(
     raise last_error
 
 
-def _run_request_in_session(session: Session, request: StatementRequest, report: StatementReport) -> None:
+def run_request_in_session(session: Session, request: StatementRequest, report: StatementReport) -> None:
     """Run the statements and record their outcomes in the report. Skip them if the query `unless` returns a row."""
     if request.unless is not None and _unless_query_returns_rows(session, request.unless):
         report.skipped = True
         return
     if request.check:
         for statement in request.statements:
-            _try_statement_for_check_mode(session, statement, request.arguments, report)
+            _try_statement_for_check_mode(session, statement, request, report)
     elif request.single_transaction:
         _retry_after_serialization_failures(partial(_run_in_transaction, session, request, report))
     else:
-        for statement in request.statements:
-            _retry_after_serialization_failures(
-                partial(_run_and_record_statement, session, statement, request.arguments, report)
-            )
+        _run_one_by_one(session, request, report)
+
+
+def _run_one_by_one(session: Session, request: StatementRequest, report: StatementReport) -> None:
+    """Run the statements. If one fails, note in its error which of them stay."""
+    is_in_transaction, has_written, kept = False, False, 0
+    for statement in request.statements:
+        is_in_transaction |= statement.begins_transaction
+        run = partial(_run_and_record_statement, session, statement, request, report)
+        try:
+            if is_in_transaction:
+                run()  # after a conflict, only the whole transaction could be repeated
+            else:
+                _retry_after_serialization_failures(run)
+        except SqlError as error:
+            error.kept_statements = kept
+            error.is_rolled_back = is_in_transaction and has_written and not error.may_have_run
+            raise
+        has_written |= statement.may_write
+        is_in_transaction &= not statement.ends_transaction
+        if not is_in_transaction and report.changed:
+            has_written, kept = False, statement.number
+            if request.on_commit:
+                request.on_commit(kept)
 
 
 def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:
     try:
-        return bool(session.run_read_only(unless, None).rows)
+        return bool(session.run_read_only(unless, None, RowCollector(max_rows=1)).rows)
     except SqlError as error:
         if error.reason == Reason.READ_ONLY:
             raise SqlError(
@@ -107,13 +130,12 @@ def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:
 
 
 def _run_and_record_statement(
-    session: Session, statement: Statement, arguments: Arguments, report: StatementReport
+    session: Session, statement: Statement, request: StatementRequest, report: StatementReport
 ) -> None:
-    outcome = session.run(statement, arguments)
+    outcome = session.run(statement, request.arguments, request.collector)
     report.outcomes += [outcome, *outcome.further]
     # With transport exec there is no tag beside rows. Then the statement's keyword decides.
-    may_write = not statement.is_read_only and statement.keyword != "EXPLAIN"
-    report.changed |= is_changing_command(outcome.tag) if outcome.tag else may_write
+    report.changed |= is_changing_command(outcome.tag) if outcome.tag else statement.may_write
 
 
 def _run_in_transaction(session: Session, request: StatementRequest, report: StatementReport) -> None:
@@ -123,9 +145,10 @@ def _run_in_transaction(session: Session, request: StatementRequest, report: Sta
     session.begin()
     try:
         for statement in request.statements:
-            _run_and_record_statement(session, statement, request.arguments, report)
+            _run_and_record_statement(session, statement, request, report)
     except SqlError as error:
         report.outcomes.clear()
+        error.is_rolled_back = report.changed
         error.may_have_run = False  # without COMMIT the server rolls everything back
         # Report the first error. If the rollback fails, the server rolls back at the end of the connection.
         with suppress(SqlError):
@@ -146,7 +169,7 @@ def _retry_after_serialization_failures(action: Callable[[], None]) -> None:
 
 
 def _try_statement_for_check_mode(
-    session: Session, statement: Statement, arguments: Arguments, report: StatementReport
+    session: Session, statement: Statement, request: StatementRequest, report: StatementReport
 ) -> None:
     """Run the statement in a read-only transaction, for check mode. The server refuses it if it would write.
 
@@ -159,7 +182,7 @@ def _try_statement_for_check_mode(
         report.unjudged.append(statement.number)
         return
     try:
-        outcome = session.run_read_only(statement, arguments)
+        outcome = session.run_read_only(statement, request.arguments, request.collector)
     except SqlError as error:
         if error.reason == Reason.READ_ONLY:
             report.changed = True

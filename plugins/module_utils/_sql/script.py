@@ -4,46 +4,61 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from .._common import text_files
 from .._common.errors import Reason
 from .._common.wording import user_option_name
 from .errors import SqlError
-from .statements import SplitError, Statement, refuse_client_commands_and_lookalikes, split_statements
+from .statements import SplitError, Statement, iterate_statements, refuse_client_commands_and_lookalikes
 
 # Size limit of a file in bytes; the engine accepts no larger message (kwbase/pkg/sql/pgwire/pgwirebase/encoding.go).
 MAX_FILE_BYTES = 1 << 27
 
 
 def read_statements(query: Any, src: str | None) -> list[Statement]:
-    """Return the statements of the file `src`, or else of `query`, which is a text or a list of texts.
-
-    They are numbered from 1. Raise SqlError (input) if there are none or they cannot be read.
-    """
-    source = src or user_option_name("query")
+    """Return the statements of the file `src`, or else of `query`, which is a text or a list of texts."""
     if src:
-        query = _read_sql_file(src)
-    texts = query if isinstance(query, list) else [query]
-    all_statements: list[Statement] = []
-    for text in texts:
-        if not isinstance(text, str):
-            raise SqlError(Reason.INPUT, f"{source}: must be a text or a list of texts, not {type(text).__name__}")
-        try:
-            statements = split_statements(text, len(all_statements) + 1)
-            for statement in statements:
-                refuse_client_commands_and_lookalikes(statement)
-        except SplitError as error:
-            raise SqlError(Reason.INPUT, f"{source}: {error}") from error
-        all_statements += statements
-    if not all_statements:
+        return parse_script([read_sql_file(src, "src")], src)
+    return parse_script(query if isinstance(query, list) else [query], user_option_name("query"))
+
+
+def parse_script(texts: Sequence[Any], source: str) -> list[Statement]:
+    """Return the statements of the texts, numbered from 1. Raise SqlError (input) if there are none or they cannot run."""
+    statements: list[Statement] = []
+    try:
+        for text in texts:
+            if not isinstance(text, str):
+                raise SplitError(f"must be a text or a list of texts, not {type(text).__name__}")
+            for statement in iterate_statements(text, len(statements) + 1):
+                refuse_client_commands_and_lookalikes(statement)  # at once, because the rows after COPY are no SQL
+                statements.append(statement)
+        _refuse_open_transaction(statements)
+    except SplitError as error:
+        raise SqlError(Reason.INPUT, f"{source}: {error}") from error
+    if not statements:
         raise SqlError(Reason.INPUT, f"{source}: has no statement")
-    return all_statements
+    return statements
 
 
-def _read_sql_file(path: str) -> str:
+def _refuse_open_transaction(statements: Sequence[Statement]) -> None:
+    """Raise SplitError if the end of the connection would roll back a change."""
+    has_change = False
+    for statement in reversed(statements):
+        if statement.ends_transaction:
+            return
+        if statement.begins_transaction and has_change:
+            problem = (
+                f"the transaction of statement {statement.number} is never committed, so its changes would be lost"
+            )
+            raise SplitError(f"line {statement.line}: {problem}; end it with COMMIT. Nothing was run")
+        has_change |= statement.may_write
+
+
+def read_sql_file(path: str, option: str) -> str:
     try:
         return text_files.read_text_file(path, MAX_FILE_BYTES)
     except (OSError, ValueError) as error:
         problem = f"cannot be read: {error.strerror or error}" if isinstance(error, OSError) else error
-        raise SqlError(Reason.INPUT, f"{user_option_name('src')}: {path} {problem}") from error
+        raise SqlError(Reason.INPUT, f"{user_option_name(option)}: {path} {problem}") from error

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeAlias
 
 from .json_values import format_csv_value
+from .result_rows import KEEP_ALL, RowCollector
 from .statements import Statement
 
 Arguments: TypeAlias = "Sequence[Any] | Mapping[str, Any] | None"
@@ -37,7 +38,7 @@ class Outcome:
     tag: str | None  # the server's command tag, such as ``INSERT 0 3``; None if the transport does not return it
     count: int  # rows returned or changed
     columns: list[tuple[str, str]] = field(default_factory=list)  # (name, type)
-    rows: list[dict[str, Any]] | None = None
+    rows: list[dict[str, Any]] | None = None  # those that the collector has kept
     further: tuple[Outcome, ...] = ()  # the other results of a procedure
 
     @property
@@ -49,10 +50,10 @@ class Outcome:
 class Session(Protocol):
     """A SQL session with one server. Every method may raise SqlError or KubeError."""
 
-    def run(self, statement: Statement, arguments: Arguments) -> Outcome:
+    def run(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
         """Run the statement, in the open transaction if there is one."""
 
-    def run_read_only(self, statement: Statement, arguments: Arguments) -> Outcome:
+    def run_read_only(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
         """Run the statement in a read-only transaction and roll it back. Raise SqlError (read_only) if it would write."""
 
     def begin(self) -> None: ...

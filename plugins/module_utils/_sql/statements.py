@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import re
 import typing as t
 import unicodedata
@@ -92,6 +93,23 @@ class Statement:
         return self.keyword in _TRANSACTION
 
     @property
+    def begins_transaction(self) -> bool:
+        return self.keyword in ("BEGIN", "START")
+
+    @property
+    def ends_transaction(self) -> bool:
+        if self.keyword == "RELEASE":  # of the savepoint for retries, it commits
+            return self.words[-1].endswith("_RESTART")
+        return self.keyword in ("COMMIT", "END", "ROLLBACK", "ABORT") and "TO" not in self.words
+
+    @property
+    def is_query(self) -> bool:
+        """Whether the statement certainly returns one result, which may be large."""
+        if self.keyword == "WITH":
+            return not re.search(r"\b(?:INSERT|UPSERT|UPDATE|DELETE)\b", self.text, re.IGNORECASE)
+        return self.keyword in ("SELECT", "TABLE") and not self._has_returning_clause
+
+    @property
     def sets_cluster_setting(self) -> bool:
         return self.words[1:] == ("CLUSTER", "SETTING") and self.keyword in ("SET", "RESET")
 
@@ -104,6 +122,13 @@ class Statement:
     def is_read_only(self) -> bool:
         """Whether the statement only reads, so that it may be sent twice."""
         return self.keyword in ("SELECT", "SHOW", "VALUES", "TABLE") and not self._has_returning_clause
+
+    @property
+    def may_write(self) -> bool:
+        """Whether the statement may change data or schemas, judged by its keywords."""
+        if self.keyword in _SESSION | _TRANSACTION:
+            return self.sets_cluster_setting
+        return not (self.is_read_only or self.is_query or self.keyword == "EXPLAIN")
 
     @property
     def _has_returning_clause(self) -> bool:
@@ -164,12 +189,17 @@ def _find_comment_end(text: str, inside: int) -> int | None:
 
 
 def split_statements(text: str, first_number: int = 1) -> list[Statement]:
-    """Split a text into statements, without those that consist only of comments. Raise SplitError if a quote or comment is not closed.
+    """Split a text into statements, without those that consist only of comments. Raise SplitError if a quote or comment is not closed."""
+    return list(iterate_statements(text, first_number))
+
+
+def iterate_statements(text: str, first_number: int = 1) -> t.Iterator[Statement]:
+    """Yield each statement of a text before the next one is read.
 
     As in the engine (KWDB 3.2.1, scanOneStmt in kwbase/pkg/sql/parser/parse.go), a semicolon between BEGIN and END of a procedure or trigger does not
     end the statement.
     """
-    statements: list[Statement] = []
+    numbers = itertools.count(first_number)
     line, counted = 1, 0  # the number of the line at the position `counted`
     start: int | None = 0
     delimiter = ""
@@ -179,9 +209,8 @@ def split_statements(text: str, first_number: int = 1) -> list[Statement]:
         if statement:
             begin = text.index(statement[0], start)
             line, counted = line + text.count("\n", counted, begin), begin
-            statements.append(Statement(first_number + len(statements), statement, line))
+            yield Statement(next(numbers), statement, line)
         start, delimiter = next_start, next_delimiter
-    return statements
 
 
 def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int | None, str]:
@@ -228,11 +257,14 @@ def add_limit_all(query: str) -> str:
 
 
 def refuse_client_commands_and_lookalikes(statement: Statement) -> None:
-    """Raise SplitError for a psql command such as `\\d`, or a character that only looks like a space or semicolon."""
+    """Raise SplitError for COPY, a psql command such as `\\d`, or a character that only looks like a space or semicolon."""
     text = statement.text
     if text[0] == "\\":
         command = text.split()[0]
         why = f"{command} is a command of a client program, not of the database; leave it out"
+        raise SplitError(f"line {statement.line}: {why}")
+    if statement.keyword == "COPY":
+        why = "COPY is not supported; make the dump with INSERT statements (pg_dump --inserts), or IMPORT a CSV file"
         raise SplitError(f"line {statement.line}: {why}")
     if not _LOOKALIKE.search(text):
         return

@@ -16,6 +16,7 @@ import subprocess
 import sys
 from contextlib import ExitStack
 from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 from typing import Any
 
@@ -24,10 +25,9 @@ import yaml
 from kindlab import ACCOUNT, IMAGE, KWBASE, REPO, UPGRADE_IMAGE, admin_kubeconfig, kubectl
 
 sys.path.insert(0, str(REPO / "tests" / "lab" / "awx"))
-import controller
 import surveys
 
-from background import output_of
+from background import output_of, serving
 from local.bucket import served
 
 EXAMPLES = REPO / "examples" / "awx"
@@ -42,7 +42,8 @@ OPTIONS = yaml.safe_load((REPO / "roles/cluster/meta/argument_specs.yml").read_t
 VARIABLES = {*OPTIONS["options"], "kaiwudb_serial", "kaiwudb_max_fail_percentage", "kaiwudb_python"}
 BLANK = dict.fromkeys(VARIABLES - {"kaiwudb_namespace", "kaiwudb_context"}, "")
 CLUSTER = "orders-staging"  # from the shipped inventory, whose other clusters are too large for the lab
-RENEWAL_VARS = TEMPLATES["renew the account"].setdefault("extra_vars", {})  # configure.yml sets the credential
+CREDENTIAL, TOKEN = "/api/v2/credentials/7/", "a-token"
+TEMPLATES["renew the account"]["extra_vars"] = {"awx_credential": CREDENTIAL}  # as configure.yml sets it
 SHOP = (
     "CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY); INSERT INTO shop.orders VALUES (1), (2), (3)"
 )
@@ -78,6 +79,9 @@ LIFE = [
     Job("deploy", ALL, r"orders-staging +deploy +create.* 4/4 "),
     thorough_only(Job("status", {}, r"orders-staging-3 .* 2Gi ")),
     Job("deploy", ALL, r"orders-staging +deploy +nothing to do", more=BLANK),
+    thorough_only(Job("health", {}, "4 of 4 nodes live")),
+    thorough_only(Job("renew certificates", ALL, "nothing to do")),
+    thorough_only(Job("migrate", ALL, "migrations cannot be read as a folder", good=False)),
     thorough_only(Job("drift", {}, "1 of 1 clusters? (is|are) as the inventory says")),
     thorough_only(Job("scale", {**ALL, "kaiwudb_replicas": 3, "kaiwudb_confirm": "0"}, r"orders-staging +scale 3 +failed .*invalid_option", good=False)),
     Job(
@@ -147,7 +151,7 @@ class Awx:
             "PATH": f"{self.programs}:/usr/bin:/bin", "HOME": str(self.home), "LANG": "C.UTF-8", "AWX_JOB_ID": "1", "JOB_ID": "1",
             "ANSIBLE_COLLECTIONS_PATH": str(place.collections), "ANSIBLE_INVENTORY_UNPARSED_FAILED": "True", "INVENTORY_HOSTVARS": "True",
             "K8S_AUTH_KUBECONFIG": str(self.home / "env" / "kubeconfig"), "AWS_ACCESS_KEY_ID": "lab", "AWS_SECRET_ACCESS_KEY": "lab-secret",
-            "CONTROLLER_HOST": url, "CONTROLLER_OAUTH_TOKEN": controller.TOKEN, "CONTROLLER_VERIFY_SSL": "True",
+            "CONTROLLER_HOST": url, "CONTROLLER_OAUTH_TOKEN": TOKEN, "CONTROLLER_VERIFY_SSL": "True",
         }  # fmt: skip
 
     def create_account(self):
@@ -201,24 +205,25 @@ class Awx:
 
 
 @pytest.fixture(scope="module")
-def awx_with_kubeconfig_credential():
-    """Return an AWX with the credential that contains the kubeconfig, so that a job can update it."""
-    there = controller.Controller()
-    there.answer("POST", "credential_types", {}, {"name": "KaiwuDB kubeconfig", "kind": "cloud"})
-    kind = there.named("credential_types", "KaiwuDB kubeconfig")["id"]
-    there.answer("POST", "credentials", {}, {"name": "KaiwuDB kubeconfig", "credential_type": kind})
-    return there
+def credential():
+    """Return the inputs of the credential with the kubeconfig, as jobs have updated them."""
+    return {}
 
 
 @pytest.fixture(scope="module")
-def awx(place, awx_with_kubeconfig_credential, tmp_path_factory):
+def awx(place, credential, tmp_path_factory):
+    class CredentialApi(BaseHTTPRequestHandler):
+        def do_PATCH(self):
+            credential.update(json.loads(self.rfile.read(int(self.headers["Content-Length"]))).get("inputs", {}))
+            is_right = (self.path, self.headers["Authorization"]) == (CREDENTIAL, f"Bearer {TOKEN}")
+            self.send_response(200 if is_right else 403)
+            self.end_headers()
+
     with ExitStack() as stack:
         bucket = {}
         if shutil.which("versitygw"):
             bucket = stack.enter_context(served(tmp_path_factory.mktemp("s3")))
-        credential = awx_with_kubeconfig_credential.named("credentials", "KaiwuDB kubeconfig")["id"]
-        RENEWAL_VARS["awx_credential"] = f"/api/v2/credentials/{credential}/"
-        made = Awx(place, bucket, stack.enter_context(controller.serve_api(awx_with_kubeconfig_credential)))
+        made = Awx(place, bucket, stack.enter_context(serving(CredentialApi)))
         made.create_account()
         yield made
         kubectl("delete", "clusterrole,clusterrolebinding", f"{place.namespace}.{ACCOUNT}", check=False)
@@ -239,7 +244,7 @@ def test_awx_job_ends_with_the_expected_exit_code_and_output(awx, job):
 
 
 @pytest.mark.thorough
-def test_token_from_an_interrupted_renewal_is_stored_in_the_awx_credential(awx, awx_with_kubeconfig_credential):
+def test_token_from_an_interrupted_renewal_is_stored_in_the_awx_credential(awx, credential):
     """An earlier run was killed after it had created a newer token. The next run passes that token on to AWX."""
     before = (awx.home / "env" / "kubeconfig").read_text()
     newer = {
@@ -249,7 +254,7 @@ def test_token_from_an_interrupted_renewal_is_stored_in_the_awx_credential(awx, 
     kubectl("apply", "--filename=-", stdin=newer)
     done = awx.run(Job("renew the account", {}, ""))
     assert done.returncode == 0 and "all jobs have the new tokens from now on" in done.stdout, done.stdout[-4000:]
-    stored = awx_with_kubeconfig_credential.named("credentials", "KaiwuDB kubeconfig")["inputs"]["kubeconfig"]
+    stored = credential["kubeconfig"]
     assert stored == (awx.home / "env" / "kubeconfig").read_text() != before
     tokens = [user["user"]["token"] for text in (stored, before) for user in json.loads(text)["users"]]
     assert not any(token in done.stdout + done.stderr for token in tokens)

@@ -8,12 +8,10 @@ The rules are in AWX's source: ``awx/api/views/__init__.py`` (JobTemplateSurveyS
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 import yaml
-from dateutil.rrule import rrulestr
 
 Question = Mapping[str, Any]
 
@@ -72,22 +70,6 @@ def explain_invalid_answer(question: Question, answers: Mapping[str, Any]) -> st
         return f"{name}: {value!r} is too small"
     if question.get("max") is not None and size > question["max"]:
         return f"{name}: {value!r} is too large"
-    return ""
-
-
-def explain_invalid_rrule(rule: str) -> str:
-    """Return why AWX refuses the times of a schedule, or ""."""
-    begins = re.match(r"DTSTART(;TZID=[^:]+)?:\d{8}T\d{6}(Z?) ", rule)
-    if not begins or bool(begins[1]) == bool(begins[2]):
-        return "it must begin with DTSTART, and either a time zone or Z"
-    if "INTERVAL=" not in rule or "RRULE:" not in rule:
-        return "RRULE and its INTERVAL are required"
-    if re.search(r"BYDAY=\d", rule):
-        return "BYDAY takes no number"
-    try:
-        rrulestr(rule.replace(" ", "\n"))
-    except ValueError as error:
-        return str(error)
     return ""
 
 

@@ -44,7 +44,7 @@ def test_collection_can_be_installed_from_each_documented_source(source, tmp_pat
     """The requirements file has a line for each source. The image's own install command is run with it."""
     awx, galaxy = tmp_path / "awx", Path(sys.executable).parent / "ansible-galaxy"
     shutil.copytree(REPO / "examples" / "awx", awx)
-    requirements = awx / "project" / "collections" / "requirements.yml"
+    requirements = awx / "execution-environment" / "requirements.yml"
     lines = re.findall(r"^  (?:# )?(- .*)$", requirements.read_text(), re.MULTILINE)
     line = next(line for line in lines if f"type: {source}" in line)
     if source == "file":

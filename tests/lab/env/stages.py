@@ -96,7 +96,7 @@ def units(job: Job, marker: str = "not thorough") -> None:
 
 
 def histories(job: Job, site: str = "not (api_server or kind)") -> None:
-    """Let Hypothesis invent histories of a cluster, and check the five laws after each move."""
+    """Let Hypothesis invent histories of a cluster, and check the six laws after each move."""
     env = ws.cluster_env() if site == "kind" else {}
     options = ["-k", site, "-p", "plain_api", "-rP"]
     job.pytest("tests/histories", *options, from_source=True, env=env, seconds=PART_SECONDS)
@@ -368,6 +368,12 @@ def snapshots(job: Job, words: str, *, needs_product: bool = False) -> None:
     job.build_go_program("snapshot-controller", LAB / "snapshots", controller)
     env = _load_product(job) if needs_product else ws.cluster_env()
     job.pytest(KIND_TESTS / "test_snapshots.py", "-rP", "-k", words, env=env, seconds=3600)
+
+
+def real_awx(job: Job) -> None:
+    """Follow the manual in the AWX that KAIWUDB_AWX_URL names. Without it, the tests are skipped."""
+    programs.install(["versitygw"])
+    job.pytest(KIND_TESTS / "test_real_awx.py", "-rP", "--exitfirst", env=_load_product(job), seconds=7200)
 
 
 def large_backups(job: Job) -> None:

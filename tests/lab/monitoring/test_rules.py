@@ -73,6 +73,12 @@ SCENARIOS = {
     "ranges without a majority": Scenario(
         {("ranges_unavailable", PODS[0]): 2}, 2, [alert("RangesUnavailable", "2 ranges have lost their majority")], 0
     ),
+    "the only survivor reports no live node and no unavailable range": Scenario(
+        {"liveness_livenodes": 0, "replicas": 40},
+        2,
+        [alert("RangesUnavailable", "40 ranges have lost their majority")],
+        0,
+    ),
     "nobody leads a range": Scenario(
         {("requests_slow_lease", PODS[1]): 4}, 2, [alert("NoLeaseholder", "4 requests find no leaseholder")], 0
     ),

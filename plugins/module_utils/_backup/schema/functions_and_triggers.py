@@ -114,19 +114,25 @@ def read_unsaved_pipes_and_publications(run_query: RunQuery) -> dict[str, str]:
     """Return the names of the cluster's pipes and publications, each with a note that backups do not contain it.
 
     Commercial releases have them, and KWDB from 3.3 on (KWDB/docs, pipe-sql.md). Other releases answer with an error,
-    which also ends the transaction.
+    which ends the transaction and counts among the failed statements. So ask only those that know the keyword.
     """
     left_out: dict[str, str] = {}
+    keywords = {row["word"] for row in _read_unless_refused(run_query, "SELECT word FROM pg_get_keywords()")}
     for kind in ("pipe", "publication"):
-        try:
-            rows = run_query(f"SHOW {kind.upper()}S")
-        except SqlError as error:
-            if error.reason not in REFUSAL_REASONS:
-                raise
-            continue
+        is_unknown = keywords and f"{kind}s" not in keywords
+        rows = [] if is_unknown else _read_unless_refused(run_query, f"SHOW {kind.upper()}S")
         for row in rows:
             left_out[f"{kind} {row['name']}"] = "backups do not contain it; create it again after a restore"
     return left_out
+
+
+def _read_unless_refused(run_query: RunQuery, query: str) -> t.Sequence[t.Mapping[str, t.Any]]:
+    try:
+        return run_query(query)
+    except SqlError as error:
+        if error.reason not in REFUSAL_REASONS:
+            raise
+        return []
 
 
 def _read_functions(run_query: RunQuery, left_out: dict[str, str]) -> t.Iterator[StoredProgram]:

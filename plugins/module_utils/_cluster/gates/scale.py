@@ -63,10 +63,10 @@ def _check_enough_nodes_remain(health: EngineHealth, remaining_nodes: int, curre
     desired = {item.desired_replicas for item in health.ranges} or {3}
     current_replicas = max(ranges.needed_replicas(number, current_nodes) for number in desired)
     needed_nodes = max(3, *(ranges.needed_replicas(number, remaining_nodes) for number in desired))
+    other_way = "Keep the nodes, or first lower num_replicas of the zones (ALTER RANGE default CONFIGURE ZONE …), but not below 3."
     explanation = (
         f"{remaining_nodes} nodes would remain, but the ranges need {needed_nodes} (they have {current_replicas} "
-        "replicas now). Keep the nodes, or first lower num_replicas of the zones (ALTER RANGE default CONFIGURE ZONE "
-        "…), but not below 3."
+        f"replicas now). {other_way if remaining_nodes >= 3 else 'Keep the nodes, or add one first.'}"
     )
     return Gate("nodes_needed", str(remaining_nodes), f"≥ {needed_nodes}", remaining_nodes >= needed_nodes, explanation)
 

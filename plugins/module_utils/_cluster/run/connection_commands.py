@@ -75,13 +75,13 @@ def find_outside_address(spec: Spec, observed: Observed) -> tuple[str, int] | No
     service = observed.objects["Service"].get(observed.names.outside)
     if service is None:
         return None
-    [port] = service["spec"]["ports"]
     is_balanced = service["spec"]["type"] == "LoadBalancer"
     ingress = service.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
-    balancers = [item.get("hostname") or item["ip"] for item in ingress]
+    balancers = [host for item in ingress if (host := item.get("hostname") or item.get("ip"))]
     given = [host for host in spec.outside_hosts if not host.startswith("*.")]
     hosts = [*given, *(balancers if is_balanced else observed.kube_node_addresses())]
-    return (hosts[0], port["port" if is_balanced else "nodePort"]) if hosts else None
+    port = manifests.find_service_port(service, "sql").get("port" if is_balanced else "nodePort")
+    return (hosts[0], port) if hosts and port else None
 
 
 def _format_http_address(ctx: Context) -> str:
@@ -92,6 +92,8 @@ def _format_http_address(ctx: Context) -> str:
     address, condition = f"localhost:{ctx.spec.http_port}", _WHILE_FORWARDING
     if service:
         node = next(iter(ctx.observed.kube_node_addresses()), "NODE")
-        address = f"{f'[{node}]' if ':' in node else node}:{service['spec']['ports'][0].get('nodePort')}"
+        address = (
+            f"{f'[{node}]' if ':' in node else node}:{manifests.find_service_port(service, 'http').get('nodePort')}"
+        )
         condition = "every Kubernetes node has this port"
     return f"  HTTP     {scheme}://{address}{path} ({'; '.join(filter(None, (condition, note)))})"

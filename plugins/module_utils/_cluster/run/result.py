@@ -15,6 +15,7 @@ from ..plan.plan import Plan
 from ..plan.step import Step
 from ..plan.step_kinds import STEP_KINDS, Trait, format_step_summary, kind_of_step
 from ..plan.volumes.resize import warn_of_small_file_systems
+from ..spec.manifests import find_service_port
 from ..state.copied_namespace import warn_of_copy
 from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
@@ -139,7 +140,7 @@ def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
         "cluster_id": observed.cluster_id,
         "security": ctx.spec.security,
         "certificate_days": days_left,
-        "ui_node_port": ui["spec"]["ports"][0].get("nodePort") if ui else None,
+        "ui_node_port": find_service_port(ui, "http").get("nodePort") if ui else None,
         "ranges": range_state,
         "ranges_whole": None if range_state is None else range_state == "whole",
     }

@@ -9,6 +9,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.times import format_lease_time
+from ..._common.types import Object
 from ..._engine.profiles import Profile
 from ..._kube import secrets
 from . import backup_schedule, cert_manager, certificates, monitoring, pod_template
@@ -54,6 +55,12 @@ def build_cluster_objects(spec: Spec, profile: Profile) -> list[Manifest]:
         *_build_monitoring_objects(spec),
         *backup_schedule.build_backup_objects(spec),
     ]
+
+
+def find_service_port(service: Object, name: str) -> Object:
+    """Return the collection's port `sql` or `http` of a live Service, to which others may have added ports."""
+    ports: list[Object] = service["spec"].get("ports") or [{}]
+    return next((port for port in ports if port.get("name") == name), ports[0])
 
 
 def _build_service_port(name: str, port: int, node_port: int | None = None) -> Manifest:

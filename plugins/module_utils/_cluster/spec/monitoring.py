@@ -38,6 +38,11 @@ _LIVE_NODES = "max by (CLUSTER) (liveness_livenodes{SERIES} or 0 * up{SERIES})"
 _TIME_LEFT = "capacity_available{SERIES} / clamp_min(max_over_time(capacity_available{SERIES}[6h]) - capacity_available{SERIES}, 1) * 6 * 3600"
 _FREE_SHARE = "capacity_available{SERIES} / capacity{SERIES}"
 _NODES_DOWN = f"({_DESIRED_NODES}) - {_LIVE_NODES} > 0"
+# Without a majority no node counts as live, and none reports its ranges as unavailable. So count the survivors' replicas.
+_RANGES_UNAVAILABLE = (
+    "(max by (CLUSTER) (replicas{SERIES}) and max by (CLUSTER) (liveness_livenodes{SERIES}) == 0)"
+    " or sum by (CLUSTER) (ranges_unavailable{SERIES})"
+)
 _RANGES_UNDERREPLICATED = "sum by (CLUSTER) (ranges_underreplicated{SERIES}) > 0"
 # The time at which the next backup is due. Each backup records it in a Lease, which kube-state-metrics exports.
 _BACKUP_DUE = 'max by (CLUSTER) (label_replace(kube_lease_renew_time{BACKUP}, "app_kubernetes_io_instance", "$1", "lease", "(.+)-kaiwudb-backup"))'
@@ -111,7 +116,7 @@ ALERTS: tuple[Alert, ...] = (
     Alert(
         "KaiwuDBRangesUnavailable",
         "critical",
-        "sum by (CLUSTER) (ranges_unavailable{SERIES}) > 0",
+        f"({_RANGES_UNAVAILABLE}) > 0",
         "1m",
         f"{_WHO}: {{{{ $value }}}} ranges have lost their majority",
         "Most replicas of some ranges are on nodes that are down, and statements that need these ranges hang.",
@@ -288,7 +293,7 @@ PANELS: tuple[Panel, ...] = (
         steps=((None, "green"), (1, "orange"), (2, "red")),
         text="Nodes that should be there, less those that the engine calls live.",
     ),
-    Panel("Ranges unavailable", {"sum(ranges_unavailable{SERIES})": "ranges"}, stat=True, steps=_BAD_ABOVE_0),
+    Panel("Ranges unavailable", {_RANGES_UNAVAILABLE: "ranges"}, stat=True, steps=_BAD_ABOVE_0),
     Panel(
         "Ranges under-replicated",
         {"sum(ranges_underreplicated{SERIES})": "ranges"},
@@ -334,6 +339,7 @@ PANELS: tuple[Panel, ...] = (
             "histogram_quantile(0.99, rate(sql_service_latency_bucket{SERIES}[$__rate_interval])) / 1e9": _INSTANCE_LEGEND
         },
         unit="s",
+        text="Writes of time series are not in this metric. It is empty while only devices write.",
     ),
     Panel("SQL connections", {"sql_conns{SERIES}": _INSTANCE_LEGEND}),
     Panel("Replicas", {"sum by (instance) (replicas{SERIES})": _INSTANCE_LEGEND}),

@@ -4,8 +4,8 @@
 
 The metric `sql_failure_count` leaves out writes of time series. But each node counts all errors that it sends to
 clients, by SQLSTATE (KWDB/KWDB, kwbase/pkg/server/telemetry/features.go). Its view contains only its own counts, so
-each node must be asked. The counts return to 0 when the node starts, and with each report of its diagnostics: every
-hour, whether or not the report arrives (kwbase/pkg/server/updates.go).
+each node must be asked. The counts return to 0 when the node starts, and when it reports its diagnostics to the
+vendor (kwbase/pkg/server/updates.go).
 """
 
 from __future__ import annotations

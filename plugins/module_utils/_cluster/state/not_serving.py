@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from ..._common.errors import Reason
-from ..._common.wording import pluralize
+from ..._common.wording import pluralize, user_option_name
 from ..._engine.parse import NodeRow
 from ..spec.names import ordinal_in_name
 from . import pods
@@ -81,6 +81,8 @@ def describe_start_failure_and_restarts(observed: Observed, pod: str, other_find
     if live_pod and (count := pods.restart_count_of(live_pod)):
         last = pods.describe_last_termination(live_pod)
         restarts = f"restarted {pluralize(count, 'time')}{f', last after: {last}' if last else ''}"
+        if "OOMKilled" in last:
+            restarts += f" (deploy with a larger {user_option_name('memory')})"
     return "; ".join(filter(None, (cause, claim, restarts, other_findings)))
 
 

@@ -129,3 +129,8 @@ def test_pipes_are_listed_even_if_the_database_does_not_know_publications():
         raise SqlError("syntax", 'at or near "publications": syntax error')
 
     assert list(functions_and_triggers.read_unsaved_pipes_and_publications(run_query)) == ["pipe ts_table_a_pipe_a"]
+
+
+def test_database_without_pipes_gets_no_statement_that_fails():
+    answers = {"SELECT word FROM pg_get_keywords()": [{"word": "streams"}]}
+    assert functions_and_triggers.read_unsaved_pipes_and_publications(answers.__getitem__) == {}

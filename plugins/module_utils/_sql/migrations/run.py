@@ -1,0 +1,78 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Brings one database to the newest version of a folder."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field
+
+from ..._common.call import ModuleCall
+from ..._common.errors import TaskError
+from ..._common.wording import pluralize
+from ..errors import SqlError
+from ..psycopg_session import WireSession
+from ..run import StatementRequest
+from . import plan
+from .files import Migration
+from .history import History
+
+
+@dataclass
+class MigrationRun:
+    """The migration of one database."""
+
+    history: History
+    open_session: Callable[[], AbstractContextManager[WireSession]]
+    build_request: Callable[[Migration], StatementRequest]
+    refuse_if_paused: Callable[[], None]
+    call: ModuleCall
+    version: str = ""
+    applied: list[str] = field(default_factory=list)
+
+    def migrate(self, migrations: Sequence[Migration]) -> dict[str, t.Any]:
+        """Apply what is pending, and return the module's result. A failure also says which version was reached."""
+        with self.open_session() as session:
+            records = self.history.read(session)
+        self.version = plan.find_version(records or ())
+        try:
+            pending = plan.list_pending(migrations, records or (), self.history.table)
+            for migration in pending:
+                self.build_request(migration)  # refuses a faulty file before the first one runs
+            if pending:
+                self.refuse_if_paused()
+            for migration in pending:
+                self._apply(migration, must_create_table=records is None and not self.applied)
+        except (TaskError, SqlError) as error:
+            failure = error.to_task_error() if isinstance(error, SqlError) else error
+            failure.facts.update(schema_version=self.version, applied=self.applied)
+            if self.applied:
+                failure.facts.update(changed=True, did=f"applied {pluralize(len(self.applied), 'file')}")
+            raise failure from None
+        return self._build_result(pending) | {"warnings": plan.warn_of_missing_files(migrations, records or ())}
+
+    def _apply(self, migration: Migration, *, must_create_table: bool) -> None:
+        if self.call.check:
+            self.call.show(f"pending: {migration.name}")
+            return
+        self.call.show(f"applying {migration.name}")
+        with self.open_session() as session:  # a file's USE and SET must not reach the next file
+            if must_create_table:
+                self.history.create(session)
+            self.history.apply(session, migration, self.build_request(migration), self.call.who)
+        self.version = migration.version
+        self.applied.append(migration.name)
+
+    def _build_result(self, pending: Sequence[Migration]) -> dict[str, t.Any]:
+        verb = "would apply" if self.call.check else "applied"
+        did = f"{verb} {pluralize(len(pending), 'file')}" if pending else ""
+        return {
+            "changed": bool(pending),
+            "msg": f"{did or 'nothing to do'}; the version is {self.version or 'none'}",
+            "did": did,
+            "schema_version": self.version,
+            "applied": self.applied,
+            "pending": [migration.name for migration in pending[len(self.applied) :]],
+        }
