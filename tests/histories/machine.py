@@ -26,7 +26,7 @@ OTHER_MOVES = [
     ("edit_by_hand", "delete", "Secret", "writer"),
     ("edit_by_hand", "annotate", "Service", "kw-public"),
     ("edit_by_hand", "recreate", "Service", "kw-public"),
-    ("edit_by_hand", "recreate", "PodDisruptionBudget", "kw"),
+    ("edit_by_hand", "recreate", "ServiceAccount", "kw"),
     ("scale_by_hand",),
     ("add_ports_by_hand",),
     ("remove_and_deploy", "retain"),
@@ -155,7 +155,7 @@ class History(RuleBasedStateMachine):
     def add_ports_by_hand(self):
         before = self.check_health()
         with self.site.with_foreign_ports():
-            after = self.check_health()
+            after, _report, _writes = self.site.read_status(self.inventory)
         assert list_addresses(after) == list_addresses(before), "law 6: status names a port of others"
 
     def remove_and_deploy(self, volumes):

@@ -15,7 +15,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.a
     parse_requested_options,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import IDENTITY, OPTIONS, Names
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import BY_NAME
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import (
+    BY_NAME,
+    DESCRIBING,
+    argument_spec,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
@@ -190,7 +194,10 @@ class Site:
     def read_status(self, inventory):
         """Return what playbooks status and report see, and the writes that they have made."""
         client = MortalClient(self.client, 0)
-        requested = parse_requested_options(self._build_params(inventory))
+        known = argument_spec(*DESCRIBING)
+        requested = parse_requested_options(
+            {name: value for name, value in self._build_params(inventory).items() if name in known}
+        )
         info = read_cluster_info(client, requested, ModuleCall(who="ann", run_id="status"))
         names = Names("kw", self.namespace)
         return info, build_report(info, {}, {}, created_at=format_utc(), names=names, server=""), client.writes

@@ -31,7 +31,7 @@ HISTORIES = {
     "others add ports to all Services": [{"outside": "nodeport", "ui": "nodeport"}, ("add_ports_by_hand",)],
     "others create objects again": [
         ("edit_by_hand", "recreate", "Service", "kw-public"),
-        ("edit_by_hand", "recreate", "PodDisruptionBudget", "kw"),
+        ("edit_by_hand", "recreate", "ServiceAccount", "kw"),
     ],
     "others scale the StatefulSet": [("scale_by_hand",)],
     "a new cluster has a schedule": [SCHEDULE, ("remove_and_deploy", "wipe")],
@@ -242,7 +242,7 @@ def test_login_for_a_database_that_will_not_exist_gets_a_warning(history, databa
 def test_users_of_an_insecure_cluster_get_passwords_when_it_becomes_secure_even_after_a_kill():
     for write in itertools.count(1):
         history = KnownHistory(SimulatedSite)
-        history.begin({**history.site.defaults("dynamic"), "security": "insecure", "users": ["report"]})
+        history.begin({**history.site.defaults("dynamic"), "security": "insecure", "users": [{"name": "report"}]})
         is_complete = history.site.run(history.with_permissions(history.inventory | SECURE), kill_at=write)
         history.make_move(SECURE)
         assert history.site.accepts_login("report", history.site.read_secrets()["kw-users"]["report"])

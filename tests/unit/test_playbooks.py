@@ -42,3 +42,17 @@ def test_artifact_names_the_clusters_that_cannot_be_read(tmp_path, playbook):
         tmp_path, *arguments, f"kaiwudb.kubernetes.{playbook}", JOB_ID="1", ANSIBLE_SHOW_CUSTOM_STATS="1"
     )
     assert json.loads(done.stdout.partition("RUN:")[2])["kaiwudb_job"]["failed"] == ["a", "b"]
+
+
+def test_empty_context_gets_a_warning_that_names_the_current_one(tmp_path):
+    (tmp_path / "config").write_text("current-context: production\ncontexts: []\n")
+    variables = f"kaiwudb_namespace=db kaiwudb_kubeconfig={tmp_path}/config kaiwudb_context="
+    done = run_playbook(tmp_path, "-i", "a,", "-e", variables, "kaiwudb.kubernetes.status")
+    assert "kaiwudb_context of a is empty, so this run uses context production" in " ".join(done.stderr.split())
+
+
+def test_scale_names_a_misspelt_number_of_nodes(tmp_path):
+    done = run_playbook(
+        tmp_path, "-i", "a,", "-e", "kaiwudb_namespace=db kaiwudb_replica=4", "kaiwudb.kubernetes.scale"
+    )
+    assert "did you mean kaiwudb_replicas" in " ".join(done.stderr.split())

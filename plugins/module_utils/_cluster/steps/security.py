@@ -27,7 +27,7 @@ from ..spec.names import OPTIONS, Manifest, annotations_of
 from ..state import pods, releases, verdict
 from ..state.journal import Outcome
 from ..state.pods import find_database_container
-from . import durability, health, objects, sleep, streams
+from . import durability, health, objects, sleep, sql_objects, streams
 from .part import Part
 from .rollout import release_gates, restart_gates, statefulset
 from .wait_for_replicas import wait_for_replicas
@@ -78,6 +78,8 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     It has failed if the pods do not serve within `wait_timeout`.
     """
     if not ctx.observed.journal.switching:
+        if step.kind is Kind.SECURITY:
+            sql_objects.store_passwords_for_secure_cluster(ctx)
         is_offline = step.operation == "upgrade" and ctx.spec.upgrades_offline
         before = describe_present_template(ctx, step.kind, step.operation, is_offline=is_offline)
         ctx.write_journal(replace(ctx.observed.journal, switching=before))

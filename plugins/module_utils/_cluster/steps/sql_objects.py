@@ -123,11 +123,7 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step], omitted_options: t.
             run_query = functools.cache(session.read_text_rows)
             changes, _desired, new_passwords = _plan_changes(ctx, run_query, logins, omitted_options=omitted_options)
             refuse_unconfirmed_deletion(changes, ctx.spec.confirm, ctx.spec.name)
-            if new_passwords:
-                # Store new passwords before the users are created. If a password were lost, nobody could log in.
-                stored_passwords = {**ctx.observed.decoded_secret_data(ctx.names.users), **new_passwords}
-                ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.users, stored_passwords))
-                ctx.refresh_objects()
+            _store_passwords(ctx, new_passwords)  # first, because with a lost password nobody could log in
             for change in changes:
                 ctx.raise_if_lock_lost()
                 current_step = f"sql/{change.id}"
@@ -136,7 +132,23 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step], omitted_options: t.
     except SqlError as error:
         remedy = "Earlier steps were done. Correct the cause, or wait until the database answers, and run again."
         raise TaskError(f"{current_step}: {error}", error.reason, remedy, step=current_step) from error
+
+
+def store_passwords_for_secure_cluster(ctx: Context) -> None:
+    """Generate passwords for the declared users of an insecure cluster. Later, one without may have a certificate."""
+    if ctx.spec.is_secure and ctx.spec.values.get("users") and not ctx.observed.is_silent:
+        declared_users = declared.parse_declared_objects(ctx.spec.values).users
+        logins = read_login_secrets(ctx.client, ctx.spec, ctx.observed)
+        _store_passwords(
+            ctx, _read_or_generate_passwords(ctx, declared_users, _build_cached_query_function(ctx), logins)[1]
+        )
+
+
+def _store_passwords(ctx: Context, new_passwords: t.Mapping[str, str]) -> None:
     if new_passwords:
+        stored_passwords = {**ctx.observed.decoded_secret_data(ctx.names.users), **new_passwords}
+        ctx.client.apply(manifests.build_secret(ctx.spec, ctx.names.users, stored_passwords))
+        ctx.refresh_objects()
         user_names, secret_name = ", ".join(sorted(new_passwords)), ctx.names.users
         ctx.report_progress(f"generated a password for {user_names} and stored it in Secret {secret_name}")
 
@@ -191,17 +203,10 @@ def _read_or_generate_passwords(
             hashes = users.read_password_hashes(run_query)
             # An existing user may have a password already, or log in with a certificate. A login Secret needs one.
             has_login = user.secret or user.name in _list_logins_without_password(ctx, logins)
-            if user.name not in hashes or ((has_login or _is_becoming_secure(ctx)) and not hashes[user.name]):
+            was_insecure = ctx.observed.stored_options.get("security") == "insecure"
+            if user.name not in hashes or ((has_login or was_insecure) and not hashes[user.name]):
                 new_passwords[user.name] = secrets.token_urlsafe(24)
     return passwords, new_passwords
-
-
-def _is_becoming_secure(ctx: Context) -> bool:
-    """Return whether this run, or the operation that it continues, ends the time in which nobody needed a password."""
-    journal = ctx.observed.journal
-    steps = [*ctx.handover.steps, journal.operation.step, *(step["step"] for step in journal.operation.steps)]
-    was_insecure = ctx.observed.stored_options.get("security") == "insecure"
-    return was_insecure or any(step.startswith(f"{Kind.SECURITY}/") for step in steps)
 
 
 def _read_password_from_secret(ctx: Context, user: users.User, stored_hash: str) -> str:

@@ -37,6 +37,11 @@ def test_options_of_the_sql_module_are_converted_to_a_statement_request(options,
     ({"transport": "exec", "password": "x"}, "password"), ({"unless": "SELECT 1; SELECT 2"}, "unless"),
     ({"statement_timeout": -1}, "statement_timeout"), ({"connect_timeout": 0}, "connect_timeout"),
     ({"query": "COMMIT", "single_transaction": True}, "COMMIT"), ({"max_rows": -1}, "max_rows"),
+    ({"query": "BEGIN; UPSERT INTO t VALUES (1); SELECT 1"}, "statement 1 is never committed"),
+    ({"query": ["BEGIN", "COMMIT", "START TRANSACTION", "DROP TABLE t", "ROLLBACK TO s"]}, "statement 3 is never"),
+    ({"query": "CREATE TABLE t (a STRING);\nCOPY t FROM stdin;\nit's\n\\."}, "line 2: COPY is not supported"),
+    ({"query": "BEGIN; DROP TABLE t; ROLLBACK", "transport": "exec"}, "needs wire"),
+    ({"query": None, "src": "/dev/zero"}, "the limit is 134 MB"),
 ])  # fmt: skip
 def test_invalid_option_of_the_sql_module_is_refused(options, named, monkeypatch):
     monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"src": "kaiwudb_sql_file"}')
@@ -130,7 +135,7 @@ def test_no_statement_runs_if_the_result_file_cannot_be_written(commands, tmp_pa
     ("INSERT;" * 5, {}, {"msg": "kw-0: " + ", ".join(["INSERT 3"] * 5)}),
     ("INSERT;" * 6, {}, {"msg": "kw-0: " + "INSERT 3, " * 5 + "and 1 more"}),
     ("INSERT", {"unless": "SELECT a"}, {"changed": False, "skipped_by_unless": True, "rowcount": 0}),
-    ("CANCEL JOB 1", {"_ansible_check_mode": True}, {"msg": "kw-0: would change something", "unjudged": [1]}),
+    ("CANCEL JOB 1", {"_ansible_check_mode": True}, {"msg": "kw-0: would change something, 1 statement not checked, from number 1 on", "unjudged": [1]}),
     ("SELECT", {}, {"reason": "syntax", "sqlstate": "42601", "statement": 1, "pod": "kw-0"}),
     ("EXPLAIN SELECT a", {}, {"changed": False}),
     ("WITH b AS (DELETE FROM t RETURNING a) SELECT a", {}, {"changed": True}),

@@ -328,7 +328,7 @@ def test_progress_lines_begin_with_the_inventory_host(remote, local, lines, host
 def test_action_passes_inventory_path_and_host_to_modules_that_have_these_options(remote, monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(module_action.context, "CLIARGS", {"inventory": [f"{tmp_path}/my fleet.yml", "/etc/more.yml"]})
-    for name in module_action.AWX:
+    for name in ("JOB_ID", "AWX_JOB_ID"):
         monkeypatch.delenv(name, raising=False)
     known = {"inventory": "'my fleet.yml' -i /etc/more.yml", "inventory_host": "orders-eu"}
     module = Module(ARGUMENTS | {"inventory": {}, "inventory_host": {}}, work)

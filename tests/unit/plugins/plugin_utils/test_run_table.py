@@ -42,9 +42,13 @@ def test_table_of_a_run_has_a_line_for_each_reached_cluster():
 
 
 def test_location_of_a_new_backup_is_shown_but_not_in_check_mode():
-    written = {"did": "3 rows, 1 KiB", "continued": False, "location": "/backups/orders-1c2d3e4f/20261219T080000Z-5a2b"}
+    written = {
+        "backup": {"finished": True},
+        "continued": False,
+        "location": "/backups/orders-1c2d3e4f/20261219T080000Z-5a2b",
+    }
     assert format_run_summary({"orders": written}, "backup")[-1] == f"orders: {written['location']}"
-    assert len(format_run_summary({"orders": written | {"did": ""}}, "backup")) == 2
+    assert len(format_run_summary({"orders": written | {"backup": {"finished": False}}}, "backup")) == 2
 
 
 def test_messages_of_failures_are_repeated_below_a_table_of_several_clusters():

@@ -24,7 +24,13 @@ def test_playbook_prints_its_failure_once_and_keeps_it_for_the_next_job(tmp_path
     assert json.loads(line.removeprefix("fatal: [orders]: FAILED! => ")).keys() == {"changed", "msg", "reason"}
     assert "Origin:" not in output
     assert json.loads(done.stdout.partition("RUN:")[2]) == {
-        "kaiwudb_job": {"changed": [], "failed": ["orders"], "reasons": {"orders": "invalid_option"}}
+        "kaiwudb_job": {
+            "changed": [],
+            "failed": ["orders"],
+            "reasons": {"orders": "invalid_option"},
+            "unfinished": [],
+            "files": {},
+        }
     }
 
 

@@ -5,6 +5,7 @@
 from copy import deepcopy
 from dataclasses import replace
 from functools import cache
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.snapshot import (
@@ -16,6 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.sn
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.growth import DiskForecast
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.snapshot import Method, Snapshot, Stage
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
@@ -284,3 +286,12 @@ def test_status_warns_before_the_snapshot_fills_a_disk(method, disks, warning):
     lines = format_snapshot_lines(live(journal=replace(JOURNAL, snapshot=snapshot.to_journal())), disks)
     assert f"snapshot of {OLD}" in lines[0] and "days old" in lines[0] and "70 B" in lines[0]
     assert [warning in line for line in lines[2:]] == ([True] if warning else [])
+
+
+def test_rollback_fails_at_its_end_if_the_inventory_cannot_be_applied(make_world, monkeypatch):
+    world = make_world(upgraded=True)
+    monkeypatch.setattr(sql_objects, "apply_sql_changes", Mock(side_effect=TaskError("no such table", "not_found")))
+    monkeypatch.setattr(sql_objects, "plan_sql_objects", lambda *_arguments: ([], ()))
+    with refused("not_found", "has brought back the rows, but not all that the inventory declares"):
+        run_once(world, options={**BACK, "databases": ["shop"]})
+    assert world.images() == {OLD} and world.rows == world.acknowledged and not world.is_read_only

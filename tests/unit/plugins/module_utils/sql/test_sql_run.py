@@ -33,15 +33,15 @@ class Server:
     def __exit__(self, *_exc):
         self.log.append("closed")
 
-    def run(self, statement, _arguments, mode=""):
+    def run(self, statement, _arguments, _collector=None, mode=""):
         self.log.append(mode + statement.text)
         answer = self.take_next_answer(statement.keyword)
         if isinstance(answer, list):
             return Outcome(statement.number, f"SELECT {len(answer)}", len(answer), [("a", "int8")], answer)
         return Outcome(statement.number, answer or statement.keyword, 1)
 
-    def run_read_only(self, statement, arguments):
-        return self.run(statement, arguments, "read-only ")
+    def run_read_only(self, statement, arguments, collector=None):
+        return self.run(statement, arguments, collector, "read-only ")
 
     def begin(self):
         self.log.append("BEGIN")
@@ -199,3 +199,21 @@ def test_check_mode_lists_statements_that_depend_on_earlier_ones():
     assert report.changed and report.unjudged == [2]
     with pytest.raises(SqlError):
         run_script(Server(INSERT=missing), check=True)
+
+
+@pytest.mark.parametrize(("text", "ending"), [
+    ("SELECT 1; DROP TABLE t", "no such table"),
+    (f"{INSERT}; DROP TABLE t", "no such table. Statement 1 stays applied"),
+    (f"BEGIN; {INSERT}; COMMIT; DROP TABLE t", "no such table. Statements 1 to 3 stay applied"),
+    (f"{INSERT}; BEGIN; {INSERT}; DROP TABLE t; COMMIT", "rolled back, except in time series. Statement 1 stays applied"),
+])  # fmt: skip
+def test_failure_says_which_statements_stay(text, ending):
+    with pytest.raises(SqlError) as raised:
+        run_script(Server(DROP=SqlError("not_found", "no such table")), text)
+    assert str(raised.value).endswith(ending)
+
+
+def test_statement_in_a_transaction_of_the_script_is_not_repeated_alone():
+    server = Server(COMMIT=[SqlError("serialization", "restart transaction"), "COMMIT"])
+    with fails_with("serialization", kept_statements=0):
+        run_script(server, f"BEGIN; {INSERT}; COMMIT")
