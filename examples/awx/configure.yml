@@ -11,6 +11,7 @@
   vars_files: [job-templates.yml]
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
+    ansible_pipelining: true
     kaiwudb_awx_organization: Default
     kaiwudb_awx_create_organization: false
     kaiwudb_awx_galaxy_credentials: [Ansible Galaxy] # for a new organisation; only other collections in the project need it

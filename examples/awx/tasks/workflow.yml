@@ -20,18 +20,27 @@
   when: awx_notification != []
 
 # One by one: workflow_job_template could create them too, but would report a change for every approval.
-- name: Nodes of the workflow, from the last to the first
+- name: Nodes of the workflow
+  awx.awx.workflow_job_template_node:
+    identifier: "{{ item.identifier }}"
+    workflow_job_template: "{{ awx_workflow.id }}"
+    organization: "{{ awx_organization }}"
+    unified_job_template: "{{ item.template | default(omit) }}"
+    lookup_organization: "{{ awx_organization if item.template is defined else omit }}"
+    approval_node: "{{ item.approval | default(omit) }}"
+    job_type: "{{ item.job_type | default(omit) }}"
+    diff_mode: "{{ item.diff_mode | default(omit) }}"
+    extra_data: "{{ item.extra_data | default(omit) }}"
+  loop: "{{ workflow.nodes }}"
+  loop_control:
+    label: "{{ item.identifier }}"
+
+- name: Order of the nodes
   awx.awx.workflow_job_template_node:
     identifier: "{{ item.0.identifier }}"
     workflow_job_template: "{{ awx_workflow.id }}"
     organization: "{{ awx_organization }}"
-    unified_job_template: "{{ item.0.template | default(omit) }}"
-    lookup_organization: "{{ awx_organization if item.0.template is defined else omit }}"
-    approval_node: "{{ item.0.approval | default(omit) }}"
-    job_type: "{{ item.0.job_type | default(omit) }}"
-    diff_mode: "{{ item.0.diff_mode | default(omit) }}"
-    extra_data: "{{ item.0.extra_data | default(omit) }}"
-    success_nodes: "{{ [item.1.identifier] if item.1 else omit }}"
-  loop: "{{ workflow.nodes | zip_longest(workflow.nodes[1:]) | list | reverse | list }}"
+    success_nodes: ["{{ item.1.identifier }}"]
+  loop: "{{ workflow.nodes[:-1] | zip(workflow.nodes[1:]) }}"
   loop_control:
-    label: "{{ item.0.identifier }}"
+    label: "{{ item.0.identifier }} → {{ item.1.identifier }}"

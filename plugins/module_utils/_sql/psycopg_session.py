@@ -7,6 +7,7 @@ from __future__ import annotations
 import itertools
 import os
 import re
+import selectors
 import socket
 import sys
 import threading
@@ -132,7 +133,7 @@ class WireSession:
         try:
             first = list(itertools.islice(rows, 1))
             # psycopg learns the columns from the first row. Without one, the server still knows the query.
-            described = cursor.pgresult if first else self._connection.pgconn.describe_prepared(b"")
+            described = cursor.pgresult if first else self._describe_last_query()
             columns = self._list_columns(described)
             kept, count = collector.collect([name for name, _kind in columns], itertools.chain(first, rows))
         except BaseException:
@@ -142,6 +143,21 @@ class WireSession:
         finally:
             rows.close()
         return Outcome(statement.number, f"SELECT {count}", count, columns, kept)
+
+    def _describe_last_query(self) -> Any:
+        """Return libpq's description. Its blocking call would keep Python's lock, and so stop the port-forward."""
+        connection, results = self._connection.pgconn, []
+        connection.send_describe_prepared(b"")
+        with selectors.DefaultSelector() as selector:
+            selector.register(connection.socket, selectors.EVENT_READ)
+            while True:
+                if connection.is_busy():
+                    selector.select()
+                    connection.consume_input()
+                elif (result := connection.get_result()) is None:
+                    return results[0]
+                else:
+                    results.append(result)
 
     def _list_columns(self, result: Any) -> list[tuple[str, str]]:
         """Return the names and types of the columns of libpq's result."""

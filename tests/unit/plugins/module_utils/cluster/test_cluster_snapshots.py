@@ -293,5 +293,5 @@ def test_rollback_fails_at_its_end_if_the_inventory_cannot_be_applied(make_world
     monkeypatch.setattr(sql_objects, "apply_sql_changes", Mock(side_effect=TaskError("no such table", "not_found")))
     monkeypatch.setattr(sql_objects, "plan_sql_objects", lambda *_arguments: ([], ()))
     with refused("not_found", "has brought back the rows, but not all that the inventory declares"):
-        run_once(world, options={**BACK, "databases": ["shop"]})
+        run_once(world, options={**BACK, "databases": [{"name": "shop"}]})
     assert world.images() == {OLD} and world.rows == world.acknowledged and not world.is_read_only
