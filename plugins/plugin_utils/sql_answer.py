@@ -41,7 +41,7 @@ def format_sql_result(result: Result) -> list[str]:
     if result.get("unjudged") or (result.get("changed") and "unjudged" in result):  # check mode
         lines += ["", str(result["msg"])]
     if result.get("result_file"):
-        lines += ["", f"wrote {pluralize(result['rowcount'], 'row')} to {result['result_file']}"]
+        lines += ["", f"wrote all rows to {result['result_file']}"]
     return [_CONTROL.sub(lambda match: f"\\x{ord(match[0]):02x}", line) for line in lines[1:]]
 
 

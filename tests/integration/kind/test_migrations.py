@@ -135,7 +135,7 @@ def test_each_cluster_gets_a_csv_file_with_all_rows_of_a_time_series(fleet):
     rows = ", ".join(f"({1767225600000 + number}, -{number}.5, 7)" for number in range(1500))
     fleet.place.sql("eu", f"INSERT INTO plant.meters (ts, v, device) VALUES {rows}")
     query = """{"kaiwudb_query": "SELECT v, '=cmd' AS text FROM plant.meters ORDER BY ts"}"""
-    assert "wrote 1,500 rows" in fleet.play("sql", "-e", query, "-e", "kaiwudb_sql_csv_file=out.csv")
+    assert "wrote all rows to" in fleet.play("sql", "-e", query, "-e", "kaiwudb_sql_csv_file=out.csv")
     files = {name: (fleet.place.home / f"out-{name}.csv").read_text("utf-8-sig").splitlines() for name in CLUSTERS}
     assert list(csv.reader(files["eu"])) == [["v", "text"], *([f"-{number}.5", "'=cmd"] for number in range(1500))]
     assert files["us"] == ['"v","text"']

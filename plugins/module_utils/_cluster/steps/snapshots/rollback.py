@@ -154,7 +154,9 @@ def load_newer_rows(ctx: Context, step: Step) -> None:
     update_snapshot(ctx, stage=Stage.SPENT)
     if failure:
         cause = f"the rollback has brought back the rows, but not all that the inventory declares: {failure.why}"
-        raise TaskError(cause, failure.reason, "Create or restore what is missing, then run playbook deploy.", **failure.facts)
+        raise TaskError(
+            cause, failure.reason, "Create or restore what is missing, then run playbook deploy.", **failure.facts
+        )
 
 
 def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Collection[str]) -> TaskError | None:
