@@ -46,7 +46,7 @@ WORDS = {3: "three", 10: "ten"}
 
 @pytest.mark.parametrize(("page", "promise", "value"), [
     ("docs/en/how-it-works.md", "The lock of a killed run expires after {} s", lock.LEASE_SECONDS),
-    ("docs/en/day-to-day.md", "runs a file of up to {} MB", script.MAX_FILE_BYTES // 10**6),
+    ("docs/en/sql.md", "runs a file of up to {} MB", script.MAX_FILE_BYTES // 10**6),
     ("docs/en/live-page.md", "127.0.0.1:{}", server.DEFAULT_PORT),
     ("docs/en/many-clusters.md", "kaiwudb_waves: {}", str(list(waves.WAVES)).replace("'", '"')),
     ("plugins/doc_fragments/cluster.py", "The CA is valid for {} years", WORDS.get(CA_DAYS / 365)),

@@ -237,7 +237,7 @@ WORDS: dict[str, tuple[str, str]] = {
     "whole": ("whole", "完整"),
     "table_unavailable": ("{count:range} without a majority", "{count} 个 range 没有多数副本"),
     "table_underreplicated": ("{count:range} with too few replicas", "{count} 个 range 副本不足"),
-    "further_tables": ("smaller tables: {count}", "另外 {count} 张较小的表"),
+    "further_tables": ("Smaller tables: {count}", "另外 {count} 张较小的表"),
     "more_tables": ("and {count:table} more, all fully replicated", "另有 {count} 张表，全部完整"),
     "slow": ("Slow statements", "慢语句"),
     "statement": ("Statement", "语句"),

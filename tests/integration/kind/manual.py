@@ -22,6 +22,7 @@ def adapt_to_lab(text, place, page=""):
         r"kaiwudb_namespace: orders\b": f"kaiwudb_namespace: {place.namespace}",
         # Local volumes, which can grow in any cluster.
         r"( *)kaiwudb_storage_size: 10Gi\n": rf"\g<0>\1kaiwudb_local_path: {place.local_path}\n",
+        r"kaiwudb_ui_seconds=\d+": "kaiwudb_ui_seconds=3",
         r"\bw3\b": list(workers())[-1],
         # The reader's account has rights in only one namespace.
         r"kubernetes\.verify_backup": f"kubernetes.verify_backup -e kaiwudb_verify_namespace={place.namespace}",

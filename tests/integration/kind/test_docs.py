@@ -23,7 +23,7 @@ ELSEWHERE = {
     "ansible-playbook -i inventory.yml kaiwudb.kubernetes.adopt": "test_adopt.py, which makes a cluster by hand first",
     "ansible-playbook -i inventory.yml kaiwudb.kubernetes.replace_node": "test_replace_node.py, which loses a disk first",
     "ansible-playbook -i inventory.yml -i nodes.yml kaiwudb.kubernetes.prepare_nodes": "the Molecule scenario prepare_ssh",
-    "awx.md": "test_awx.py",
+    "awx.md": "test_real_awx.py",
     "devices.md": "make devices, which has a broker and Telegraf",
     "maintenance.md": "test_maintain_node.py, which has the Kubernetes nodes to itself",
     "monitoring.md": "test_monitoring.py",

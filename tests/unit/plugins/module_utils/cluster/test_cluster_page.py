@@ -303,7 +303,7 @@ def test_tables_that_lack_replicas_are_never_folded_and_plain_tables_have_no_col
     table = pages.insight()["tables"][0]
     tables = [{**table, "underreplicated": 1}] * 5 + [{**table, "unavailable": 1}] * 5 + [table] * 3
     text = page_text(insight={**pages.insight(), "tables": tables})
-    assert "3 smaller tables" in text and "Newest value" not in text
+    assert "Smaller tables: 3" in text and "Newest value" not in text
 
 
 @pytest.mark.parametrize(
