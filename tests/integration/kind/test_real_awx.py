@@ -100,6 +100,15 @@ class Administrator:
         inventory["kaiwudb"]["vars"] |= {f"kaiwudb_{name}": value for name, value in options.items()}
         path.write_text(yaml.safe_dump(inventory))
         self.type(f"cd project; git add .; git commit -m change; git push {self.git_url} main")
+        self.read_project()
+
+    def read_project(self):
+        """Let AWX read the project now, and not before each job, which would double the time of the tests."""
+        project = self.api.find("projects", organization=self.organization)
+        source = self.api.find("inventory_sources", source_project=project["id"])
+        for item, field in ((project, "scm_update_cache_timeout"), (source, "update_cache_timeout")):
+            self.api.call("PATCH", item["url"], {field: 7200})
+            assert self.api.wait(self.api.call("POST", item["related"]["update"]))["status"] == "successful"
 
     def create(self, path, **fields):
         return self.api.call("POST", path, {"organization": self.organization, **fields})
