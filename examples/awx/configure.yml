@@ -2,7 +2,7 @@
 # Creates everything that jobs need in AWX, from the project to the schedules. A second run changes nothing. See docs/en/awx.md.
 #   ansible-playbook configure.yml -e kaiwudb_awx_project_url=… -e kaiwudb_awx_image=… -e kaiwudb_awx_kubeconfig_file=…
 # It needs the collection awx.awx. In the environment: CONTROLLER_HOST and CONTROLLER_OAUTH_TOKEN; for backups AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
-# Objects refer to each other by id, because other organisations may use the same names.
+# Objects are found by id or within the organisation, because other organisations may use the same names.
 ---
 - name: KaiwuDB in AWX
   hosts: localhost

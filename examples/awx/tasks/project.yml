@@ -17,7 +17,7 @@
     credential: "{{ awx_credentials.project[0].id | default(omit) }}"
     scm_update_on_launch: true
     update_project: true
-  register: awx_project
+  register: awx_project # its id is that of the update
 
 - name: Inventory
   awx.awx.inventory:
@@ -33,7 +33,7 @@
     inventory: "{{ awx_inventory.id }}"
     organization: "{{ awx_organization }}"
     source: scm
-    source_project: "{{ awx_project.id }}"
+    source_project: KaiwuDB
     source_path: "{{ kaiwudb_awx_inventory_file }}"
     execution_environment: "{{ awx_image.id }}"
     update_on_launch: true

@@ -2,7 +2,7 @@
 ---
 - name: Read what was set in AWX
   ansible.builtin.set_fact:
-    awx_templates: "{{ query('awx.awx.controller_api', 'job_templates', query_params={'project': awx_project.id, 'page_size': 200}, return_all=true) }}"
+    awx_templates: "{{ query('awx.awx.controller_api', 'job_templates', query_params={'organization': awx_organization, 'page_size': 200}, return_all=true) }}"
     awx_schedules: >-
       {{ query('awx.awx.controller_api', 'schedules', return_all=true,
       query_params={'name__startswith': 'KaiwuDB', 'unified_job_template__organization': awx_organization}) | map(attribute='name') }}
@@ -12,7 +12,7 @@
     name: "{{ item.name }}"
     description: "{{ item.description }}"
     organization: "{{ awx_organization }}"
-    project: "{{ awx_project.id }}"
+    project: KaiwuDB
     playbook: "{{ item.playbook }}"
     inventory: "{{ awx_inventory.id }}"
     execution_environment: "{{ awx_image.id }}"

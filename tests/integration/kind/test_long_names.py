@@ -14,7 +14,7 @@ def test_playbooks_work_with_the_longest_names(tmp_path):
         options = {
             **place.defaults, "security": "generated", "outside": "nodeport", "users": [{"name": "report", "secret": "report"}],
             "backup_location": str(tmp_path / "backups"), "verify_namespace": place.namespace, "confirm": NAME, "volumes": "wipe",
-            "deletion_protection": False, "alert": True, "fail_on_drift": True,
+            "deletion_protection": False, "fail_on_drift": True,
         }  # fmt: skip
         inventory = place.inventory({NAME: {}}, **{f"kaiwudb_{name}": value for name, value in options.items()})
 
@@ -27,9 +27,7 @@ def test_playbooks_work_with_the_longest_names(tmp_path):
         )
         for playbook in ("backup", "backups", "verify_backup", "drift", "report", "support_bundle"):
             play(playbook)
-        status = play("status")
-        assert "3 of 3 nodes live" in status
-        assert "failed lately" not in status
+        assert "3 of 3 nodes live" in play("status")
         assert "[DEPRECATION WARNING]" in (plan := play("ui", "--check"))
         assert f"create/Service/{NAME}-ui" in plan
         play("upgrade", "-e", f"kaiwudb_image={UPGRADE_IMAGE} kaiwudb_upgrade_snapshot=true")

@@ -37,7 +37,6 @@ MANUAL = (REPO / "docs/en/awx.md").read_text()
 CLUSTER = "orders-staging"
 ONE = {"kaiwudb_hosts": CLUSTER}
 PASSWORD, BACKUP_KEY = secrets.token_hex(12), secrets.token_hex(20)
-SAME_RELEASE = f"docker.io/{'' if '/' in IMAGE else 'library/'}{IMAGE.removeprefix('docker.io/')}"
 MIGRATIONS = {
     "V1__shop.sql": "CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY); INSERT INTO shop.orders VALUES (1)",
     "V2__plant.sql": """CREATE TS DATABASE plant;
@@ -197,6 +196,7 @@ def test_steps_of_the_manual_work_the_first_time(admin):
         admin.follow(heading)
     (admin.home / "awx.kubeconfig").unlink()
     assert admin.api.find("hosts", inventory__organization=admin.organization)["name"] == CLUSTER
+    admin.read_project()
     admin.launch("deploy", r"create/StatefulSet.*initialize.*would: ", job_type="check")
     admin.launch("deploy", r"deploy +create.* 3/3 ")
     admin.launch("status", r"orders-staging-2 .*zones")
@@ -240,12 +240,12 @@ def test_empty_or_mistyped_clusters_and_missing_rights_start_nothing(admin):
 
 def test_workflow_with_a_canary_fails_if_the_upgrade_is_unfinished(admin):
     admin.note(max_runtime=5)
-    workflow = admin.start("upgrade with approval", ONE | {"kaiwudb_image": SAME_RELEASE})
+    workflow = admin.start("upgrade with approval", ONE | {"kaiwudb_image": UPGRADE_IMAGE})
     status, jobs = admin.api.approve_until_end(workflow)
+    admin.note(max_runtime=0)
+    admin.launch("upgrade", r"upgrade .* 3/3 ", {"image": IMAGE})
     assert (status, jobs["the rest"].artifact["unfinished"]) == ("failed", [CLUSTER])
     assert "The job before has not finished orders-staging" in jobs["health"].output
-    admin.note(max_runtime=0, image=SAME_RELEASE)
-    admin.launch("upgrade", r"upgrade .* 3/3 ", {"image": SAME_RELEASE})
 
 
 def test_migrations_and_backups_with_a_key_from_the_vault(admin):
@@ -285,8 +285,8 @@ def test_workflow_upgrades_time_series_after_an_approval_that_operators_cannot_g
     ("drift", "1 of 1 clusters? (is|are) as the inventory says", {}),
     ("renew certificates", "nothing to do", {}),
     ("rollout", "nothing to do", {"waves": "1, 50%", "image": ""}),
-    ("scale", "nothing to do", {"replicas": 3}),
-    ("replace a lost node", "nothing to do", {"node": "1"}),
+    ("scale", "nothing to do", {"replicas": 3, "confirm": "0"}),
+    ("replace a lost node", "nothing to do", {"node": "1", "lost": "false"}),
     ("restore", "restore +1 table, 1 row", {"restore_databases": "shop=shop_before"}),
     ("recover a table", "orders_recovered", {"table": "shop.orders", "as_of": "-5s"}),
     ("renew the account", "no token was old enough", {}),
