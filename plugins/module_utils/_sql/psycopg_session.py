@@ -146,7 +146,8 @@ class WireSession:
 
     def _describe_last_query(self) -> Any:
         """Return libpq's description. Its blocking call would keep Python's lock, and so stop the port-forward."""
-        connection, results = self._connection.pgconn, []
+        connection = self._connection.pgconn
+        results: list[Any] = []
         connection.send_describe_prepared(b"")
         with selectors.DefaultSelector() as selector:
             selector.register(connection.socket, selectors.EVENT_READ)
