@@ -18,6 +18,7 @@ PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
 HEALTHY = {
     "up": 1,
     "liveness_livenodes": 3,
+    "replicas": 40,
     "ranges_unavailable": 0,
     "ranges_underreplicated": 0,
     "requests_slow_lease": 0,
@@ -74,7 +75,7 @@ SCENARIOS = {
         {("ranges_unavailable", PODS[0]): 2}, 2, [alert("RangesUnavailable", "2 ranges have lost their majority")], 0
     ),
     "the only survivor reports no live node and no unavailable range": Scenario(
-        {"liveness_livenodes": 0, "replicas": 40},
+        {"liveness_livenodes": 0},
         2,
         [alert("RangesUnavailable", "40 ranges have lost their majority")],
         0,
