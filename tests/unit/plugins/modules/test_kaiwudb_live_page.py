@@ -31,7 +31,7 @@ def run(*clusters, **options):
 def test_clusters_with_an_admin_ui_or_with_page_false_are_left_out():
     others = ORDERS | {"name": "bini"}, ORDERS | {"inventory_host": "orders-us", "page": False}
     expected = {"changed": False, "others": ["bini", "orders-us"], "msg": "would write the page of 1 cluster"}
-    assert run(ORDERS, *others) == expected
+    assert run(ORDERS, *others) == expected | {"served": False}
     assert "would" not in run(*others)["msg"]
 
 

@@ -83,7 +83,8 @@ def test_message_about_a_crashing_pod_says_how_often_and_why_it_was_restarted():
     last = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
     crashing["status"]["containerStatuses"][0]["lastState"] = last
     assert note_in_status(cluster_with(crashing, kube_node("w2")), "no space left on device") == (
-        "not ready; cannot start: CrashLoopBackOff; restarted 7 times, last after: OOMKilled, exit code 137; no space left on device"
+        "not ready; cannot start: CrashLoopBackOff; restarted 7 times, last after: OOMKilled, exit code 137 "
+        "(deploy with a larger memory); no space left on device"
     )
 
 

@@ -205,7 +205,7 @@ def test_passwords_are_generated_and_stored_for_new_users_that_log_in(world):
     ctx = apply_declared_objects(world, secret, users=users, security="generated")
     stored = decode_secret(world.get("Secret", "kw-users", "db"))
     assert stored == {"stored": "old", "new": world.passwords["new"]} and len(stored["new"]) == 32
-    assert world.passwords == stored | {"own": "mine"} and "kw-users" in ctx.handover.lines[-1]
+    assert world.passwords == stored | {"own": "mine"} and "kw-users" in ctx.handover.lines[0]
     assert ctx.observed.decoded_secret_data("kw-users") == stored, "later steps must not generate them again"
 
 
