@@ -17,5 +17,5 @@
         - name: List the backups
           ansible.builtin.import_tasks: tasks/backups.yml
       always:
-        - name: Keep the results
-          ansible.builtin.import_tasks: tasks/artifacts.yml
+        - name: End the batch
+          ansible.builtin.import_tasks: tasks/end_batch.yml

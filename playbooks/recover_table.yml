@@ -43,6 +43,9 @@
           check_mode: false
           changed_when: false
 
+        - name: End the batch
+          ansible.builtin.import_tasks: tasks/end_batch.yml
+
         - name: End the turn
           ansible.builtin.import_tasks: tasks/turn/end.yml
 

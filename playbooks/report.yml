@@ -21,5 +21,5 @@
             lines: "{{ [kaiwudb_result.msg] }}"
             msg: "{{ kaiwudb_result.msg }}"
       always:
-        - name: Keep the results
-          ansible.builtin.import_tasks: tasks/artifacts.yml
+        - name: End the batch
+          ansible.builtin.import_tasks: tasks/end_batch.yml

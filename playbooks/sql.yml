@@ -21,5 +21,5 @@
             lines: "{{ ([inventory_hostname ~ ':'] if ansible_play_hosts_all | length > 1 else []) + kaiwudb_result | kaiwudb.kubernetes.sql_answer }}"
             msg: "{{ kaiwudb_result.rows | default(kaiwudb_result.msg, true) }}"
       always:
-        - name: Keep the results
-          ansible.builtin.import_tasks: tasks/artifacts.yml
+        - name: End the batch
+          ansible.builtin.import_tasks: tasks/end_batch.yml

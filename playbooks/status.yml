@@ -34,6 +34,6 @@
         - name: Show the status
           kaiwudb.kubernetes.kaiwudb_show:
             lines: "{{ __kaiwudb_results | kaiwudb.kubernetes.status(kaiwudb_details | default('')) }}"
+            failure: "{{ __kaiwudb_why_it_stops }}"
           run_once: true
-          # The last batch shows it, or one of which no cluster is left, for Ansible ends there.
-          when: ansible_play_batch == [] or __kaiwudb_results.values() is all
+          when: __kaiwudb_ends

@@ -19,8 +19,8 @@
           ansible.builtin.set_fact:
             __kaiwudb_succeeded: true
       always:
-        - name: Keep the results
-          ansible.builtin.import_tasks: tasks/artifacts.yml
+        - name: End the batch
+          ansible.builtin.import_tasks: tasks/end_batch.yml
 
         - name: End the turn
           ansible.builtin.import_tasks: tasks/turn/end.yml

@@ -35,7 +35,7 @@ _value:
 
 import typing as t
 
-from ..plugin_utils.run_table import build_artifact
+from ..plugin_utils.job_artifact import build_artifact
 
 
 class FilterModule:

@@ -12,6 +12,7 @@ import typing as t
 from pathlib import Path
 from shlex import quote
 
+from ..module_utils._common.awx_job import read_awx_job_id
 from ..module_utils._common.errors import Reason, Refusal
 
 EVENT_CHARACTERS = 900  # AWX shows 1,024 of each event, with colours and line ends
@@ -20,7 +21,7 @@ _JOB_DIRECTORY = "/runner"
 
 
 def is_job() -> bool:
-    return any(os.environ.get(name) for name in ("JOB_ID", "AWX_JOB_ID"))
+    return bool(read_awx_job_id())
 
 
 def describe_cluster_choice(pattern: str) -> str:

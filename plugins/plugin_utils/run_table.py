@@ -52,11 +52,11 @@ def name_clusters_not_begun(results: t.Mapping[str, Result]) -> list[str]:
 
 def _name_new_backups(results: t.Mapping[str, Result]) -> list[str]:
     """Return the location of each backup that the run has written."""
-    lines = [f"{host}: {result['location']}" for host, result in results.items() if _has_written_backup(result)]
+    lines = [f"{host}: {result['location']}" for host, result in results.items() if has_written_backup(result)]
     return ["", "The backups are in:", *lines] if lines else []
 
 
-def _has_written_backup(result: Result) -> bool:
+def has_written_backup(result: Result) -> bool:
     return "continued" in result and bool(result["backup"]["finished"])
 
 
@@ -145,26 +145,3 @@ def _format_note(result: Result) -> str:
     if result.get("held"):
         return "held"
     return f"{pluralize(len(result['remaining']), 'step')} left" if result.get("remaining") else ""
-
-
-def build_artifact(results: t.Mapping[str, Result]) -> dict[str, t.Any]:
-    """Return what the next job of a workflow learns from these results."""
-    results = dict(sorted(results.items()))
-    return {
-        "changed": [host for host, result in results.items() if result.get("changed")],
-        "unfinished": [host for host, result in results.items() if not result or _has_work_left(result)],
-        "reasons": {host: result["reason"] for host, result in results.items() if result.get("reason")},
-        "files": {host: file for host, result in results.items() if (file := _find_file(result))},
-    }
-
-
-def _has_work_left(result: Result) -> bool:
-    return any(result.get(key) for key in ("in_progress", "held", "remaining"))
-
-
-def _find_file(result: Result) -> str:
-    """Return the address that a run has written, or the name of the backup that it has verified or found as the newest."""
-    if _has_written_backup(result):
-        return str(result["location"])
-    backup = result.get("newest") or (result.get("backup") if "sample" in result else None) or {}
-    return str(result.get("dest") or result.get("result_file") or backup.get("name") or "")

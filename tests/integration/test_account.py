@@ -53,6 +53,23 @@ def test_account_is_created_used_and_removed(plain_api, admin, call, tmp_path):
     assert not run_account_module(state="absent")["changed"] and check_deploy_with_account()["failed"]
 
 
+def test_account_without_rights_for_the_local_volumes_of_its_namespace_gets_a_warning(
+    admin, api_namespace, play, fleet
+):
+    def warns(*words):
+        done = play("-i", fleet("kw"), "kaiwudb.kubernetes.account", *words)
+        assert done.returncode == 0, done.stdout
+        return "Set kaiwudb_account_cluster_wide to true" in " ".join((done.stdout + done.stderr).split())
+
+    assert not warns()
+    metadata = {"name": api_namespace, "labels": {"kaiwudb.kubernetes/namespace": api_namespace}}
+    spec = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/data"}}
+    admin.create({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": metadata, "spec": spec})
+    assert warns()
+    assert not warns("-e", "kaiwudb_account_cluster_wide=true")
+    assert not warns()
+
+
 def test_playbook_grants_exactly_the_login_secrets_in_other_namespaces(plain_api, admin, play, fleet, tmp_path):
     apps, file = plain_api.namespace("account-apps"), tmp_path / "ansible.kubeconfig"
     users = ["plain", {"name": "a", "secret": f"{apps}/login"}, {"name": "b", "secret": "missing/login"}]

@@ -28,6 +28,13 @@ def test_plays_keep_their_brakes_whatever_strategy_the_user_has_configured():
     assert {play.get("strategy") for play in plays} == {"linear"}
 
 
+@pytest.mark.parametrize("path", PLAYBOOKS, ids=lambda path: path.stem)
+def test_playbook_with_a_part_always_counts_its_failures_itself(path):
+    """Ansible does not count a host towards `max_fail_percentage` while that part is before it."""
+    text = path.read_text(encoding="utf-8")
+    assert "always:" not in text or re.search("summary.yml|end_batch.yml|__kaiwudb_why_it_stops", text)
+
+
 def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
     """Services and `env -i` start playbooks without PWD. An empty path would be invalid."""
     texts = [path.read_text(encoding="utf-8") for path in (ROOT / "playbooks").rglob("*.yml")]

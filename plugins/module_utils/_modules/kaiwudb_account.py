@@ -15,12 +15,14 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.run import account_file, account_roles, account_tokens
 from .._cluster.spec.login_secrets import split_address
+from .._cluster.spec.names import NAMESPACE
 from .._common import times
 from .._common.call import ModuleCall
 from .._common.errors import InputError
 from .._common.paths import parse_local_path
 from .._common.private_file import hold_file_lock, write_private_file
 from .._common.types import Object
+from .._common.wording import user_option_name
 from .._kube import kubeconfig
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
@@ -116,6 +118,19 @@ class AccountUpdater:
                 if error.status not in (403, 404):
                     raise
                 self.warnings.append(f"the rights for login Secrets in namespace {namespace} stay as they are: {error}")
+
+    def warn_of_local_volumes(self) -> None:
+        """Warn if the namespace has local volumes, but the account has no cluster-wide rights, which they need."""
+
+        def lacks_rights() -> bool:
+            volumes, _version = self.client.list("PersistentVolume", labels={NAMESPACE: self.namespace})
+            return bool(volumes) and not self.client.get("ClusterRoleBinding", f"{self.namespace}.{self.name}")
+
+        if fallback_if_forbidden(lacks_rights, False):
+            self.warnings.append(
+                f"namespace {self.namespace} has local volumes, which account {self.name} may not manage. "
+                f"Set {user_option_name('cluster_wide')} to true."
+            )
 
     def warn_of_rights_in_other_namespaces(self) -> None:
         """Warn if the account that will be deleted also has rights in other namespaces."""
@@ -301,6 +316,8 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         account.grant_login_secrets(params["login_secrets"], account_namespace, state)
         if params["cluster_wide"] is not None or state == "absent":
             account.apply_or_delete_objects(cluster_wide, state if params["cluster_wide"] else "absent")
+        if state == "present" and not params["cluster_wide"]:
+            account.warn_of_local_volumes()
         verb = "would change" if check else "changed"
         msg += f"{verb} {', '.join(account.changes)}" if account.changes else "nothing to do"
         if account_namespace != namespace:

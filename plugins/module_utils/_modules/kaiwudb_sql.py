@@ -13,6 +13,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.plan.plan import END_PAUSE_REMEDY
+from .._cluster.run.lock import hold_lock_in_call
 from .._cluster.spec.names import PAUSED, Names, annotations_of
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
@@ -283,7 +284,8 @@ def _migrate(module: AnsibleModule, params: dict[str, Any], call: ModuleCall) ->
 
     open_session = partial(open_admin_session, client, names, pods, login, params["statement_timeout"])
     refuse_pause = partial(_refuse_paused_cluster, client, names)
-    run = MigrationRun(History(login.database), open_session, build_request, refuse_pause, call)
+    hold_lock = partial(hold_lock_in_call, client, names, call)
+    run = MigrationRun(History(login.database), open_session, build_request, refuse_pause, hold_lock, call)
     return run.migrate(files) | {"server": client.server}
 
 

@@ -18,6 +18,7 @@ from .._cluster.spec.allowed_values import refuse_empty_name_or_namespace
 # pylint: disable-next=useless-import-alias
 from .._cluster.spec.options import ArgumentSpec as ArgumentSpec  # other files import it from here
 from .._common import interruption, values
+from .._common.awx_job import read_awx_job_id
 from .._common.call import Handover, ModuleCall
 from .._common.errors import TaskError
 from .._common.types import StrEnum
@@ -112,9 +113,8 @@ def _build_module_call(module: DiscreetModule, show: Show) -> ModuleCall:
 
 def describe_awx_job_or_user() -> str:
     """Return the name of the AWX job, or of the user and machine, for the lock and the journal."""
-    job = os.environ.get("AWX_JOB_ID") or os.environ.get("JOB_ID")
     host = socket.gethostname()
-    if job:
+    if job := read_awx_job_id():
         return f"awx-job-{job} on {host}"
     try:
         return f"{getpass.getuser()} on {host}"

@@ -210,12 +210,15 @@ def _summarize_warning_events(events: t.Sequence[Object], history: t.Iterable[Da
 
 def _build_operation_entries(newest_first: t.Iterable[Data | None], replicas: int | None) -> list[dict[str, t.Any]]:
     """Return the report's operations. One that has made way for another and was completed later counts as done."""
-    entries = [_build_operation_entry(item, replicas) for item in newest_first if item]
-    later_outcomes: dict[str, str] = {}
-    for entry in entries:
-        if entry["outcome"] == Outcome.INTERRUPTED and later_outcomes.get(entry["kind"]) == Outcome.DONE:
+    entries = []
+    later_outcomes: dict[tuple[str, str], str] = {}
+    for item in filter(None, newest_first):
+        entry = _build_operation_entry(item, replicas)
+        work = (entry["kind"], item.get("pod", ""))
+        if entry["outcome"] == Outcome.INTERRUPTED and later_outcomes.get(work) == Outcome.DONE:
             entry["outcome"] = str(Outcome.DONE)
-        later_outcomes[entry["kind"]] = entry["outcome"]
+        later_outcomes[work] = entry["outcome"]
+        entries.append(entry)
     return entries
 
 

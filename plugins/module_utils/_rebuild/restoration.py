@@ -18,7 +18,7 @@ from .._backup.restoring.limits import NO_LIMITS, Limits
 from .._backup.restoring.restore import RestoreResult, format_not_restored_warnings, restore_backup
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers
-from .._cluster.run.lock import Lock, wrap_show_with_lock_check
+from .._cluster.run.lock import hold_lock_in_call
 from .._cluster.spec.names import PROVED, Names
 from .._cluster.state.journal import Journal
 from .._common.errors import Reason, Refusal, TaskError
@@ -120,20 +120,16 @@ def _restore_under_lock(
     task: BackupTask, open_session: OpenSession, plan: RestorePlan, run_workers: RunWorkers | None
 ) -> RestoreResult:
     params = task.params
-    lock = Lock(task.client, task.names, task.call.lock_holder)
-    lock.take(lambda: "", task.call.show)
-    try:
-        show = wrap_show_with_lock_check(lock, task.names.name, task.call.show)
-        restored = restore_backup(
-            open_session, task.location, plan, params["parallel"], show, params["accept_differences"], run_workers
-        )
-    except TaskError as error:
-        if error.reason == Reason.DIFFERS:
-            _record_verification(task, plan, error.facts["tables"])
-        error.facts["changed"] = True
-        raise
-    finally:
-        lock.release()
+    with hold_lock_in_call(task.client, task.names, task.call) as show:
+        try:
+            restored = restore_backup(
+                open_session, task.location, plan, params["parallel"], show, params["accept_differences"], run_workers
+            )
+        except TaskError as error:
+            if error.reason == Reason.DIFFERS:
+                _record_verification(task, plan, error.facts["tables"])
+            error.facts["changed"] = True
+            raise
     _record_verification(task, plan, [vars(table) for table in restored.tables])
     return restored
 

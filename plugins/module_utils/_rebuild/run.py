@@ -26,7 +26,7 @@ from .._backup.restoring.shares import RunWorkers
 from .._backup.restoring.users_and_settings import format_password_update
 from .._backup.schema.items import join_first_few
 from .._backup.storage.destination import Destination
-from .._cluster.run.lock import Lock, wrap_show_with_lock_check
+from .._cluster.run.lock import hold_lock_in_call
 from .._cluster.spec.names import Names
 from .._cluster.state.journal import Journal
 from .._cluster.state.rebuild import Phase, Rebuild
@@ -108,14 +108,9 @@ class RebuildRun:
 
     @contextmanager
     def _hold_lock(self) -> t.Iterator[Say]:
-        """Hold the cluster's lock. Yield a function that shows progress, and ends the run if the lock is lost."""
-        lock = Lock(self.client, self.names, self.call.lock_holder)
-        lock.take(lambda: "", self.call.show)
-        try:
+        with hold_lock_in_call(self.client, self.names, self.call) as show:
             self._raise_if_superseded()
-            yield wrap_show_with_lock_check(lock, self.names.name, self.call.show)
-        finally:
-            lock.release()
+            yield show
 
     def _raise_if_superseded(self) -> None:
         current = read_rebuild(self.client, self.names) or self.state

@@ -99,6 +99,17 @@ def test_file_that_leaves_nothing_can_be_corrected(fleet):
     assert fleet.count("eu", "runs") == 1
 
 
+def test_typo_in_a_later_file_is_refused_before_the_first_one_runs(fleet):
+    fleet.write("V4__good.sql", """INSERT INTO runs VALUES (4); INSERT INTO plant.meters VALUES (now(), 1.5, 230, 'x');
+        CREATE PROCEDURE note() $$ BEGIN INSERT INTO runs VALUES (0); SELECT 'it''s \\'; END $$""")  # fmt: skip
+    fleet.write("V5__typo.sql", "INSERT INTO runs VALUES (5);\nCRATE TABLE t (id INT)")
+    for words in (["--check"], []):
+        assert "V5__typo.sql, line 2: " in fleet.play("migrate", "--limit", "eu", *words, fails=True)
+    assert fleet.count("eu", "runs WHERE id IN (4, 5)") == 0
+    for name in ("V4__good.sql", "V5__typo.sql"):
+        (fleet.folder / name).unlink()
+
+
 def test_runs_at_the_same_time_apply_each_file_once(fleet):
     for version in range(10, 40):
         fleet.write(f"V{version}.sql", f"INSERT INTO runs VALUES ({version})")
@@ -117,6 +128,7 @@ def test_running_file_is_locked_and_killed_one_is_half_applied(fleet):
     with fleet.start_migration() as run:
         until("the file has begun", lambda: fleet.count("eu", "runs WHERE id = 50"), 120, 1)
         assert "another run" in fleet.play("migrate", "--limit", "eu", fails=True)
+        assert "another run is working" in fleet.play("restart", "--limit", "eu", fails=True)
         run.terminate()
     sessions = "kwdb_internal.cluster_sessions WHERE application_name = 'kaiwudb.kubernetes'"
     until("its session has ended", lambda: not fleet.count("eu", sessions), 60, 1)

@@ -52,6 +52,7 @@ class Administrator:
         self.place, self.git_url, self.bucket = place, git_url, bucket
         self.api = Api(os.environ["KAIWUDB_AWX_URL"], f"Bearer {os.environ['KAIWUDB_AWX_TOKEN']}")
         self.organization = self.api.call("POST", "organizations", {"name": place.namespace})["id"]
+        self.organizations = [self.organization]
         self.home = place.home / "kaiwudb-awx"
         self.launched, self.notifications = set(), []
         self.more_words = ""
@@ -146,7 +147,7 @@ class Administrator:
 
     def clean(self):
         for kind in ("workflow_job_templates", "job_templates", "inventories", "projects", "credentials"):
-            for item in self.api.list(kind, organization=self.organization):
+            for item in self.api.list(kind, organization__in=",".join(map(str, self.organizations))):
                 self.api.send("DELETE", item["url"])
         for kind, field in (("users", "username"), ("execution_environments", "name"), ("organizations", "name")):
             for item in self.api.list(kind, **{f"{field}__contains": self.place.namespace}):
@@ -200,6 +201,19 @@ def test_steps_of_the_manual_work_the_first_time(admin):
     admin.launch("deploy", r"create/StatefulSet.*initialize.*would: ", job_type="check")
     admin.launch("deploy", r"deploy +create.* 3/3 ")
     admin.launch("status", r"orders-staging-2 .*zones")
+
+
+def test_setup_of_another_organisation_leaves_the_first_one_alone(admin):
+    """The next test shows that the first organisation can still be set up."""
+    other = admin.api.call("POST", "organizations", {"name": f"{admin.place.namespace}-2"})
+    admin.organizations.append(other["id"])
+    words = f"-e kaiwudb_awx_organization={other['name']} -e kaiwudb_awx_image=registry.example.com/other:1"
+    admin.type(f"echo 'kind: Config' > awx.kubeconfig\n{read_commands('5.').strip()} {words}")
+    (admin.home / "awx.kubeconfig").unlink()
+    templates = [admin.api.find("job_templates", name="KaiwuDB stop", organization=key) for key in admin.organizations]
+    images = [item["summary_fields"]["execution_environment"]["image"] for item in templates]
+    assert images == [os.environ["KAIWUDB_AWX_IMAGE"], "registry.example.com/other:1"]
+    assert [item["summary_fields"]["inventory"]["organization_id"] for item in templates] == admin.organizations
 
 
 def test_second_setup_adds_what_an_administrator_needs_and_keeps_what_was_set_by_hand(admin):

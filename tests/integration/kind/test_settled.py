@@ -65,7 +65,7 @@ def test_dangerous_change_is_refused_without_a_write(first_result, place, option
 
 def test_decommission_is_refused_if_too_few_nodes_would_remain(first_result, place):
     result = place.refused(NAME, "nodes_needed", module=DECOMMISSION, node="2")
-    assert "not below 3" in result.msg and result.writes == []
+    assert "Keep the nodes, or add one first" in result.msg and result.writes == []
     assert place.refused(NAME, "unknown_node", module=DECOMMISSION, node=f"{NAME}-9").writes == []
 
 

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Compares migrations with the records of a database. Pure."""
+"""Compares migrations with the records of a database."""
 
 from __future__ import annotations
 

@@ -10,9 +10,10 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 
 from ..._common.call import ModuleCall
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import pluralize
 from ..errors import SqlError
+from ..objects.change import parse_in_engine
 from ..psycopg_session import WireSession
 from ..run import StatementRequest
 from . import plan
@@ -28,6 +29,7 @@ class MigrationRun:
     open_session: Callable[[], AbstractContextManager[WireSession]]
     build_request: Callable[[Migration], StatementRequest]
     refuse_if_paused: Callable[[], None]
+    hold_lock: Callable[[], AbstractContextManager[Callable[[str], None]]]  # yields a function that shows progress
     call: ModuleCall
     version: str = ""
     applied: list[str] = field(default_factory=list)
@@ -39,12 +41,10 @@ class MigrationRun:
         self.version = plan.find_version(records or ())
         try:
             pending = plan.list_pending(migrations, records or (), self.history.table)
-            for migration in pending:
-                self.build_request(migration)  # refuses a faulty file before the first one runs
             if pending:
                 self.refuse_if_paused()
-            for migration in pending:
-                self._apply(migration, must_create_table=records is None and not self.applied)
+                self._check_syntax(pending)
+                self._apply_all(pending, must_create_table=records is None)
         except (TaskError, SqlError) as error:
             failure = error.to_task_error() if isinstance(error, SqlError) else error
             failure.facts.update(schema_version=self.version, applied=self.applied)
@@ -53,11 +53,26 @@ class MigrationRun:
             raise failure from None
         return self._build_result(pending) | {"warnings": plan.warn_of_missing_files(migrations, records or ())}
 
-    def _apply(self, migration: Migration, *, must_create_table: bool) -> None:
+    def _check_syntax(self, pending: Sequence[Migration]) -> None:
+        """Let the database parse all statements before the first one runs, so that a typo leaves no half file."""
+        with self.open_session() as session:
+            for migration in pending:
+                for statement in self.build_request(migration).statements:
+                    if problem := parse_in_engine(statement.text, session.read_text_rows).get("error"):
+                        cause = f"{migration.name}, line {statement.line}: {problem}"
+                        raise Refusal(cause, Reason.SYNTAX, "Correct it, and run again.", resumable=False)
+
+    def _apply_all(self, pending: Sequence[Migration], *, must_create_table: bool) -> None:
         if self.call.check:
-            self.call.show(f"pending: {migration.name}")
+            for migration in pending:
+                self.call.show(f"pending: {migration.name}")
             return
-        self.call.show(f"applying {migration.name}")
+        with self.hold_lock() as show:
+            for migration in pending:
+                show(f"applying {migration.name}")
+                self._apply(migration, must_create_table=must_create_table and not self.applied)
+
+    def _apply(self, migration: Migration, *, must_create_table: bool) -> None:
         with self.open_session() as session:  # a file's USE and SET must not reach the next file
             if must_create_table:
                 self.history.create(session)

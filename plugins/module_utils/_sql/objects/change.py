@@ -72,3 +72,8 @@ def refuse_unconfirmed_deletion(changes: Iterable[Change], confirm: str | None, 
             remedy = f"{change.hint} To confirm this, set it to {names}.".lstrip()
             why = f"{user_option_name('confirm')}: this change deletes data: {change.title}"
             raise Refusal(why, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
+
+
+def parse_in_engine(statement: str, run_query: RunQuery) -> Row:
+    """Return a statement in the engine's notation under `sql`, or what is wrong with it under `error`."""
+    return {row["field"]: row["message"] for row in run_query(f"SHOW SYNTAX {quote_literal(statement)}")}

@@ -18,7 +18,7 @@ from dataclasses import dataclass, field, replace
 
 from ..._common.errors import InputError, Reason, Refusal
 from ..table_names import TableName, list_table_names
-from .change import Change, Diff, Row, RunQuery, quote_identifier, quote_literal
+from .change import Change, Diff, Row, RunQuery, parse_in_engine, quote_identifier, quote_literal
 from .entry import OptionReader, add_default_schema
 from .trial import format_rolled_back, refuse_if_trial_fails
 
@@ -184,7 +184,7 @@ def _build_stream_change(stream: Stream, part: str, title: str, sql: str, differ
 
 def _normalize_stream_query(stream: Stream, run_query: RunQuery) -> str:
     """Ask the engine to parse the declared query, and return it in the engine's notation. Raise InputError if it has an error."""
-    rows = {row["field"]: row["message"] for row in run_query(f"SHOW SYNTAX {quote_literal(stream.query)}")}
+    rows = parse_in_engine(stream.query, run_query)
     if "error" in rows:
         raise InputError("query", f"the query of stream {stream.name} has an error: {rows['error']}")
     return _remove_clauses_added_by_engine(rows["sql"])

@@ -4,7 +4,8 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import awx
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import build_artifact, format_run_summary
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.job_artifact import build_artifact
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import format_run_summary
 
 MOUNTS = [
     "1 0 0:1 / / rw - overlay overlay rw",
