@@ -23,8 +23,11 @@
         - name: Write the variables to a file
           ansible.builtin.copy:
             content: "---\n{{ kaiwudb_result.variables | to_nice_yaml(indent=2, sort_keys=false) }}"
-            dest: "{{ [lookup('ansible.builtin.env', 'PWD') | default('.', true), kaiwudb_adopt_file | trim | expandvars | expanduser] | path_join }}"
+            dest: "{{ [lookup('ansible.builtin.env', 'PWD') | default('.', true), __kaiwudb_file | expandvars | expanduser] | path_join }}"
             mode: "0600"
+          vars: # clusters that name the same file each get their own
+            __kaiwudb_files: "{{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kaiwudb_adopt_file', default='') }}"
+            __kaiwudb_file: "{{ kaiwudb_adopt_file | trim | splitext | join('-' ~ inventory_hostname if __kaiwudb_files.count(kaiwudb_adopt_file) > 1 else '') }}"
           check_mode: false # of the cluster nothing changes
           when: kaiwudb_adopt_file | default('', true) | length > 0
       always: # failed clusters belong to the table too

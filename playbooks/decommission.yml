@@ -20,9 +20,14 @@
         __kaiwudb_reason: invalid_option
 
     - name: Decommission
-      ansible.builtin.import_tasks: tasks/decommission.yml
+      block:
+        - name: Decommission the node, or take it back
+          ansible.builtin.import_tasks: tasks/decommission.yml
 
-    - name: Show the result
-      kaiwudb.kubernetes.kaiwudb_show:
-        lines: "{{ [kaiwudb_result.msg] }}"
-        msg: "{{ kaiwudb_result.msg }}"
+        - name: Show the result
+          kaiwudb.kubernetes.kaiwudb_show:
+            lines: "{{ [kaiwudb_result.msg] }}"
+            msg: "{{ kaiwudb_result.msg }}"
+      always:
+        - name: End the batch
+          ansible.builtin.import_tasks: tasks/end_batch.yml

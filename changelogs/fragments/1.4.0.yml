@@ -4,6 +4,14 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    start and stop - they no longer succeed for a cluster whose StatefulSet another tool has scaled to 0, but say how to bring it back.
+  - >-
+    status, verify_backup and recover_table - ``kaiwudb_max_fail_percentage`` also ends the run if only some clusters of a batch have failed.
+  - >-
+    adopt - clusters that name the same ``kaiwudb_adopt_file`` each get their own, instead of overwriting it.
+  - >-
+    account - it warns if the account lacks the rights for its namespace's local volumes, or its token replaces that of another namespace.
+  - >-
     kaiwudb_sql - it refuses ``COPY``, and a transaction that changes something and is never committed, before the first statement. A failure says which
     statements stay. Results are streamed. ``src`` is also looked for in ``files``, and control characters in values no longer reach the terminal.
   - >-

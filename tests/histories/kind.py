@@ -23,8 +23,12 @@ from .site import Site
 
 
 class KindSite(Site):
+    """The cluster and its applications' namespace have the longest allowed names."""
+
+    name = "kw-".ljust(40, "x")
+
     def __init__(self, client):
-        namespace = f"history-{secrets.token_hex(3)}"
+        namespace = f"history-{secrets.token_hex(3)}-".ljust(63 - len("-apps"), "x")
         images = [os.environ["KAIWUDB_IMAGE"], os.environ["KAIWUDB_UPGRADE_IMAGE"]]
         super().__init__(client, namespace, f"{namespace}-apps", images)
         self._port_offset = os.getpid() % 800 * 2  # so that several processes can run at once
@@ -51,7 +55,7 @@ class KindSite(Site):
 
     def _run_on_directories(self, *command):
         """Run a command on every machine, with all directories that a volume of this history could have."""
-        volumes = list(map(Names("kw", self.namespace).volume_name, range(max(VALUES["replicas"]))))
+        volumes = list(map(Names(self.name, self.namespace).volume_name, range(max(VALUES["replicas"]))))
         parents = [BY_NAME["local_path"].default, *VALUES["local_path"]]
         paths = [f"{parent}/{volume}" for parent in parents for volume in volumes]
         for node in self.client.list("Node")[0]:
@@ -72,7 +76,7 @@ class KindSite(Site):
         until("the quota is in force", is_in_force, 60, 0.2)
 
     def _open_session(self, **login):
-        names = Names("kw", self.namespace)
+        names = Names(self.name, self.namespace)
         pods = list_database_pods(self.client.list("Pod", self.namespace, labels=names.pod_selector)[0])
         return open_admin_session(self.client, names, pods, Login(**login))
 
@@ -99,7 +103,7 @@ class KindSite(Site):
 
     def close(self):
         self.set_quota({})
-        self.run({"state": "absent", "confirm": "kw", "volumes": "wipe", "deletion_protection": False})
+        self.run({"state": "absent", "confirm": self.name, "volumes": "wipe", "deletion_protection": False})
         if self._has_promised_directories:
             self._run_on_directories("rm", "-rf")
         for name in (self.namespace, self.apps):

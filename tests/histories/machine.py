@@ -16,17 +16,17 @@ from . import changes
 from .site import Outcome
 
 ALL_BUT_FINALIZE = [name for name in OPERATIONS if name not in ("finalize", "remove")]
-OTHER_MOVES = [
+OTHER_MOVES = [  # {} is the cluster's name
     ("finalize",),
     ("stop", {}),
     ("stop", {"requests.memory": "100Mi"}),
     ("set_quota", {"requests.memory": "100Mi"}),
     ("set_quota", {"requests.storage": "10Gi"}),
-    ("edit_by_hand", "delete", "Service", "kw-public"),
+    ("edit_by_hand", "delete", "Service", "{}-public"),
     ("edit_by_hand", "delete", "Secret", "writer"),
-    ("edit_by_hand", "annotate", "Service", "kw-public"),
-    ("edit_by_hand", "recreate", "Service", "kw-public"),
-    ("edit_by_hand", "recreate", "ServiceAccount", "kw"),
+    ("edit_by_hand", "annotate", "Service", "{}-public"),
+    ("edit_by_hand", "recreate", "Service", "{}-public"),
+    ("edit_by_hand", "recreate", "ServiceAccount", "{}"),
     ("scale_by_hand",),
     ("add_ports_by_hand",),
     ("remove_and_deploy", "retain"),
@@ -43,7 +43,7 @@ def list_addresses(info):
 
 
 class History(RuleBasedStateMachine):
-    """The life of the cluster kw at a site.
+    """The life of a cluster at a site.
 
     Attributes:
         inventory: the last inventory that worked.
@@ -141,13 +141,13 @@ class History(RuleBasedStateMachine):
 
     def edit_by_hand(self, verb, kind, name):
         if kind != "Secret" or "users" in self.inventory:
-            self.site.edit(verb, kind, name)
+            self.site.edit(verb, kind, name.format(self.site.name))
             assert self.deploy(self.inventory), "an edit is not repaired"
 
     def scale_by_hand(self):
         replicas = self.site.options_in_force()["replicas"]
         if not self.has_quota:
-            self.site.edit("scale", "StatefulSet", "kw")
+            self.site.edit("scale", "StatefulSet", self.site.name)
             assert self.deploy({**self.inventory, "replicas": replicas}), (
                 "a StatefulSet that was scaled is not repaired"
             )
@@ -161,9 +161,9 @@ class History(RuleBasedStateMachine):
     def remove_and_deploy(self, volumes):
         self.set_quota({})
         before = self.site.snapshot()
-        removal = {"state": "absent", "confirm": "kw", "volumes": volumes, "deletion_protection": False}
+        removal = {"state": "absent", "confirm": self.site.name, "volumes": volumes, "deletion_protection": False}
         assert self.play({**removal, "image": self.options["image"]})
-        kept = {"Secret/kw-users"} if volumes == "retain" else set()
+        kept = {f"Secret/{self.site.name}-users"} if volumes == "retain" else set()
         assert self.site.snapshot().keys() <= kept, "law 4: objects outlive their cluster"
         self.site.deploy_anew(self.with_permissions(self.options))
         assert self.has_two_cas or self.site.snapshot() == before, "law 4: the cluster differs from a new one"
@@ -181,9 +181,8 @@ class History(RuleBasedStateMachine):
             inventory |= self.site.complete_change(name, value)
         return inventory
 
-    @staticmethod
-    def with_permissions(inventory):
-        return {**inventory, "operations": ALL_BUT_FINALIZE, "confirm": "kw", "volumes": "wipe"}
+    def with_permissions(self, inventory):
+        return {**inventory, "operations": ALL_BUT_FINALIZE, "confirm": self.site.name, "volumes": "wipe"}
 
     def play(self, arguments) -> Outcome:
         """Run in check mode, then really, then again. Check laws 2 and 3."""

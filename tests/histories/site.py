@@ -32,7 +32,7 @@ from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.clus
 from .changes import ALL_NODES, APPS, NOW
 
 COMPARED_KINDS = ("StatefulSet", "Service", "ServiceAccount", "PodDisruptionBudget", "NetworkPolicy", "CronJob")
-OWN_SECRETS = ("kw-app", "kw-users", "kw-certificates", "kw-ca", "kw-backups")
+OWN_SECRETS = ("app", "users", "certificates", "ca", "backups")  # after the cluster's name
 LOGIN_SECRETS = ("report", "writer", "shared")
 SECRETS_OF_APPS = ("reader", "other")
 # Kubernetes chooses these, or they tell how the object was last changed.
@@ -85,7 +85,9 @@ class MortalClient:
 
 
 class Site:
-    """The cluster kw in `namespace`, with programs that log in from the namespace `apps`."""
+    """A cluster in `namespace`, with programs that log in from the namespace `apps`."""
+
+    name = "kw"
 
     def __init__(self, client, namespace, apps, images):
         self.client, self.namespace, self.apps, self.images = client, namespace, apps, images
@@ -146,12 +148,12 @@ class Site:
             result = error.result()
         except Killed:
             result = {"msg": "killed", "reason": "killed"}
-            self.client.delete("Lease", "kw-lock", self.namespace)  # instead of waiting until it expires
+            self.client.delete("Lease", f"{self.name}-lock", self.namespace)  # instead of waiting until it expires
         return Outcome(result, client.writes)
 
     def _build_params(self, arguments):
         arguments = json.loads(json.dumps(arguments).replace(f'"{APPS}/', f'"{self.apps}/'))
-        return {"name": "kw", "namespace": self.namespace, **arguments}
+        return {"name": self.name, "namespace": self.namespace, **arguments}
 
     def deploy_anew(self, arguments):
         """Create the cluster. Its tables have to exist before grants can name them."""
@@ -181,7 +183,7 @@ class Site:
     @contextmanager
     def with_foreign_ports(self):
         """Put another port before the first of each Service, until the end of the block."""
-        services = self.client.list("Service", self.namespace, labels={"app.kubernetes.io/instance": "kw"})[0]
+        services = self.client.list("Service", self.namespace, labels={"app.kubernetes.io/instance": self.name})[0]
         ports = {item["metadata"]["name"]: item["spec"]["ports"] for item in services}
         for name, own in ports.items():
             self.client.patch("Service", name, self.namespace, {"spec": {"ports": [dict(FOREIGN_PORT), *own]}})
@@ -199,11 +201,11 @@ class Site:
             {name: value for name, value in self._build_params(inventory).items() if name in known}
         )
         info = read_cluster_info(client, requested, ModuleCall(who="ann", run_id="status"))
-        names = Names("kw", self.namespace)
+        names = Names(self.name, self.namespace)
         return info, build_report(info, {}, {}, created_at=format_utc(), names=names, server=""), client.writes
 
     def options_in_force(self):
-        statefulset = self.client.get("StatefulSet", "kw", self.namespace)
+        statefulset = self.client.get("StatefulSet", self.name, self.namespace)
         body = statefulset["spec"]
         facts = {"image": body["template"]["spec"]["containers"][0]["image"], "replicas": body["replicas"]}
         return json.loads(statefulset["metadata"]["annotations"][OPTIONS]) | facts
@@ -215,7 +217,8 @@ class Site:
         return (parsed or None) == (in_force.get(name) or None)
 
     def read_secrets(self):
-        places = [(self.namespace, name, name) for name in (*OWN_SECRETS, *LOGIN_SECRETS)]
+        own = [f"{self.name}-{suffix}" for suffix in OWN_SECRETS]
+        places = [(self.namespace, name, name) for name in (*own, *LOGIN_SECRETS)]
         places += [(self.apps, name, f"{APPS}/{name}") for name in SECRETS_OF_APPS]
         found = {shown: self.client.get("Secret", name, namespace) for namespace, name, shown in places}
         return {name: decode_secret(secret) for name, secret in found.items() if secret}
@@ -223,14 +226,14 @@ class Site:
     def read_passwords(self):
         secrets = self.read_secrets()
         logins = {(texts["user"], texts["password"]) for texts in secrets.values() if "password" in texts}
-        logins |= secrets.get("kw-users", {}).items()
+        logins |= secrets.get(f"{self.name}-users", {}).items()
         self.passwords_seen |= logins
         return {password for _user, password in logins}
 
     def list_stale_logins(self):
         """Return the Secrets with which a program could not verify the server, or could not log in."""
         secrets = self.read_secrets()
-        ca = secrets.get("kw-certificates", {}).get("ca.crt")
+        ca = secrets.get(f"{self.name}-certificates", {}).get("ca.crt")
         return [
             name
             for name, texts in secrets.items()
@@ -242,11 +245,13 @@ class Site:
         """Return the cluster's objects, without what is random or incidental."""
         found = {f"Secret/{name}": _describe_secret(name, texts) for name, texts in self.read_secrets().items()}
         for kind in COMPARED_KINDS:
-            for item in self.client.list(kind, self.namespace, labels={"app.kubernetes.io/instance": "kw"})[0]:
+            for item in self.client.list(kind, self.namespace, labels={"app.kubernetes.io/instance": self.name})[0]:
                 found[f"{kind}/{item['metadata']['name']}"] = _describe_object(item)
-        if found.get("Secret/kw-app", {}).get("user") == "root":
-            found.pop("Secret/kw-users", None)  # passwords stay in an insecure cluster, because its database keeps them
-        if "StatefulSet/kw" in found:
+        if found.get(f"Secret/{self.name}-app", {}).get("user") == "root":
+            found.pop(
+                f"Secret/{self.name}-users", None
+            )  # passwords stay in an insecure cluster, because its database keeps them
+        if f"StatefulSet/{self.name}" in found:
             found["SQL"] = self.read_sql_objects()
         return found
 
@@ -257,7 +262,7 @@ def _without_addresses(item):
 
 
 def _describe_secret(name, texts):
-    if name == "kw-certificates":
+    if name.endswith("-certificates"):
         return {"names": sorted(parse_certificates(texts["node.crt"])[0].names)}
     shown = ("user", "host", "port", "dbname", "settings.json")
     return {key: text if key in shown else "…" for key, text in texts.items()}

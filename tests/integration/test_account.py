@@ -203,3 +203,11 @@ def test_kubeconfig_of_another_account_is_not_overwritten(accounts):
     admins = accounts("eu", "stock", dest=str(accounts.admins))
     assert (admins["reason"], admins["option"]) == ("invalid_option", "dest")
     assert accounts.file.read_text() == before
+
+
+def test_expiring_token_that_replaces_that_of_another_namespace_gets_a_warning(accounts):
+    def warnings(namespace):
+        return str(accounts("eu", namespace, lasting=False).get("warnings", ""))
+
+    assert "works only" not in warnings("first") + warnings("first")
+    assert "had the account of namespace first, and now works only in second" in warnings("second")

@@ -162,6 +162,11 @@ class AccountUpdater:
                 f"{self.dest} had the contexts {', '.join(old_file.contexts)}, and now has only {self.context}. To "
                 "keep all of them in one file, use lasting=true"
             )
+        elif old_file and old_file.contexts.get(self.context, {}).get("namespace") not in (None, self.namespace):
+            self.warnings.append(
+                f"{self.dest} had the account of namespace {old_file.contexts[self.context]['namespace']}, and now "
+                f"works only in {self.namespace}. For several namespaces in one file, use lasting=true"
+            )
         context = self.context
         context_entry = {"cluster": context, "user": self.name, "namespace": self.namespace}
         token = self.client.create_token(self.name, self.namespace, hours * 3600)

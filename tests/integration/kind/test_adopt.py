@@ -218,6 +218,10 @@ def test_cluster_from_manifests_is_adopted(place):
         variables = yaml.safe_load((place.home / "bini.yml").read_text(encoding="utf-8"))
         expected = {"image": IMAGE, "replicas": 3, "cache": "128MiB", "service_type": "NodePort"}
         assert {**expected, "local_path": place.local_path}.items() <= options_of(variables).items()
+        twins = place.home / "twins.ini"
+        twins.write_text("".join(f"{host} kaiwudb_namespace={place.namespace}\n" for host in "ab"))
+        place.playbook("-i", twins, *words[2:])
+        assert sorted(path.name for path in place.home.glob("bini-*.yml")) == ["bini-a.yml", "bini-b.yml"]
 
         for moment, reached in {
             "the note is written": lambda: place.journal("bini").get("recreate"),

@@ -24,6 +24,7 @@ from .volumes import lost_volumes, make
 def plan_cluster_stop(spec: Spec, observed: Observed) -> Plan:
     """Return the plan that ends all pods. Scheduled backups wait until the cluster is started again."""
     _refuse_if_full_restart_was_interrupted(observed)
+    _refuse_if_scaled_to_zero(observed)
     if observed.stopped_since and not observed.pods and not observed.journal.operation:
         return Plan(f"{spec.name}: stopped since {observed.stopped_since}", ())
     title = f"all {pluralize(observed.replicas, 'node')} end together; volumes, certificates and addresses stay"
@@ -39,6 +40,7 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
     claims and local volumes.
     """
     _refuse_if_full_restart_was_interrupted(observed)
+    _refuse_if_scaled_to_zero(observed)
     changes: Changes = {}
     repair_steps: list[Step] = []
     if observed.stopped_since:
@@ -109,4 +111,15 @@ def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:
             f"{operation} of {observed.names.name} was interrupted while it restarted all nodes",
             Reason.INTERRUPTED,
             f"Complete it first: run playbook {'upgrade' if operation == 'upgrade' else 'deploy'} again.",
+        )
+
+
+def _refuse_if_scaled_to_zero(observed: Observed) -> None:
+    """Raise Refusal if another tool has ended all pods, because then nothing records how many should start."""
+    if observed.replicas == 0 and not observed.stopped_since:
+        raise Refusal(
+            f"somebody else scaled StatefulSet {observed.names.name} to 0, so its number of nodes is unknown",
+            Reason.SCALED_MEANWHILE,
+            f"Run playbook deploy with that number in kaiwudb_replicas; it has {pluralize(len(observed.claims), 'volume')}.",
+            resumable=False,
         )

@@ -98,6 +98,16 @@ def test_stop_ends_all_pods_and_keeps_everything_else(world):
     assert set_state(world, "stopped")["steps"] == []
 
 
+@pytest.mark.parametrize("state", ["started", "stopped"])
+def test_cluster_that_another_tool_has_scaled_to_zero_is_refused_and_deploy_brings_it_back(world, state):
+    world.patch("StatefulSet", "kw", "db", {"spec": {"replicas": 0}})
+    with pytest.raises(TaskError, match="scaled StatefulSet kw to 0") as raised:
+        set_state(world, state)
+    assert "it has 3 volumes" in raised.value.result()["msg"]
+    run_once(world, options={**DEPLOY, "replicas": 3})
+    assert_runs_with_nothing_to_do(world)
+
+
 def test_stop_keeps_claims_and_lets_each_node_drain(world, monkeypatch):
     """A retention policy would delete the claims. A webhook that forbids the change is asked before any pod ends."""
     live_set, graces, delete = world["StatefulSet/kw"]["spec"], [], world.delete
