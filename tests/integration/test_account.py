@@ -59,7 +59,7 @@ def test_account_without_rights_for_the_local_volumes_of_its_namespace_gets_a_wa
     def warns(*words):
         done = play("-i", fleet("kw"), "kaiwudb.kubernetes.account", *words)
         assert done.returncode == 0, done.stdout
-        return "Set kaiwudb_account_cluster_wide to true" in " ".join((done.stdout + done.stderr).split())
+        return "Set kaiwudb_account_cluster_wide to true" in " ".join(done.stdout.split())
 
     assert not warns()
     metadata = {"name": api_namespace, "labels": {"kaiwudb.kubernetes/namespace": api_namespace}}
