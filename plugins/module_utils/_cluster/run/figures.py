@@ -217,4 +217,4 @@ def _format_failed_statements(figures: Figures) -> list[str]:
     causes = [f"{ERROR_LABELS.get(code, ('SQLSTATE',))[0]} ({code}) {count:,}" for code, count in counts]
     listed = ", ".join(causes[:_MAX_CAUSES]) + (", …" if causes[_MAX_CAUSES:] else "")
     total, now = sum(count for _code, count in counts), f", {rate:,.1f} A SECOND NOW" if rate else ""
-    return [f"  errors   {total:,} statements failed lately{now}: {listed}"]
+    return [f"  errors   {total:,} statement{'s' * (total != 1)} failed lately{now}: {listed}"]
