@@ -56,7 +56,7 @@ from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
 
-from ..plugin_utils import inventory_files
+from ..plugin_utils import awx, inventory_files
 
 GROUP = "kaiwudb"
 NODES = "kaiwudb_kubernetes_nodes"
@@ -74,10 +74,10 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
             _refuse_unmatched_patterns(patterns, groups, self._loader)
             return patterns
         sources = context.CLIARGS.get("inventory") or ()
-        for line in inventory_files.explain_ignored_variable_files(
-            sources, self._loader.get_basedir(), groups, groups.get("all", ())
-        ):
-            Display().warning(line)
+        if not awx.is_job():  # AWX has read the project's files when it imported the inventory
+            basedir = self._loader.get_basedir()
+            for line in inventory_files.explain_ignored_variable_files(sources, basedir, groups, groups.get("all", ())):
+                Display().warning(line)
         candidates = [name for name in groups.get("all", ()) if name not in groups.get(NODES, ())]
         if groups.get(GROUP):
             outside = [name for name in candidates if name not in groups[GROUP]]

@@ -130,6 +130,7 @@ class Administrator:
         job = self.api.read(self.start(name, answers if self.find(name)["survey_enabled"] else {}, **prompts))
         assert job.is_green == is_green, job.output[-4000:]
         assert re.search(says, job.output, re.DOTALL), job.output[-4000:]
+        assert "is not read" not in job.output
         assert not any(secret in job.output for secret in (PASSWORD, BACKUP_KEY, self.bucket["s3_secret_key"]))
         return job
 
@@ -274,7 +275,7 @@ def test_migrations_and_backups_with_a_key_from_the_vault(admin):
     admin.launch("migrate", r"migrate +applied 2 files +2")
     admin.launch("backup", "is in the job's container", is_green=False)
     admin.note(backup_location="s3://lab/kaiwudb")
-    address = admin.launch("backup", r"backup +2 rows").artifact["files"][CLUSTER]
+    address = admin.launch("backup", r"backup +4 rows").artifact["files"][CLUSTER]  # two record migrations
     assert address.endswith(admin.launch("verify the backup", r"restored \d+ tables").artifact["files"][CLUSTER])
     assert address.endswith(admin.launch("backups", "newest verified: ").artifact["files"][CLUSTER])
 
@@ -327,7 +328,7 @@ def test_artifact_names_the_file(admin, name, folder):
 
 def test_removed_cluster_is_unhealthy_until_it_is_rebuilt(admin):
     admin.launch("remove", "remove +remove", {"confirm": CLUSTER, "volumes": "wipe"})
-    admin.launch("health", "does not exist", is_green=False)
+    admin.launch("health", "There is no such cluster", is_green=False)
     admin.launch("rebuild", r"rebuild +\d+ tables")
     assert admin.count_values() == "1"
 
