@@ -122,8 +122,8 @@ def export(bench: Bench) -> list[Figure]:
     bench.fleet.grow(1)
     megabytes, file = {}, bench.home / "rows.csv"
     for rows in (500_000, 5_000_000):
-        series = f"generate_series(1, {rows // 1000}) AS a(i), generate_series(1, 1000) AS b(j)"
-        variables = {"kaiwudb_query": f"SELECT i, j, 'a text' FROM {series}", "kaiwudb_sql_csv_file": str(file)}
+        query = f"SELECT i, i * i AS square, 'a text' AS text FROM generate_series(1, {rows}) AS g(i)"
+        variables = {"kaiwudb_query": query, "kaiwudb_sql_csv_file": str(file)}
         command = [
             "ansible-playbook",
             "-i",
