@@ -231,7 +231,7 @@ class History(RuleBasedStateMachine):
         pods = [(node["image"], node["ready"], node["live"]) for node in info["nodes"] if node["pod"]]
         assert pods == [(self.options["image"], True, True)] * wished, "law 6: the run was green too early"
         assert self.has_two_cas or info["drift"] == [], "law 6: status shows drift"
-        assert describe_cluster_problems(info) == [], "law 6: a healthy cluster has problems"
+        assert not (problems := describe_cluster_problems(info)), f"law 6: a healthy cluster has problems: {problems}"
         outcomes = {operation["outcome"] for operation in report["operations"]}
         assert self.has_failed or outcomes <= {"done"}, "law 6: a finished operation looks unfinished"
         return info
