@@ -27,7 +27,8 @@
             mode: "0600"
           vars: # clusters that name the same file each get their own
             __kaiwudb_files: "{{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kaiwudb_adopt_file', default='') }}"
-            __kaiwudb_file: "{{ kaiwudb_adopt_file | trim | splitext | join('-' ~ inventory_hostname if __kaiwudb_files.count(kaiwudb_adopt_file) > 1 else '') }}"
+            __kaiwudb_is_shared: "{{ __kaiwudb_files | select('eq', kaiwudb_adopt_file) | list | length > 1 }}"
+            __kaiwudb_file: "{{ kaiwudb_adopt_file | trim | splitext | join('-' ~ inventory_hostname if __kaiwudb_is_shared else '') }}"
           check_mode: false # of the cluster nothing changes
           when: kaiwudb_adopt_file | default('', true) | length > 0
       always: # failed clusters belong to the table too

@@ -104,7 +104,7 @@ LIFE = [
     thorough_only(Job("recover a table", {**ALL, "kaiwudb_table": "shop.orders", "kaiwudb_as_of": "-10s"}, "shop.orders did not exist", good=False)),
     thorough_only(Job("backups", {}, "are too old", good=False)),
     thorough_only(Job("backup", ALL, r"orders-staging +backup +3 rows", sql=SHOP)),
-    thorough_only(Job("verify the backup", ALL, r"restored \d+ tables?")),
+    thorough_only(Job("verify the backup", ALL, r"verified backup .* \d+ tables?")),
     thorough_only(Job("backups", {}, r"1 backup in .*newest verified: ")),
     thorough_only(Job("restore", {**ALL, "kaiwudb_restore_databases": "shop=shop_before"}, "restore +1 table, 3 rows")),
     thorough_only(Job("restore", {**ALL, "kaiwudb_restore_tables": "shop.orders=shop.orders_before", "kaiwudb_restore_backup": "20"},

@@ -276,7 +276,7 @@ def test_migrations_and_backups_with_a_key_from_the_vault(admin):
     admin.launch("backup", "is in the job's container", is_green=False)
     admin.note(backup_location="s3://lab/kaiwudb")
     address = admin.launch("backup", r"backup +4 rows").artifact["files"][CLUSTER]  # two record migrations
-    assert address.endswith(admin.launch("verify the backup", r"restored \d+ tables").artifact["files"][CLUSTER])
+    assert address.endswith(admin.launch("verify the backup", "verified backup .* 3 tables").artifact["files"][CLUSTER])
     assert address.endswith(admin.launch("backups", "newest verified: ").artifact["files"][CLUSTER])
 
 
