@@ -4,6 +4,8 @@ release_summary: >-
   After the update, install ``requirements.txt`` again and run ``deploy``. It restarts no pod.
 bugfixes:
   - >-
+    status - right after a scale-in, the removed node is no longer a problem that fails ``kaiwudb_alert``.
+  - >-
     start and stop - they no longer succeed for a cluster whose StatefulSet another tool has scaled to 0, but say how to bring it back.
   - >-
     status, verify_backup and recover_table - ``kaiwudb_max_fail_percentage`` also ends the run if only some clusters of a batch have failed.

@@ -271,12 +271,9 @@ def list_kube_nodes_if_allowed(client: Client) -> t.Sequence[Object]:
 
 
 def _has_node_left(row: NodeRow, health: EngineHealth | None) -> bool:
-    """Return whether the database node is decommissioned and holds no replicas any more."""
-    # A dead node's own count of its replicas is never updated, so the ranges decide.
-    is_dead_and_leaving = bool(row.is_decommissioning) and not row.is_live
-    return row.is_decommissioned or (
-        is_dead_and_leaving and health is not None and not may_hold_replicas(health, row.id)
-    )
+    """Return whether a node without a pod is decommissioned and holds no replicas any more."""
+    # Its own count of its replicas is never updated, and it counts as live for some seconds. So the ranges decide.
+    return row.is_decommissioned or (bool(row.is_decommissioning) and not may_hold_replicas(health, row.id))
 
 
 # Fields of pods. They are None for a database node without a pod.

@@ -205,12 +205,13 @@ def test_headline_tells_a_cluster_that_does_not_answer_from_one_that_is_not_init
     ("podless", "replicas", "listed"),
     [
         (row(2, is_live=False), (1, 3, 4), [2]),
-        (row(2, is_decommissioning=True), (1, 3, 4), [2]),
+        (row(2, is_decommissioning=True), (1, 2, 4), [2]),
+        pytest.param(row(2, is_decommissioning=True), (1, 3, 4), [], id="seconds after a scale-in"),
         (removed_row(2, gossiped_replicas=28), (1, 2, 4), [2]),
         (removed_row(2, gossiped_replicas=28), (1, 3, 4), []),
     ],
 )
-def test_node_without_a_pod_is_listed_until_it_is_dead_and_leaving_and_has_no_ranges(podless, replicas, listed):
+def test_node_without_a_pod_is_listed_until_it_is_leaving_and_has_no_ranges(podless, replicas, listed):
     """The database never updates the replica count that a dead node reported last."""
     cluster = live(nodes=[row(1, 0), row(3, 2), row(4, 1), podless])
     entries = status.build_node_entries(cluster, {}, engine_health(ranges(replicas)))
