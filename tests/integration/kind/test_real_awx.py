@@ -130,7 +130,7 @@ class Administrator:
         job = self.api.read(self.start(name, answers if self.find(name)["survey_enabled"] else {}, **prompts))
         assert job.is_green == is_green, job.output[-4000:]
         assert re.search(says, job.output, re.DOTALL), job.output[-4000:]
-        assert "is not read" not in job.output
+        assert "Ansible looks beside" not in job.output
         assert not any(secret in job.output for secret in (PASSWORD, BACKUP_KEY, self.bucket["s3_secret_key"]))
         return job
 
