@@ -269,7 +269,7 @@ sections:
         zh: playbook `pause`：`false` 解除冻结。
         default: 'true'
       kaiwudb_adopt_file:
-        en: File into which the playbook `adopt` writes the cluster's variables. If several clusters name the same one, each gets its own, such as `bini-orders.yml`.
+        en: File into which the playbook `adopt` writes the cluster's variables. Several clusters each get their own, such as `bini-orders.yml`.
         zh: playbook `adopt` 把集群的变量写入这个文件。多个集群使用同一个文件名时，每个集群各得一个文件，如 `bini-orders.yml`。
   - en: Upgrade and restart
     zh: 升级与重启
