@@ -16,16 +16,18 @@ from ..._common.times import format_lease_time, to_unix_time
 from ..._common.types import Object
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..context.context import Context
-from ..spec import manifests
-from ..spec.names import AT_WORK, Names
+from ..spec.names import AT_WORK, Manifest, Names
 from ..state.journal import Journal
-from .result import format_current_operation
 
 # Seconds without renewal after which the run that holds the lock counts as dead.
 LEASE_SECONDS = 20
 # Seconds between two renewals; half as many if the run has something new to report.
 RENEWAL_INTERVAL = 5.0
+
+
+def build_lock_lease(names: Names, holder: str, now: str, seconds: int) -> Manifest:
+    body = {"holderIdentity": holder, "acquireTime": now, "renewTime": now, "leaseDurationSeconds": seconds}
+    return names.build_manifest("Lease", names.lock, spec=body)
 
 
 def may_have_active_run(client: Client, names: Names) -> bool:
@@ -154,9 +156,7 @@ class Lock:
     def _create_lease(self) -> Object:
         """Create the Lease and return it. If another run has just created it, return that one."""
         try:
-            return self._client.create(
-                manifests.build_lock_lease(self._names, self._holder, format_lease_time(), LEASE_SECONDS)
-            )
+            return self._client.create(build_lock_lease(self._names, self._holder, format_lease_time(), LEASE_SECONDS))
         except KubeError as error:
             if error.status != 409:
                 raise
@@ -229,30 +229,6 @@ class Lock:
             with contextlib.suppress(Exception):
                 if not turn % 2 or self._describe_progress() != self._written_progress:
                     self._renew_once()
-
-
-@contextlib.contextmanager
-def hold_lock(ctx: Context) -> t.Iterator[None]:
-    """Hold the cluster's lock for the block. If the run continues with another call, keep the lock for that call."""
-    lock = Lock(
-        ctx.client,
-        ctx.names,
-        ctx.call.lock_holder,
-        is_already_held=ctx.handover.locked,
-        describe_progress=lambda: ctx.run_progress.to_json(),  # pylint: disable=unnecessary-lambda
-    )
-    ctx.find_lock_taker = lock.read_who_took_lock_away
-    ctx.raise_if_lock_lost()  # the machine may have slept since an earlier call of this run took the lock
-    try:
-        lock.take(lambda: format_current_operation(ctx.observed), ctx.report_progress)
-        ctx.handover.locked = True
-        yield
-    finally:
-        if ctx.has_next_call:
-            lock.stop_renewing()
-        else:
-            lock.release()
-            ctx.handover.locked = False
 
 
 @contextlib.contextmanager

@@ -47,9 +47,15 @@ from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
 from .differences import list_planned_changes_and_manual_edits
 from .growth import increase_storage_size_if_nearly_full
-from .lock import Lock, hold_lock
+from .lock import Lock
 from .planning import is_namespace_usable
-from .result import build_plan_result, build_run_result, classify_replication_state, list_standing_warnings
+from .result import (
+    build_plan_result,
+    build_run_result,
+    classify_replication_state,
+    format_current_operation,
+    list_standing_warnings,
+)
 from .task import Result, Task
 from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_temporary_error
 
@@ -423,3 +429,27 @@ def _end_operation_and_build_result(
     if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
         raise_if_pods_are_down(ctx)
     return build_run_result(ctx, plan, range_state=range_state)
+
+
+@contextlib.contextmanager
+def hold_lock(ctx: Context) -> t.Iterator[None]:
+    """Hold the cluster's lock for the block. If the run continues with another call, keep the lock for that call."""
+    lock = Lock(
+        ctx.client,
+        ctx.names,
+        ctx.call.lock_holder,
+        is_already_held=ctx.handover.locked,
+        describe_progress=lambda: ctx.run_progress.to_json(),  # pylint: disable=unnecessary-lambda
+    )
+    ctx.find_lock_taker = lock.read_who_took_lock_away
+    ctx.raise_if_lock_lost()  # the machine may have slept since an earlier call of this run took the lock
+    try:
+        lock.take(lambda: format_current_operation(ctx.observed), ctx.report_progress)
+        ctx.handover.locked = True
+        yield
+    finally:
+        if ctx.has_next_call:
+            lock.stop_renewing()
+        else:
+            lock.release()
+            ctx.handover.locked = False

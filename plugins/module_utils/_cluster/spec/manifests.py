@@ -268,8 +268,3 @@ def build_backup_lease(
     if identity:
         annotations[IDENTITY] = identity
     return names.build_manifest("Lease", names.backup, annotations=annotations, spec=body)
-
-
-def build_lock_lease(names: Names, holder: str, now: str, seconds: int) -> Manifest:
-    body = {"holderIdentity": holder, "acquireTime": now, "renewTime": now, "leaseDurationSeconds": seconds}
-    return names.build_manifest("Lease", names.lock, spec=body)

@@ -13,8 +13,12 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import POLL_SECONDS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock, transient_errors
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import LEASE_SECONDS, Lock
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import MAX_TEMPORARY_ERRORS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import (
+    LEASE_SECONDS,
+    Lock,
+    build_lock_lease,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import MAX_TEMPORARY_ERRORS, hold_lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -70,7 +74,7 @@ def verbs_sent_to(client):
 
 
 def give_lock_to(client, holder):
-    client.put(manifests.build_lock_lease(NAMES, holder, THEN, LEASE_SECONDS))
+    client.put(build_lock_lease(NAMES, holder, THEN, LEASE_SECONDS))
 
 
 def test_missing_lock_is_created_and_taken(client, own_lock):
@@ -86,7 +90,7 @@ def test_neither_renewal_nor_next_call_takes_back_a_lost_lock(client, holder, ta
     if holder is not None:
         give_lock_to(client, holder)
     assert taker in run_renewals(client, 3).lost
-    with refused("lock_lost", taker), lock.hold_lock(context(client, run_id="1", handover=Handover(locked=True))):
+    with refused("lock_lost", taker), hold_lock(context(client, run_id="1", handover=Handover(locked=True))):
         pass
     assert verbs_sent_to(client) == ["get", "get"]
 
@@ -153,7 +157,7 @@ def test_lock_stays_held_during_retries_after_a_transient_error(client, clock, m
 def test_lock_is_kept_only_if_another_call_follows(client, monkeypatch, has_next_call, error):
     ctx, ended = context(client, run_id="1"), []
     monkeypatch.setattr(Lock, "_renew_repeatedly", lambda held: ended.append(held._stop.wait(30)))
-    with pytest.raises(type(error)) if error else nullcontext(), lock.hold_lock(ctx):
+    with pytest.raises(type(error)) if error else nullcontext(), hold_lock(ctx):
         assert ctx.handover.locked and holder_of(client) == "ann/1"
         ctx.has_next_call = has_next_call
         if error:
@@ -209,7 +213,7 @@ def test_lock_that_is_released_during_the_wait_is_taken(client, clock, own_lock,
 
 def test_lock_of_a_dead_run_is_taken_over_after_its_duration(client, clock, own_lock):
     """Its renew time is ignored, because the clocks of two machines may differ by minutes."""
-    client.put(manifests.build_lock_lease(NAMES, "bob/7", "2036-01-01T00:00:00.000000Z", LEASE_SECONDS))
+    client.put(build_lock_lease(NAMES, "bob/7", "2036-01-01T00:00:00.000000Z", LEASE_SECONDS))
     progress = []
     take_lock(own_lock, progress.append)
     (line,) = progress

@@ -7,6 +7,7 @@ earlier release.
 import json
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import build_lock_lease
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.diff import merge_overrides
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
@@ -321,7 +322,7 @@ def test_journal_configmap_lock_lease_and_namespace_have_the_expected_manifests(
         "apiVersion": "v1", "kind": "ConfigMap", "data": {"journal": "{}"},
         "metadata": {"name": "kw-journal", "namespace": "db", "labels": LABELS, "annotations": KEPT_BY_ARGO},
     }  # fmt: skip
-    made, times = manifests.build_lock_lease(NAMES, "ann/1", "now", 20), {"acquireTime": "now", "renewTime": "now"}
+    made, times = build_lock_lease(NAMES, "ann/1", "now", 20), {"acquireTime": "now", "renewTime": "now"}
     assert made["metadata"]["name"] == "kw-lock"
     assert made["spec"] == {"holderIdentity": "ann/1", **times, "leaseDurationSeconds": 20}
     made_for = {"name": "db", "annotations": {"kaiwudb.kubernetes/made-for": "kw"}}

@@ -44,6 +44,14 @@ def test_report_hides_warning_events_from_a_second_before_until_a_minute_after_a
     assert [item["about"] for item in pages.build_report(info, Event=events)["events"]] == ["539", "902", "2950"]
 
 
+@pytest.mark.parametrize(("completed_pod", "outcome"), [("kw-1", "done"), ("kw-2", "interrupted")])
+def test_interrupted_operation_counts_as_done_only_if_the_same_work_was_completed_later(completed_pod, outcome):
+    replacement = {**pages.past_upgrade(), "name": "replace_node"}
+    history = [{**replacement, "pod": "kw-1", "outcome": "interrupted"}, {**replacement, "pod": completed_pod}]
+    operations = pages.build_report(pages.info(journal={"history": history}))["operations"]
+    assert [item["outcome"] for item in operations] == ["done", outcome]
+
+
 def test_report_counts_warning_events_with_the_same_object_and_reason_together():
     events = [warning_event("kw-0", 9, message="newest"), warning_event("kw-0", 50, count=4)]
     events.append(warning_event("kw-0", 70, series={"count": 2}))

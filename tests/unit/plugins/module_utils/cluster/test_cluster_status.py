@@ -16,6 +16,7 @@ import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status_lines as status_text
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import build_lock_lease
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import classify_replication_state
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, names, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups, store_identity
@@ -231,7 +232,7 @@ def test_status_shows_dynamically_provisioned_volumes():
 def test_status_shows_an_operation_as_interrupted_if_no_run_holds_the_lock(world, step, holder, interrupted):
     journal = journal_during("upgrade", step, since="09:41") if step else JOURNAL
     world.put(manifests.build_journal_configmap(NAMES, journal.to_configmap_data()))
-    world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
+    world.put(build_lock_lease(NAMES, holder, format_lease_time(), 20))
     info = read_info(world)
     assert info["journal"]["interrupted"] is interrupted and info["msg"] == info["status"][0]
     assert ("interrupted: upgrade at prepull since 09:41, ann" in str(info["status"])) is interrupted

@@ -12,6 +12,7 @@ from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import build_lock_lease
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
@@ -62,7 +63,7 @@ def put_operation(world, operation):
 
 
 def put_lock(world, holder, waits=""):
-    lease = world.put(manifests.build_lock_lease(NAMES, holder, format_lease_time(), 20))
+    lease = world.put(build_lock_lease(NAMES, holder, format_lease_time(), 20))
     lease["metadata"]["annotations"] = {AT_WORK: RunProgress(UPGRADE.step, waits=waits).to_json()}
 
 
