@@ -40,7 +40,7 @@ options:
       - Path of a folder with files named as Flyway names them, such as C(V2__add_index.sql). The module applies each once, in the order of their versions.
       - It records versions and checksums in the table C(kaiwudb_migrations) of O(database), which must be relational. It refuses a changed or
         half-applied file, a file that another run is applying, and a paused cluster.
-      - O(single_transaction) then holds for each file. Check mode lists the pending files, and does not send their statements.
+      - O(single_transaction) then holds for each file. Check mode lists the pending files, and lets the database check their syntax.
     type: path
     version_added: 1.4.0
   positional_args:

@@ -18,14 +18,20 @@ MAX_FILE_BYTES = 1 << 27
 
 
 def read_statements(query: Any, src: str | None) -> list[Statement]:
-    """Return the statements of the file `src`, or else of `query`, which is a text or a list of texts."""
-    if src:
-        return parse_script([read_sql_file(src, "src")], src)
-    return parse_script(query if isinstance(query, list) else [query], user_option_name("query"))
+    """Return the statements of the file `src`, or else of `query`, which is a text or a list of texts.
+
+    Raise SqlError (input) if there are none.
+    """
+    source = src or user_option_name("query")
+    texts = read_sql_file(src, "src") if src else query
+    statements = parse_script(texts if isinstance(texts, list) else [texts], source)
+    if not statements:
+        raise SqlError(Reason.INPUT, f"{source}: has no statement")
+    return statements
 
 
 def parse_script(texts: Sequence[Any], source: str) -> list[Statement]:
-    """Return the statements of the texts, numbered from 1. Raise SqlError (input) if there are none or they cannot run."""
+    """Return the statements of the texts, numbered from 1. Raise SqlError (input) if they cannot run."""
     statements: list[Statement] = []
     try:
         for text in texts:
@@ -37,8 +43,6 @@ def parse_script(texts: Sequence[Any], source: str) -> list[Statement]:
         _refuse_open_transaction(statements)
     except SplitError as error:
         raise SqlError(Reason.INPUT, f"{source}: {error}") from error
-    if not statements:
-        raise SqlError(Reason.INPUT, f"{source}: has no statement")
     return statements
 
 

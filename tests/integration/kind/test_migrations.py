@@ -110,6 +110,13 @@ def test_typo_in_a_later_file_is_refused_before_the_first_one_runs(fleet):
         (fleet.folder / name).unlink()
 
 
+@pytest.mark.parametrize(("version", "single_transaction"), [(6, "false"), (7, "true")])
+def test_file_with_only_a_comment_is_recorded(fleet, version, single_transaction):
+    fleet.write(f"V{version}__baseline.sql", "-- the schema exists")
+    output = fleet.play("migrate", "--limit", "eu", "-e", f"kaiwudb_sql_single_transaction={single_transaction}")
+    assert re.search(rf"applied 1 file +{version}", output)
+
+
 def test_runs_at_the_same_time_apply_each_file_once(fleet):
     for version in range(10, 40):
         fleet.write(f"V{version}.sql", f"INSERT INTO runs VALUES ({version})")

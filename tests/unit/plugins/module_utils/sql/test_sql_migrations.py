@@ -34,6 +34,11 @@ def test_folder_with_a_wrong_name_is_refused(tmp_path, names, problem):
         read_folder(tmp_path, *names)
 
 
+def test_file_with_only_a_comment_is_a_migration_as_in_flyway(tmp_path):
+    (tmp_path / "V1__baseline.sql").write_text("-- the schema exists")
+    assert [item.read_statements() for item in files.read_migrations(str(tmp_path))] == [[]]
+
+
 def test_checksum_ignores_only_line_ends():
     assert files.compute_checksum("a;\r\nb;\r\n") == files.compute_checksum("a;\nb;") != files.compute_checksum("a; b;")
 
