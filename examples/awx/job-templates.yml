@@ -194,6 +194,13 @@ kaiwudb_awx_job_templates:
         required: true
         choices: ["false", "true"]
         default: "false"
+      - question_name: Its old volume
+        question_description: archive puts a damaged store aside; blank is what the inventory says, or retain
+        variable: kaiwudb_volumes
+        type: multiplechoice
+        required: false
+        choices: [retain, archive, delete, wipe]
+        default: ""
   - name: KaiwuDB maintain a Kubernetes node
     playbook: maintain_node.yml
     description: Empties a Kubernetes node for its maintenance, or takes it back
