@@ -28,7 +28,7 @@ FILES = {
     "volumes": ("volumes", "dynamic_storage", "growing", "fingerprints", "expansion", "storage_limit"),
     "lost-pods": ("replace_node", "highest_pod", "check_mode", "lower_pod", "two_runs", "hopeless_waits"),
     "manual": ("docs",),
-    "fleets": ("awx", "rollout", "adopt", "update"),
+    "fleets": ("awx", "rollout", "adopt", "update", "brakes"),
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
     "rebuild-logins": ("rebuild", "rebuild_released", "rebuild_damaged"),
     "workers": ("workers",),
