@@ -22,6 +22,9 @@ class SandboxWithApiServer(Sandbox):
     def list(self, kind, *arguments, **options):
         return self._choose(kind).list(kind, *arguments, **options)
 
+    def create(self, obj, **options):
+        return self._choose(obj["kind"]).create(obj, **options)
+
     def patch(self, kind, *arguments, **options):
         return self._choose(kind).patch(kind, *arguments, **options)
 
