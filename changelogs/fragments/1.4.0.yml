@@ -17,7 +17,10 @@ bugfixes:
     kaiwudb_sql - it refuses ``COPY``, and a transaction that changes something and is never committed, before the first statement. A failure says which
     statements stay. Results are streamed. ``src`` is also looked for in ``files``, and control characters in values no longer reach the terminal.
   - >-
-    AWX - plans, tables and refusals are no longer cut. ``backup``, ``report`` and ``support_bundle`` refuse a directory that ends with the job's container.
+    status - after a killed change of the CA was completed, it no longer reports the run as interrupted until ``finalize``.
+  - >-
+    AWX - plans, tables and refusals are no longer cut, and advice names job templates instead of commands.
+    ``backup``, ``report`` and ``support_bundle`` refuse a directory that ends with the job's container.
   - >-
     examples/awx - an empty answer no longer means all clusters. ``configure.yml`` works in several organisations, and keeps what was set by hand. Copy the
     example again, and delete ``collections/requirements.yml`` and ``ansible.cfg`` from your project.

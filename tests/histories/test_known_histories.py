@@ -216,6 +216,13 @@ def test_each_new_ca_or_password_starts_a_backup_and_nothing_else_does(history):
         assert history.site.run(options).result["steps"] == []
 
 
+@pytest.mark.parametrize("write", [7, 11])
+def test_killed_run_is_closed_although_the_new_ca_waits_for_finalize(history, write):
+    inventory = history.with_changes({"ca_since": NOW})
+    assert history.site.run(history.with_permissions(inventory), kill_at=write).result["reason"] == "killed"
+    assert history.deploy(inventory)
+
+
 def test_finalize_is_refused_while_a_login_lacks_the_new_ca(history):
     history.make_move(USERS)
     old = history.site.client["Secret/reader"]["data"]["ca.crt"]

@@ -287,10 +287,20 @@ def _plan_final_wait_and_cleanup(
     unfinished_operation = observed.journal.operation.name
     staying_pods = [pod for pod in observed.journal.leaving_pods if pod in observed.expected_pods()[: spec.replicas]]
     is_over = unfinished_operation and unfinished_operation not in NODE_OPERATIONS
-    if (is_over or staying_pods) and not any(step.operation for step in (*earlier_steps, *final_steps)):
+    has_work = any(_may_continue_operation(spec, step, unfinished_operation) for step in (*earlier_steps, *final_steps))
+    if (is_over or staying_pods) and not has_work:
         title = f"{', '.join(staying_pods)} will not leave: the scale in of an earlier run is called off"
         final_steps.append(Step("close", f"{unfinished_operation} of an earlier run is over" if is_over else title))
     return final_steps
+
+
+def _may_continue_operation(spec: Spec, step: Step, operation: str) -> bool:
+    """Return whether an unfinished operation has to stay in the journal until this step.
+
+    It need not wait for a harmless step that this run leaves to another operation, such as the switch to a new CA.
+    """
+    is_left_to_other = step.operation not in (*spec.operations, operation)
+    return bool(step.operation) and not (is_left_to_other and step.has(Trait.HARMLESS))
 
 
 def _postpone_steps_if_paused(
