@@ -19,6 +19,10 @@ bugfixes:
   - >-
     status - after a killed change of the CA was completed, it no longer reports the run as interrupted until ``finalize``.
   - >-
+    report - an operation that follows a cancelled scale-in is no longer listed as undone, and the scale-in no longer as done.
+  - >-
+    kaiwudb_cluster - after an interrupted replacement of a volume, its node goes on leaving, and is not recommissioned first.
+  - >-
     AWX - plans, tables and refusals are no longer cut, and advice names job templates instead of commands.
     ``backup``, ``report`` and ``support_bundle`` refuse a directory that ends with the job's container.
   - >-

@@ -177,6 +177,18 @@ def test_no_node_leaves_for_a_larger_volume_if_a_quota_would_refuse_its_next_pod
     history.teardown()
 
 
+def test_node_that_was_leaving_for_a_larger_volume_goes_on_leaving_after_a_kill():
+    history = KnownHistory(SimulatedSite)
+    history.begin({**history.site.defaults("fixed"), "security": "insecure"})
+    larger = history.with_changes({"storage_size": "2Gi"})
+    history.site.run(history.with_permissions(larger), kill_at=9)
+    plan = history.site.run(history.with_permissions(larger), check=True).result
+    assert history.site.client.engine[4]["leaving"]
+    assert plan["steps"] == [f"renew/kw-{ordinal}" for ordinal in (3, 2, 1, 0)]
+    assert history.deploy(larger)
+    history.teardown()
+
+
 @pytest.mark.parametrize("back", [{}, {"storage_limit": "1Gi"}])
 def test_size_of_a_run_that_was_killed_before_a_claim_grew_can_be_taken_back(history, back):
     site, larger = history.site, history.with_permissions({**history.inventory, "storage_size": "2Gi"})

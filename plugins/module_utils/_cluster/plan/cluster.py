@@ -99,6 +99,7 @@ def plan_cluster(
     elif not switch:
         node_steps, held_steps = _plan_scaling_and_rollout(spec, observed, profile, can_expand_volumes, changes, health)
         steps += node_steps
+    repairs = _omit_recommissioning_before_renewal(spec, repairs, steps)
     resumed = plan_interrupted_step(spec, observed, [*repairs, *steps])
     steps = _omit_included_steps([*repairs, *resumed, *steps])
     if observed.statefulset is not None:
@@ -140,6 +141,12 @@ def _plan_repairs(spec: Spec, observed: Observed, profile: Profile, changes: Cha
     if observed.statefulset is not None:
         steps += claims.plan_replacement_of_deleted_claims(spec, observed)
     return [*steps, *lost_volumes.plan_recreation_of_deleted_volumes(spec, observed)]
+
+
+def _omit_recommissioning_before_renewal(spec: Spec, repairs: list[Step], steps: t.Sequence[Step]) -> list[Step]:
+    """Let the node go on leaving whose volume is replaced next. Otherwise its data would move back and away again."""
+    renewal = next((step for step in steps if step.kind == Kind.RENEW and step.operation in spec.operations), None)
+    return [step for step in repairs if not (renewal and step.has(Trait.KEEPS_NODE) and step.pod == renewal.pod)]
 
 
 def _omit_included_steps(steps: t.Sequence[Step]) -> list[Step]:

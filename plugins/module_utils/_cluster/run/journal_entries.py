@@ -40,7 +40,8 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
         # Repairs of a node, and operations with more steps in this plan, continue later. Any other operation has ended.
         later_steps = plan.steps[plan.steps.index(step) :]
         resumes = current.name in INTERRUPTING_OPERATIONS or any(item.operation == current.name for item in later_steps)
-        journal = journal.end_operation(format_utc(), Outcome.INTERRUPTED if resumes else Outcome.DONE)
+        outcome = Outcome.INTERRUPTED if resumes else _classify_completed_operation(plan, current)
+        journal = journal.end_operation(format_utc(), outcome)
     begins = journal.operation.name != name
     ctx.handover.notes.setdefault("begins", begins)  # whether this run began the operation, or an earlier one did
     if not begins and journal.operation.undoing:
@@ -70,20 +71,23 @@ def _suspends_current_operation(name: str, current: Operation) -> bool:
     return name in INTERRUPTING_OPERATIONS and not outer and {name, current.name} != {"decommission", "recommission"}
 
 
+def _classify_completed_operation(plan: Plan, operation: Operation) -> Outcome:
+    """Return UNDONE for a scale in whose nodes the plan keeps, otherwise DONE."""
+    is_undone = operation.name == "scale_in" and any(step.has(Trait.KEEPS_NODE) for step in plan.steps)
+    return Outcome.UNDONE if is_undone else Outcome.DONE
+
+
 def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause: t.Mapping[str, t.Any]) -> None:
     """Write into the journal how the operation has ended.
 
     `rollback_cause` says why it was rolled back; {} if it was not.
     """
     recommissions = any(step.has(Trait.KEEPS_NODE) for step in plan.steps)
-    is_undone = recommissions and operation != "recommission"  # otherwise the user has asked for it
-    outcome = Outcome.DONE
+    outcome = _classify_completed_operation(plan, ctx.observed.journal.operation)
     if rollback_cause:
         outcome = Outcome.ROLLED_BACK
     elif plan.held:
         outcome = Outcome.HELD
-    elif is_undone:
-        outcome = Outcome.UNDONE
     journal = ctx.observed.journal if operation in NODE_OPERATIONS else build_journal_without_stale_pods(ctx)
     journal = _move_completed_steps_into_journal(ctx, journal)
     if operation == "replace_node":

@@ -126,6 +126,15 @@ def test_end_of_an_operation_records_its_outcome_and_forgets_pods_that_stay(oper
     assert (ctx.observed.journal.history[-1].outcome, ctx.observed.journal.leaving_pods) == (outcome, leaving)
 
 
+def test_only_the_scale_in_is_undone_if_another_operation_follows_the_recommissioning():
+    ctx = upgrade_context(live(4, journal=journal_during("scale_in")), replicas=5)
+    steps = (Step("recommission/kw-3", "", "scale_in"), Step("scale_out/kw-4", "", "scale_out"))
+    record_step(ctx, steps[1], steps)
+    journal_entries.write_operation_end(ctx, Plan("kw", steps), "scale_in", {})
+    outcomes = [(item.name, item.outcome) for item in ctx.observed.journal.history]
+    assert outcomes == [("scale_in", "undone"), ("scale_out", "done")]
+
+
 def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rollback():
     """The decommission was killed, and the node returned by itself."""
     half = journal_during("upgrade", "upgrade/kw-1", since="09:00", origin={"image": "kwdb/kwdb:3.2.0"})
