@@ -52,7 +52,7 @@ def record(root: Path) -> Variables:
         configures_awx = Path(origin).parent.name == "awx"
         if "kaiwudb" not in text or "apiVersion:" in text or configures_awx:
             continue
-        content = yaml.safe_load(text)
+        content = yaml.safe_load(text.replace("!unsafe ", ""))  # a tag that only Ansible knows
         if isinstance(content, list) and {"roles", "tasks"}.intersection(content[0]):
             plays[origin] = content
         elif isinstance(content, dict):

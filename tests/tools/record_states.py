@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Records the Kubernetes objects that this release leaves when it is killed at each of its writes, and when it ends.
 
-    record_states.py NAME    writes tests/unit/fixtures/released/NAME.states.json.gz and NAME/clusters.json.gz
+    record_states.py NAME    writes tests/unit/fixtures/released/NAME.states.json.gz, NAME/clusters.json.gz and NAME/snapshots.json.gz
 
 The commands are in tests/unit/plugins/module_utils/cluster/stories.py. They run on the simulated API server in
 living_world.py beside it. To record an earlier release again, use this tool as it was in that release.
@@ -15,13 +15,16 @@ import itertools
 import json
 import sys
 from collections.abc import Iterator
+from copy import deepcopy
 from pathlib import Path
 from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import living_world
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.snapshot_world import SnapshotWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import (
     CLUSTERS,
     STORIES,
@@ -74,6 +77,23 @@ def record_cluster(options: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> 
     return {"options": options, "world": world.state()}
 
 
+def record_snapshots(monkeypatch: pytest.MonkeyPatch) -> Result:
+    """Return the first state with each stage of a snapshot, from the upgrade to the end of its rollback."""
+    monkeypatch.setattr(kaiwudb_cluster, "open_newer_rows", lambda _options, ctx: ctx.client.backups)
+    world = SnapshotWorld(use_fake_clock(monkeypatch))
+    states: Result = {}
+
+    def record_new_stage() -> None:
+        stage = world.journal.snapshot.get("stage")
+        if stage and stage not in states:
+            states[stage] = deepcopy(world.state())
+
+    world.after_request = record_new_stage
+    run_story_command(world, Command(options={"image": living_world.NEW_ROWS, "upgrade_snapshot": True}))
+    run_story_command(world, Command(options={"image": living_world.BEFORE_NEW_ROWS}))
+    return states
+
+
 def write_compressed(name: str, content: Result) -> None:
     path = ROOT / f"tests/unit/fixtures/released/{name}.json.gz"
     path.parent.mkdir(exist_ok=True)
@@ -95,3 +115,4 @@ if __name__ == "__main__":
         write_fixture(f"{sys.argv[1]}.states", [state for story in STORIES for state in record_story(story, patch)])
         clusters = {name: record_cluster(options, patch) for name, options in CLUSTERS.items()}
         write_compressed(f"{sys.argv[1]}/clusters", clusters)
+        write_compressed(f"{sys.argv[1]}/snapshots", record_snapshots(patch))

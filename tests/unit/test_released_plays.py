@@ -149,7 +149,7 @@ def test_plays_of_each_release_succeed(project):
         plays[project.add_host(origin, variables, world.state())] = content
     project.run_plays(plays)
     assert project.failures() == {}
-    have_nothing_to_do = {host for host in plays if re.search("init|renew|enlarge", host)}
+    have_nothing_to_do = {host for host in plays if re.search("init|renew|enlarge|health", host)}
     assert project.changed_hosts() == plays.keys() - have_nothing_to_do
 
 

@@ -4,8 +4,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass, field
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import ordinal_in_name
@@ -80,6 +80,25 @@ class SnapshotWorld(LivingWorld):
         super().__init__(clock)
         self.settings[READ_ONLY_SETTING] = "false"
         self.series = ["meters"]
+
+    def state(self) -> dict[str, Any]:
+        stores = {
+            "releases": list(self.releases.items()),
+            "copies": [(ordinal, asdict(copy)) for ordinal, copy in self.copies.items()],
+            "sets": {"rows": self.rows, "acknowledged": self.acknowledged, "seen": self.seen},
+            "backups": self.backups.saved,
+        }
+        return {"cluster": super().state(), **stores}
+
+    @classmethod
+    def from_state(cls, clock: Clock, state: Mapping[str, Any]) -> SnapshotWorld:
+        world = super().from_state(clock, state["cluster"])
+        world.releases = dict(state["releases"])
+        world.copies = {ordinal: Copy(**copy | {"rows": set(copy["rows"])}) for ordinal, copy in state["copies"]}
+        world.backups.saved = {folder: set(rows) for folder, rows in state["backups"].items()}
+        for name, members in state["sets"].items():
+            setattr(world, name, set(members))
+        return world
 
     @property
     def is_read_only(self) -> bool:

@@ -10,12 +10,14 @@ import json
 from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 from ansible_collections.kaiwudb.kubernetes.tests.tools.record_states import record_story, result_keys
 
-from .living_world import LivingWorld, as_if_connected
+from .living_world import BEFORE_NEW_ROWS, LivingWorld, as_if_connected
 from .runs import failure
+from .snapshot_world import SnapshotWorld
 from .stories import IMAGE, Command
 from .story_runs import STORY_BY_NAME, run_story_command
 from .world import use_fake_clock
@@ -110,6 +112,25 @@ def test_run_of_an_earlier_release_is_completed(release, objects, state, monkeyp
         assert run_story_command(world, command)["steps"] == [] and world.writes == []
     has_statefulset = world.has("StatefulSet/kw")
     assert world.ranges_whole() if story.command.kind != "remove" else not (has_statefulset or world.uids())
+
+
+SNAPSHOTS = [
+    pytest.param(path.parent.name, state, id=f"{path.parent.name}-{stage}")
+    for path in sorted(RELEASED.glob("*/snapshots.json.gz"))
+    for stage, state in json.loads(gzip.decompress(path.read_bytes())).items()
+]
+
+
+@pytest.mark.parametrize(("release", "state"), SNAPSHOTS)
+def test_snapshot_of_an_earlier_release_is_rolled_back_from_each_stage(release, state, monkeypatch):
+    monkeypatch.setattr(kaiwudb_cluster, "open_newer_rows", lambda _options, ctx: ctx.client.backups)
+    world = SnapshotWorld.from_state(use_fake_clock(monkeypatch), state)
+    world.rights = read_rights_of_release(release)
+    run_story_command(world, Command(options={"image": BEFORE_NEW_ROWS}))
+    assert world.images() == {BEFORE_NEW_ROWS}
+    assert world.rows == world.acknowledged
+    assert not world.is_read_only
+    assert world.copies == {}
 
 
 def test_tool_that_records_states_for_later_releases_still_works(monkeypatch):
