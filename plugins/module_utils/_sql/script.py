@@ -11,7 +11,8 @@ from .._common import text_files
 from .._common.errors import Reason
 from .._common.wording import user_option_name
 from .errors import SqlError
-from .statements import SplitError, Statement, iterate_statements, refuse_client_commands_and_lookalikes
+from .statements import Statement, iterate_statements, refuse_client_commands_and_lookalikes
+from .tokens import SplitError
 
 # Size limit of a file in bytes; the engine accepts no larger message (kwbase/pkg/sql/pgwire/pgwirebase/encoding.go).
 MAX_FILE_BYTES = 1 << 27

@@ -10,7 +10,7 @@ from __future__ import annotations
 import typing as t
 
 from .objects.change import quote_identifier, quote_literal
-from .statements import tokenize
+from .tokens import tokenize
 
 TableName = tuple[str, ...]  # the parts of a name without quotes: `("shop", "public", "items")` or `("items",)`
 RenameTable = t.Callable[[TableName], TableName]  # returns the new name, with the same number of parts

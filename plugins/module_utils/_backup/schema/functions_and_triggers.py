@@ -15,8 +15,8 @@ from dataclasses import dataclass
 
 from ..._sql.errors import SqlError
 from ..._sql.objects.change import quote_identifier, quote_literal
-from ..._sql.statements import SplitError
 from ..._sql.table_names import list_table_names
+from ..._sql.tokens import SplitError
 from ..reconnecting_session import REFUSAL_REASONS
 from .items import Item, RunQuery, format_object_name, group_rows_by_columns
 

@@ -9,7 +9,8 @@ import typing as t
 
 from ..._engine.profiles import Version
 from ..._sql.objects.change import quote_identifier, quote_identifiers
-from ..._sql.statements import split_statements, tokenize
+from ..._sql.statements import split_statements
+from ..._sql.tokens import tokenize
 
 # Clauses of CREATE TABLE, the first release that supports each one, and the first that does not any more (KWDB/KWDB, sql.y of V2.2.2 to V3.2.1).
 _END = r"(?=$|;| WITH HASH\()"  # end of a line, to which `complete_series_create_statement` may have added a clause
