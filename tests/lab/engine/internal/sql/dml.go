@@ -93,7 +93,7 @@ func (p *planner) write(verb string, t *tableDesc, parts []*tableDesc, returning
 	if err := p.cat.quiet(t, strings.Fields(verb)[0]); err != nil {
 		return nil, err
 	}
-	rel := &relation{}
+	rel := &relation{writesSeries: t.Series != nil}
 	rel.rows = func() ([]tree.Datums, error) {
 		total := 0
 		if parts == nil {

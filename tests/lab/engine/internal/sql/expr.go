@@ -26,6 +26,8 @@ type relation struct {
 	rows func() ([]tree.Datums, error)
 	base *tableDesc // set when it is a plain table, so that WHERE can be used to find rows
 	tag  string     // command tag of statements that are no SELECT
+
+	writesSeries bool
 }
 
 // rowBox feeds one row at a time to compiled expressions.

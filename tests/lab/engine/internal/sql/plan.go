@@ -215,6 +215,10 @@ func (s *session) once(ctx context.Context, st *statement, pr *prepared, args tr
 	if err != nil {
 		return nil, nil, err
 	}
+	if rel.writesSeries { // they know no transactions, not even read-only ones (testdata/series.txt)
+		t = s.srv.begin(false, false)
+		p.txn = t
+	}
 	if _, sets := ast.(*tree.SetClusterSetting); (t.readOnly || p.sealed() && !sets) && (tree.CanWriteData(ast) || tree.CanModifySchema(ast) || changes(ast)) {
 		return nil, nil, pgerror.Newf(pgcode.ReadOnlySQLTransaction, "cannot execute %s in a read-only transaction", ast.StatementTag())
 	}

@@ -137,6 +137,18 @@ func (p *planner) show(ast tree.Statement) (*relation, error) {
 			}
 			return nil
 		}), nil
+	case *tree.ShowSyntax:
+		return list("field message", func(add func(...any)) error {
+			parsed, err := parseSQL(n.Statement)
+			if err != nil {
+				add("error", err.Error())
+				add("code", codeOf(err))
+			}
+			for _, each := range parsed {
+				add("sql", each.sql) // the product prints it in its own notation
+			}
+			return nil
+		}), nil
 	case *tree.ShowUsers, *tree.ShowRoles:
 		return p.systemListing("users", "username options member_of:s[]", func(add func(...any)) {
 			for _, name := range slices.Sorted(maps.Keys(p.cat.users)) {
