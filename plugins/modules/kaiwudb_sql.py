@@ -56,7 +56,8 @@ options:
     type: dict
   unless:
     description:
-      - A query that runs first, in a read-only transaction. If it returns a row, the module runs nothing else and reports no change.
+      - A query that runs first. If it returns a row, the module runs nothing else and reports no change.
+      - A statement that may write is refused here.
     type: str
   database:
     description:
@@ -161,10 +162,9 @@ attributes:
   check_mode:
     support: partial
     details:
-      - Each statement runs in a read-only transaction that is rolled back. Queries return their rows. Statements that would write are reported as a change, and
-        wrong statements fail.
-      - Statements that work outside of transactions (cluster settings, jobs, C(EXPORT), C(IMPORT)) are not sent. RV(unjudged) lists the statements that could
-        not be checked.
+      - Only statements that are known to read, or to change just their session, are run. Queries return their rows.
+      - The database parses every other statement without running it. It counts as a change, and RV(unjudged) lists it. So check mode finds its syntax
+        errors, but not a missing table.
   diff_mode:
     support: none
     details:
@@ -296,7 +296,7 @@ skipped_by_unless:
   returned: success
   type: bool
 unjudged:
-  description: Numbers of the statements that check mode could not check. They would probably change something.
+  description: Numbers of the statements that check mode has only parsed. They may write, or need an earlier statement that may.
   returned: in check mode
   type: list
   elements: int

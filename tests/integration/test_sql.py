@@ -127,7 +127,7 @@ def test_check_mode_writes_nothing(sql, transport, key):
     writes = (f"INSERT INTO bank.t VALUES ({key}, 1)", "CREATE TABLE bank.never (a INT)")
     setting = "SET CLUSTER SETTING server.shutdown.drain_wait = '0s'"
     judged = sql(*writes, setting, "SELECT 1 AS a", check=True, transport=transport)
-    assert judged["changed"] and judged["unjudged"] == [3] and len(judged["rows"]) == 1
+    assert judged["changed"] and judged["unjudged"] == [1, 2, 3] and len(judged["rows"]) == 1
     assert sql(f"SELECT 1 FROM bank.t WHERE id = {key}")["rows"] == []
     assert sql("SELECT 1 FROM bank.never")["sqlstate"] == "42P01"
     assert not sql("SELECT 1", check=True, transport=transport)["changed"]

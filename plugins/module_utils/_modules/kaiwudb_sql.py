@@ -35,9 +35,9 @@ from .._sql.pods import DatabasePod, list_database_pods
 from .._sql.psycopg_session import import_psycopg
 from .._sql.result_rows import RowCollector
 from .._sql.run import StatementReport, StatementRequest, run_statements
-from .._sql.script import read_statements
+from .._sql.script import parse_script, read_statements
 from .._sql.session import Login, Outcome, Session
-from .._sql.statements import Statement, split_statements
+from .._sql.statements import Statement
 from .discreet_module import iterate_nested_texts
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
@@ -83,7 +83,7 @@ def build_statement_request(params: dict[str, Any], check_mode: bool) -> Stateme
         raise SqlError(Reason.INPUT, f"arguments need exactly one statement, but there are {len(statements)}")
     _refuse_invalid_options(params)
     _refuse_impossible_transactions(params, statements)
-    unless = split_statements(params["unless"] or "", 0)
+    unless = [replace(query, number=0) for query in parse_script([params["unless"] or ""], user_option_name("unless"))]
     if len(unless) > 1:
         raise _build_input_error("unless", "must be one query")
     return StatementRequest(statements, arguments, next(iter(unless), None), params["single_transaction"], check_mode)
@@ -210,7 +210,7 @@ def summarize_outcomes(report: StatementReport, check_mode: bool) -> str:
     if check_mode:
         parts.append("would change something" if report.changed else "would change nothing")
     if report.unjudged:
-        parts.append(f"{pluralize(len(report.unjudged), 'statement')} not checked, from number {report.unjudged[0]} on")
+        parts.append(f"{pluralize(len(report.unjudged), 'statement')} only parsed, from number {report.unjudged[0]} on")
     return ", ".join(parts) or "done"
 
 

@@ -12,6 +12,7 @@ from .._engine import parse
 from .._engine.engine import Engine
 from .._engine.errors import EngineError
 from .errors import SqlError, classify_sql_error
+from .objects.change import Row, parse_in_engine
 from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Login, Outcome
 from .statements import Statement
@@ -42,6 +43,11 @@ class CommandLineSession:
         # Without the newline, a comment at the end of the statement would hide the ROLLBACK.
         text = f"BEGIN READ ONLY; {statement.text}\n; ROLLBACK"
         return _collect_rows(self._run_in_pod(statement, arguments, text, repeatable=True), collector)
+
+    def read_syntax(self, statement: Statement, arguments: Arguments) -> Row:
+        return parse_in_engine(
+            statement.text, lambda text: self.run(replace(statement, text=text), arguments).text_rows
+        )
 
     def begin(self) -> None:
         raise _build_unsupported_error("hold a transaction open over several statements")

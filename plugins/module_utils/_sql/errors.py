@@ -68,6 +68,7 @@ class SqlError(Exception):
     may_have_run: bool = False  # the answer was lost, so the statement may have taken effect
     kept_statements: int = 0  # so many statements before it were committed; 0 if these have changed nothing
     is_rolled_back: bool = False  # whether it has ended a transaction that had written
+    is_partly_applied: bool = False  # whether the failed statement itself may have committed something
 
     def __post_init__(self) -> None:
         self.may_have_run = self.may_have_run or self.reason == Reason.OUTCOME_UNKNOWN
@@ -84,11 +85,13 @@ class SqlError(Exception):
         if count := self.kept_statements:
             kept = "Statement 1 stays" if count == 1 else f"Statements 1 to {count} stay"
             text += f". {kept} applied"
+        if self.is_partly_applied:
+            text += ". What the statement had committed before it failed stays"
         return text
 
     def to_task_error(self, message_suffix: str = "") -> TaskError:
         names = ("sqlstate", "statement", "detail", "hint", "pod", "may_have_run", "kept_statements")
         facts = {name: getattr(self, name) for name in names}
-        if self.kept_statements:
+        if self.kept_statements or self.is_partly_applied:
             facts["changed"] = True
         return TaskError(f"{self}{message_suffix}", self.reason, error=self.message, **facts)

@@ -11,7 +11,7 @@ import selectors
 import socket
 import sys
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from typing import Any
@@ -22,7 +22,7 @@ from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
 from .errors import SqlError, classify_sql_error
 from .json_values import format_argument, make_names_unique, to_iso_time
-from .objects.change import Change
+from .objects.change import Change, Row, parse_in_engine
 from .pods import DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Login, Outcome
@@ -93,7 +93,7 @@ class WireSession:
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
             if collector.max_rows is not None and statement.is_query:
                 return self._stream_result(statement, arguments, cursor, collector)
-            cursor.execute(_lift_row_limit_if_internal(statement), _format_arguments(arguments))
+            cursor.execute(_lift_row_limit_if_internal(statement), _map_arguments(arguments, format_argument))
             results = [self._read_current_result(statement, cursor, collector)]
             while cursor.nextset():
                 results.append(self._read_current_result(statement, cursor, collector))
@@ -124,7 +124,9 @@ class WireSession:
         # libpq before version 17 cannot fetch chunks, only single rows, which is slower.
         capabilities = getattr(self._psycopg, "capabilities", None)
         options = {"size": _CHUNK_SIZE} if capabilities and capabilities.has_stream_chunked() else {}
-        return cursor.stream(_lift_row_limit_if_internal(statement), _format_arguments(arguments), **options)
+        return cursor.stream(
+            _lift_row_limit_if_internal(statement), _map_arguments(arguments, format_argument), **options
+        )
 
     def _stream_result(
         self, statement: Statement, arguments: Arguments, cursor: Any, collector: RowCollector
@@ -188,6 +190,11 @@ class WireSession:
             return self.run(statement, arguments, collector)
         finally:
             self.rollback()
+
+    def read_syntax(self, statement: Statement, arguments: Arguments) -> Row:
+        with self._watch_for_errors_and_timeout(statement), self._psycopg.ClientCursor(self._connection) as cursor:
+            text = cursor.mogrify(statement.text, _map_arguments(arguments, lambda _secret: ""))
+        return parse_in_engine(text, self.read_text_rows)
 
     def begin(self) -> None:
         self.run_internal_sql("BEGIN")
@@ -324,10 +331,10 @@ def _unset_libpq_environment_variables() -> None:
             os.environ.pop(name, None)
 
 
-def _format_arguments(arguments: Arguments) -> Any:
+def _map_arguments(arguments: Arguments, convert: Callable[[Any], Any]) -> Any:
     if isinstance(arguments, Mapping):
-        return {key: format_argument(value) for key, value in arguments.items()}
-    return None if arguments is None else [format_argument(value) for value in arguments]
+        return {key: convert(value) for key, value in arguments.items()}
+    return None if arguments is None else [convert(value) for value in arguments]
 
 
 def _build_text_loader_class(psycopg: Any, convert: Any) -> Any:

@@ -12,14 +12,17 @@ from functools import partial
 from .._common.errors import Reason
 from .._common.wording import user_option_name
 from .._kube.errors import KubeError
-from .errors import POD_UNAVAILABLE, SqlError
+from .._kube.masking import mask_sql_error_message
+from .effects import Effect
+from .errors import POD_UNAVAILABLE, SqlError, classify_sql_error
 from .pods import DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Outcome, Session
-from .statements import Statement, is_changing_command
+from .statements import Statement
 
 SERIALIZATION_RETRIES = 3
 PODS_TO_TRY = 3
+_NEVER_BEGUN = ("42601", "42883")  # the SQLSTATEs of a syntax error and of an unknown procedure
 
 
 @dataclass(frozen=True)
@@ -43,7 +46,7 @@ class StatementReport:
     skipped: bool = False
     pod: str | None = None
     outcomes: list[Outcome] = field(default_factory=list)
-    # Numbers of statements that check mode cannot try: they depend on an earlier one, or cannot run in a transaction.
+    # Numbers of statements that check mode has only parsed: they may write, or depend on one that may.
     unjudged: list[int] = field(default_factory=list)
 
     @property
@@ -69,7 +72,7 @@ def run_statements(
             return report
         except SqlError as error:
             error.pod = error.pod or target.pod
-            if error.reason not in POD_UNAVAILABLE or error.may_have_run or report.outcomes:
+            if error.reason not in POD_UNAVAILABLE or error.may_have_run or error.is_partly_applied or report.outcomes:
                 raise
             last_error = error
         except KubeError as error:
@@ -100,12 +103,13 @@ def _run_one_by_one(session: Session, request: StatementRequest, report: Stateme
         is_in_transaction |= statement.begins_transaction
         run = partial(_run_and_record_statement, session, statement, request, report)
         try:
-            if is_in_transaction:
-                run()  # after a conflict, only the whole transaction could be repeated
+            if is_in_transaction or statement.commits_in_parts:
+                run()  # after a conflict, only a whole transaction can be repeated
             else:
                 _retry_after_serialization_failures(run)
         except SqlError as error:
             error.kept_statements = kept
+            error.is_partly_applied = statement.commits_in_parts and error.sqlstate not in _NEVER_BEGUN
             error.is_rolled_back = is_in_transaction and has_written and not error.may_have_run
             raise
         has_written |= statement.may_write
@@ -117,6 +121,9 @@ def _run_one_by_one(session: Session, request: StatementRequest, report: Stateme
 
 
 def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:
+    if not unless.is_read_only:
+        problem = "must be a query that only reads, such as SELECT 1 FROM shop.items. Nothing was run"
+        raise SqlError(Reason.UNLESS, f"{user_option_name('unless')}: {problem}")
     try:
         return bool(session.run_read_only(unless, None, RowCollector(max_rows=1)).rows)
     except SqlError as error:
@@ -134,8 +141,7 @@ def _run_and_record_statement(
 ) -> None:
     outcome = session.run(statement, request.arguments, request.collector)
     report.outcomes += [outcome, *outcome.further]
-    # With transport exec there is no tag beside rows. Then the statement's keyword decides.
-    report.changed |= is_changing_command(outcome.tag) if outcome.tag else statement.may_write
+    report.changed |= statement.has_changed(outcome.tag)
 
 
 def _run_in_transaction(session: Session, request: StatementRequest, report: StatementReport) -> None:
@@ -171,28 +177,30 @@ def _retry_after_serialization_failures(action: Callable[[], None]) -> None:
 def _try_statement_for_check_mode(
     session: Session, statement: Statement, request: StatementRequest, report: StatementReport
 ) -> None:
-    """Run the statement in a read-only transaction, for check mode. The server refuses it if it would write.
-
-    A statement whose effects cannot be rolled back does not run, and counts as a change.
-    """
+    """Run the statement if it is known to leave the database alone. Any other is only parsed, and counts as a change."""
     if statement.is_transaction_control:
         return
-    if statement.has_side_effects:
-        report.changed = True
-        report.unjudged.append(statement.number)
-        return
-    try:
-        outcome = session.run_read_only(statement, request.arguments, request.collector)
-    except SqlError as error:
-        if error.reason == Reason.READ_ONLY:
-            report.changed = True
-        elif error.reason == Reason.NOT_IN_TRANSACTION or (report.changed and error.reason == Reason.NOT_FOUND):
-            # An earlier statement may create the missing object: CREATE TABLE t, then INSERT INTO t.
-            report.changed = True
-            report.unjudged.append(statement.number)
-        else:
-            raise
-    else:
-        report.outcomes.append(outcome)
-        # The engine allows CREATE USER and similar statements in a read-only transaction (seen on 3.2.1), and rolls them back.
-        report.changed |= is_changing_command(" ".join(statement.words))
+    if statement.effect in (Effect.READ, Effect.SESSION):
+        try:
+            report.outcomes.append(session.run_read_only(statement, request.arguments, request.collector))
+            return
+        except SqlError as error:
+            # An earlier statement may create the missing object: CREATE TABLE t, then SELECT * FROM t.
+            needs_earlier_change = report.changed and error.reason == Reason.NOT_FOUND
+            if error.reason not in (Reason.READ_ONLY, Reason.NOT_IN_TRANSACTION) and not needs_earlier_change:
+                raise
+    elif syntax_error := find_syntax_error(session, statement, request.arguments):
+        raise syntax_error
+    report.changed = True
+    report.unjudged.append(statement.number)
+
+
+def find_syntax_error(session: Session, statement: Statement, arguments: Arguments = None) -> SqlError | None:
+    """Return the error of the database's parser for a statement, without running it."""
+    answer = session.read_syntax(statement, arguments)
+    if "error" not in answer:
+        return None
+    sqlstate = answer.get("code")
+    message = mask_sql_error_message(answer["error"], statement.text)
+    reason = classify_sql_error(sqlstate)
+    return SqlError(reason, message, sqlstate=sqlstate, statement=statement.number, line=statement.line)

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeAlias
 
 from .json_values import format_csv_value
+from .objects.change import Row
 from .result_rows import KEEP_ALL, RowCollector
 from .statements import Statement
 
@@ -54,7 +55,10 @@ class Session(Protocol):
         """Run the statement, in the open transaction if there is one."""
 
     def run_read_only(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
-        """Run the statement in a read-only transaction and roll it back. Raise SqlError (read_only) if it would write."""
+        """Run the statement in a read-only transaction and roll it back. That does not protect time series."""
+
+    def read_syntax(self, statement: Statement, arguments: Arguments) -> Row:
+        """Let the database parse the statement without running it, and return the answer of `parse_in_engine`."""
 
     def begin(self) -> None: ...
 

@@ -11,6 +11,7 @@ import unicodedata
 from dataclasses import dataclass
 from functools import cached_property
 
+from .effects import Effect, find_effect, has_result_rows, has_written_no_row
 from .tokens import BLANKS, SplitError, tokenize
 
 # A line such as DELIMITER \\ is for the engine's command line, not for the database. After it, \\ ends a statement.
@@ -21,15 +22,6 @@ _SPACES = [0x1680, 0x180E, *range(0x2000, 0x200C), 0x200E, 0x200F, *range(0x2028
 _INVISIBLE = "".join(map(chr, [*_CONTROLS, *_SPACES, 0x3000, 0x3164, 0xFEFF]))
 _SEMICOLONS = "\u037e\ufe14\ufe54\uff1b"
 _LOOKALIKE = re.compile(f"[{re.escape(_INVISIBLE)}{_SEMICOLONS}]")
-
-# Kinds of statements by their first word. All others change data or schemas.
-_READS = frozenset({"SELECT", "SHOW", "VALUES", "TABLE", "EXPLAIN", "WITH"})
-_SESSION = frozenset({"SET", "RESET", "USE", "PREPARE", "DEALLOCATE", "DISCARD", "FETCH", "CLOSE", "DECLARE"})
-_TRANSACTION = frozenset({"BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT", "SAVEPOINT", "RELEASE"})
-# Effects that a read-only transaction does not prevent: on files, jobs, other sessions.
-_NOT_ROLLED_BACK = frozenset(
-    {"CANCEL", "PAUSE", "RESUME", "EXPORT", "IMPORT", "BACKUP", "RESTORE", "SCRUB", "EXECUTE", "COPY", "CALL"}
-)
 
 
 @dataclass(frozen=True)
@@ -57,9 +49,13 @@ class Statement:
     def keyword(self) -> str:
         return self.words[0] if self.words else ""
 
+    @cached_property
+    def effect(self) -> Effect:
+        return find_effect(self.text)
+
     @property
     def is_transaction_control(self) -> bool:
-        return self.keyword in _TRANSACTION
+        return self.effect is Effect.TRANSACTION
 
     @property
     def begins_transaction(self) -> bool:
@@ -74,39 +70,34 @@ class Statement:
     @property
     def is_query(self) -> bool:
         """Whether the statement certainly returns one result, which may be large."""
-        if self.keyword == "WITH":
-            return not re.search(r"\b(?:INSERT|UPSERT|UPDATE|DELETE)\b", self.text, re.IGNORECASE)
-        return self.keyword in ("SELECT", "TABLE") and not self._has_returning_clause
+        return self.is_read_only and self.keyword in ("SELECT", "TABLE", "WITH")
 
     @property
     def sets_cluster_setting(self) -> bool:
         return self.words[1:] == ("CLUSTER", "SETTING") and self.keyword in ("SET", "RESET")
 
     @property
-    def has_side_effects(self) -> bool:
-        """Whether the statement has effects that a read-only transaction does not prevent, as CANCEL JOB has."""
-        return self.keyword in _NOT_ROLLED_BACK or self.sets_cluster_setting
-
-    @property
     def is_read_only(self) -> bool:
-        """Whether the statement only reads, so that it may be sent twice."""
-        return self.keyword in ("SELECT", "SHOW", "VALUES", "TABLE") and not self._has_returning_clause
+        """Whether the statement is known to only read, so that it may be sent twice."""
+        return self.effect is Effect.READ
 
     @property
     def may_write(self) -> bool:
-        """Whether the statement may change data or schemas, judged by its keywords."""
-        if self.keyword in _SESSION | _TRANSACTION:
-            return self.sets_cluster_setting
-        return not (self.is_read_only or self.is_query or self.keyword == "EXPLAIN")
+        return self.effect is Effect.WRITE
 
     @property
-    def _has_returning_clause(self) -> bool:
-        return bool(re.search(r"\bRETURNING\b", self.text, re.IGNORECASE))
+    def commits_in_parts(self) -> bool:
+        """Whether some of the statement's changes may stay although it fails."""
+        return self.keyword in ("CALL", "IMPORT")
 
     @property
     def returns_rows(self) -> bool:
-        """Whether the statement returns rows, judged by its keywords. The command line's output does not show that."""
-        return self.keyword in _READS or self._has_returning_clause
+        """Whether the statement returns rows. The command line's output does not show that."""
+        return has_result_rows(self.text)
+
+    def has_changed(self, command_tag: str | None) -> bool:
+        """Return whether the statement may have changed something, after it has succeeded with this tag."""
+        return self.may_write and not has_written_no_row(self.text, command_tag or "")
 
 
 def split_statements(text: str, first_number: int = 1) -> list[Statement]:
@@ -197,15 +188,3 @@ def refuse_client_commands_and_lookalikes(statement: Statement) -> None:
             problem = f"{name} (U+{ord(match[0]):04X}) only looks like a {meant}; replace it by a plain {meant}"
             line, column = statement.line + before.count("\n"), len(before) - before.rfind("\n")
             raise SplitError(f"line {line}, column {column}: {problem}")
-
-
-def is_changing_command(command_tag: str | None) -> bool:
-    """Return whether a command tag means a change: ``CREATE TABLE`` does, ``SELECT 3`` and ``INSERT 0 0`` (no row) do not."""
-    words = (command_tag or "").upper().split()
-    if words[:3] == ["SET", "CLUSTER", "SETTING"]:
-        return True
-    if not words or words[0] in _READS | _SESSION | _TRANSACTION:
-        return False
-    if words[0] in ("INSERT", "UPDATE", "DELETE", "UPSERT") and words[-1].isdigit():
-        return int(words[-1]) > 0
-    return True

@@ -115,6 +115,6 @@ class History:
 
 def _has_left_nothing(error: SqlError) -> bool:
     """Return whether a file's failure has certainly left the schema as it was."""
-    if error.kept_statements or error.may_have_run or error.statement is None:
+    if error.kept_statements or error.is_partly_applied or error.may_have_run or error.statement is None:
         return False
     return error.reason not in _MAY_GO_ON and error.sqlstate != _COMMITTED_WITHOUT_SCHEMA_CHANGE

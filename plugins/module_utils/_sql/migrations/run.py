@@ -13,9 +13,8 @@ from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import pluralize
 from ..errors import SqlError
-from ..objects.change import parse_in_engine
 from ..psycopg_session import WireSession
-from ..run import StatementRequest
+from ..run import StatementRequest, find_syntax_error
 from . import plan
 from .files import Migration
 from .history import History
@@ -58,8 +57,8 @@ class MigrationRun:
         with self.open_session() as session:
             for migration in pending:
                 for statement in self.build_request(migration).statements:
-                    if problem := parse_in_engine(statement.text, session.read_text_rows).get("error"):
-                        cause = f"{migration.name}, line {statement.line}: {problem}"
+                    if error := find_syntax_error(session, statement):
+                        cause = f"{migration.name}, line {statement.line}: {error.message}"
                         raise Refusal(cause, Reason.SYNTAX, "Correct it, and run again.", resumable=False)
 
     def _apply_all(self, pending: Sequence[Migration], *, must_create_table: bool) -> None:

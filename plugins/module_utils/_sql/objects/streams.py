@@ -17,6 +17,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from ..._common.errors import InputError, Reason, Refusal
+from ..statements import Statement
 from ..table_names import TableName, list_table_names
 from .change import Change, Diff, Row, RunQuery, parse_in_engine, quote_identifier, quote_literal
 from .entry import OptionReader, add_default_schema
@@ -67,6 +68,10 @@ def parse_stream(given: t.Any, location: str = "", name_option: str = "name") ->
     sources = list_table_names(query)
     if len(sources) != 1 or len(sources[0]) < 2:
         raise entry.build_input_error("query", "must read from exactly one table; write FROM DATABASE.TABLE")
+    if not Statement(0, query).is_read_only:
+        raise entry.build_input_error(
+            "query", "must be one SELECT that only reads; run other statements with kaiwudb_sql"
+        )
     return Stream(stream, True, entry.get_table_name(), query, _parse_stream_options(entry))
 
 

@@ -41,7 +41,7 @@ def test_options_of_the_sql_module_are_converted_to_a_statement_request(options,
     ({"query": ["BEGIN", "COMMIT", "START TRANSACTION", "DROP TABLE t", "ROLLBACK TO s"]}, "statement 3 is never"),
     ({"query": "CREATE TABLE t (a STRING);\nCOPY t FROM stdin;\nit's\n\\."}, "line 2: COPY is not supported"),
     ({"query": "BEGIN; DROP TABLE t; ROLLBACK", "transport": "exec"}, "needs wire"),
-    ({"query": None, "src": "/dev/zero"}, "the limit is 134 MB"),
+    ({"unless": "SELECT 'open"}, "unless: line 1"), ({"query": None, "src": "/dev/zero"}, "the limit is 134 MB"),
 ])  # fmt: skip
 def test_invalid_option_of_the_sql_module_is_refused(options, named, monkeypatch):
     monkeypatch.setenv("KAIWUDB_OPTION_VARIABLES", '{"src": "kaiwudb_sql_file"}')
@@ -64,6 +64,8 @@ def commands(monkeypatch):
 
     def run_in_pod(_namespace, name, container, argv, **_how):
         seen.append((f"{name}/{container}", argv))
+        if "SHOW SYNTAX" in argv[-1]:
+            return ExecResult(0, "field,message\nsql,CANCEL JOBS VALUES (1)\n", "")
         if argv[-1].endswith("SELECT"):
             return ExecResult(1, "", "ERROR: syntax error\nSQLSTATE: 42601\n")
         return ExecResult(0, "a\n1\n2\n" if "SELECT" in argv[-1] else "INSERT 3\n", "")
@@ -135,7 +137,7 @@ def test_no_statement_runs_if_the_result_file_cannot_be_written(commands, tmp_pa
     ("INSERT;" * 5, {}, {"msg": "kw-0: " + ", ".join(["INSERT 3"] * 5)}),
     ("INSERT;" * 6, {}, {"msg": "kw-0: " + "INSERT 3, " * 5 + "and 1 more"}),
     ("INSERT", {"unless": "SELECT a"}, {"changed": False, "skipped_by_unless": True, "rowcount": 0}),
-    ("CANCEL JOB 1", {"_ansible_check_mode": True}, {"msg": "kw-0: would change something, 1 statement not checked, from number 1 on", "unjudged": [1]}),
+    ("CANCEL JOB 1", {"_ansible_check_mode": True}, {"msg": "kw-0: would change something, 1 statement only parsed, from number 1 on", "unjudged": [1]}),
     ("SELECT", {}, {"reason": "syntax", "sqlstate": "42601", "statement": 1, "pod": "kw-0"}),
     ("EXPLAIN SELECT a", {}, {"changed": False}),
     ("WITH b AS (DELETE FROM t RETURNING a) SELECT a", {}, {"changed": True}),

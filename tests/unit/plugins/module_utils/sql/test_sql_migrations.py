@@ -3,9 +3,14 @@
 """Folders of migrations, and their comparison with the records of a database."""
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.history import History
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 
@@ -60,3 +65,21 @@ def test_record_that_does_not_fit_is_refused_with_the_way_on(tmp_path, changes, 
     migrations = read_folder(tmp_path, "V1.sql", "V2.sql")
     with fails_with(reason, advice):
         plan.list_pending(migrations, [record(migrations[0], **changes)], "t")
+
+
+@pytest.mark.parametrize(("text", "tags", "may_run_again"), [
+    ("SELECT 1; DROP TABLE t", ["SELECT 1"], True),
+    ("UPDATE u SET a = a + 1; DROP TABLE t", ["UPDATE 0"], True),
+    ("WITH b AS (UPDATE u SET a = a + 1 RETURNING a) SELECT 1; DROP TABLE t", ["SELECT 1"], False),
+    ("EXPLAIN ANALYZE UPDATE u SET a = a + 1; DROP TABLE t", ["EXPLAIN"], False),
+    ("CALL raise_prices()", [], False),
+])  # fmt: skip
+def test_failed_file_loses_its_record_only_if_it_has_written_nothing(tmp_path, text, tags, may_run_again):
+    (tmp_path / "V1__a.sql").write_text(text)
+    [migration] = files.read_migrations(str(tmp_path))
+    session = Mock(read_text_rows=lambda _query: [{"session_id": "1"}])
+    failure = SqlError("not_found", "no such table", statement=len(tags) + 1)
+    session.run.side_effect = [*(Outcome(1, tag, 0) for tag in tags), failure]
+    with fails_with("not_found", "run again" if may_run_again else "half applied"):
+        History("shop").apply(session, migration, StatementRequest(migration.read_statements()), "ann")
+    assert session.run_internal_sql.call_args.args[0].startswith("DELETE") is may_run_again

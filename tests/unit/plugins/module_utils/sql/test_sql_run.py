@@ -43,6 +43,10 @@ class Server:
     def run_read_only(self, statement, arguments, collector=None):
         return self.run(statement, arguments, collector, "read-only ")
 
+    def read_syntax(self, statement, _arguments):
+        self.log.append(f"parse {statement.text}")
+        return self.take_next_answer("syntax") or {"sql": statement.text}
+
     def begin(self):
         self.log.append("BEGIN")
 
@@ -142,9 +146,18 @@ def test_statements_are_skipped_if_unless_returns_a_row():
     assert not report.skipped and report.changed
 
 
-def test_unless_query_that_writes_is_refused():
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize("text", ["DELETE FROM t", "SELECT * FROM [DELETE FROM t RETURNING a]", "CALL p()"])
+def test_unless_query_that_may_write_is_not_sent(text, check):
+    server = Server()
     with fails_with("unless"):
-        run_script(Server(DELETE=READ_ONLY), "SELECT 1", unless=Statement(0, "DELETE FROM t RETURNING a"))
+        run_script(server, unless=Statement(0, text), check=check)
+    assert server.log == ["kw-0", "closed"]
+
+
+def test_unless_query_that_the_database_calls_a_write_is_refused():
+    with fails_with("unless"):
+        run_script(Server(SELECT=READ_ONLY), unless=Statement(0, "SELECT * FROM view_with_nextval"))
 
 
 def test_single_transaction_rolls_back_after_an_error():
@@ -173,32 +186,41 @@ def test_single_transaction_may_have_run_if_its_commit_was_lost():
     assert "kw-1" not in server.log
 
 
-def test_check_mode_runs_statements_in_a_read_only_transaction():
-    server = Server(INSERT=READ_ONLY, SELECT=[[{"a": 1}]])
-    report = run_script(server, "BEGIN; INSERT INTO t VALUES (1); SELECT 1; COMMIT", check=True)
-    assert report.changed and report.unjudged == [] and [item.rows for item in report.outcomes] == [[{"a": 1}]]
-    assert server.log == ["kw-0", "read-only INSERT INTO t VALUES (1)", "read-only SELECT 1", "closed"]
+@pytest.mark.parametrize("text", [INSERT, "CANCEL JOB 1", f"EXPLAIN {INSERT}", f"PREPARE p AS {INSERT}", "FUTURE"])
+def test_check_mode_runs_what_reads_and_only_parses_the_rest(text):
+    server = Server(SELECT=[[{"a": 1}]])
+    report = run_script(server, f"USE shop; BEGIN; {text}; SELECT 1; COMMIT", check=True)
+    assert server.log == ["kw-0", "read-only USE shop", f"parse {text}", "read-only SELECT 1", "closed"]
+    assert (report.changed, report.unjudged) == (True, [3])
+    assert report.last_result_with_rows.rows == [{"a": 1}]
 
 
-def test_check_mode_reports_whether_statements_would_change_something():
+def test_check_mode_counts_a_query_as_a_change_only_if_the_database_does():
     assert not run_script(Server(SELECT=[[{"a": 1}]]), "SELECT 1", check=True).changed
-    # The engine makes users in a transaction that only reads.
-    assert run_script(Server(CREATE="CREATE ROLE"), "CREATE USER a", check=True).changed
+    assert run_script(Server(SELECT=READ_ONLY), "SELECT * FROM view_with_nextval", check=True).changed
 
 
-def test_check_mode_does_not_send_statements_that_cannot_be_rolled_back():
-    server = Server()
-    report = run_script(server, "SET CLUSTER SETTING a = 1; CANCEL JOB 1", check=True)
-    assert report.changed and report.unjudged == [1, 2] and server.log == ["kw-0", "closed"]
+def test_check_mode_reports_a_syntax_error_without_the_password():
+    server = Server(syntax={"error": 'at or near "hunter2": syntax error', "code": "42601"})
+    with pytest.raises(SqlError) as raised:
+        run_script(server, "SELECT 1;\nCREATE USER a PASSWORD x hunter2", check=True)
+    assert (raised.value.reason, raised.value.statement, raised.value.line) == ("syntax", 2, 2)
+    assert "hunter2" not in str(raised.value)
 
 
-def test_check_mode_lists_statements_that_depend_on_earlier_ones():
-    missing = SqlError("not_found", "relation does not exist", sqlstate="42P01")
-    server = Server(CREATE=READ_ONLY, INSERT=missing)
-    report = run_script(server, "CREATE TABLE t (a int); INSERT INTO t VALUES (1)", check=True)
-    assert report.changed and report.unjudged == [2]
-    with pytest.raises(SqlError):
-        run_script(Server(INSERT=missing), check=True)
+def test_check_mode_lists_queries_that_depend_on_earlier_changes():
+    server = Server(SELECT=SqlError("not_found", "relation does not exist", sqlstate="42P01"))
+    assert run_script(server, "CREATE TABLE t (a int); SELECT * FROM t", check=True).unjudged == [1, 2]
+    with fails_with("not_found"):
+        run_script(server, "SELECT * FROM t", check=True)
+
+
+@pytest.mark.parametrize("reason", ["serialization", "draining"])
+def test_failed_procedure_is_not_repeated_because_it_may_have_committed(reason):
+    server = Server(CALL=SqlError(reason, "again"))
+    with fails_with(reason, is_partly_applied=True):
+        run_script(server, "CALL p()")
+    assert server.log == ["kw-0", "CALL p()", "closed"]
 
 
 @pytest.mark.parametrize(("text", "ending"), [

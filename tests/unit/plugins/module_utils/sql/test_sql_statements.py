@@ -119,35 +119,6 @@ def test_unclosed_quote_or_comment_is_refused_with_its_line(text, line, what):
 
 
 @pytest.mark.parametrize(
-    ("text", "kinds"),
-    [
-        ("-- c\n(select 1 from t)", {"is_read_only", "returns_rows"}),
-        ("with x as (insert into t values (1)) select 1", {"returns_rows"}),
-        ("insert into t values (1) Returning a", {"returns_rows"}),
-        ("insert into t values (1)", set()),
-        ("begin", {"is_transaction_control"}),
-        ("Rollback to x", {"is_transaction_control"}),
-        ("set cluster setting a to on", {"sets_cluster_setting", "has_side_effects"}),
-        ("reset cluster setting a", {"sets_cluster_setting", "has_side_effects"}),
-        ("set statement_timeout = 1", set()),
-        ("cancel job 1", {"has_side_effects"}),
-    ],
-)
-def test_statement_is_classified_by_its_keywords(text, kinds):
-    known = ("is_read_only", "returns_rows", "is_transaction_control", "sets_cluster_setting", "has_side_effects")
-    assert {kind for kind in known if getattr(statements.Statement(1, text), kind)} == kinds
-
-
-@pytest.mark.parametrize(("tag", "changed"), [
-    ("SELECT 3", False), ("SHOW", False), ("EXPLAIN", False), ("SET", False), ("BEGIN", False), ("COMMIT", False), ("INSERT 0 3", True),
-    ("INSERT 3", True), ("INSERT 0 0", False), ("UPDATE 0", False), ("DELETE 1", True), ("UPSERT 1", True), ("CREATE TABLE", True),
-    ("SET CLUSTER SETTING 1", True), ("CONFIGURE ZONE 1", True), ("GRANT", True), (None, False),
-])  # fmt: skip
-def test_command_tag_shows_whether_a_statement_changed_data(tag, changed):
-    assert statements.is_changing_command(tag) is changed
-
-
-@pytest.mark.parametrize(
     ("query", "sent"),
     [
         ("SELECT a FROM t ORDER BY a", "SELECT a FROM t ORDER BY a LIMIT ALL"),

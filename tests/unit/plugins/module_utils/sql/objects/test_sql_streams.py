@@ -93,6 +93,7 @@ def test_declared_streams_whose_tables_are_missing_are_left_out():
 
 @pytest.mark.parametrize(("given", "option"), [
     ({"query": "DROP TABLE a.b"}, "query"), ({"query": "SELECT 1 FROM m"}, "query"), ({"query": "SELECT 1 FROM a.b, c.d"}, "query"),
+    ({"query": "SELECT 1 FROM a.b; DROP DATABASE a; SELECT 1"}, "query"),
     ({"table": "hourly"}, "table"), ({"options": {"sync time": "1m"}}, "options"), ({"options": ["enable"]}, "options"), ({"every": "1h"}, "every"),
 ])  # fmt: skip
 def test_invalid_stream_option_is_refused(given, option):
