@@ -23,7 +23,7 @@ from ..gates import disruption
 from ..gates.gate import Gate
 from ..plan.step import RestartStep
 from ..plan.step_kinds import Kind
-from ..spec.names import OPTIONS, Manifest, annotations_of
+from ..spec.names import OPTIONS, Manifest, annotations_of, has_cluster_labels
 from ..state import pods, releases, verdict
 from ..state.journal import Outcome
 from ..state.pods import find_database_container
@@ -87,7 +87,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     if failed.get("run") != ctx.call.run_id:  # otherwise an earlier call of this run has begun to go back
         try:
             _restart_all_pods(ctx, step, statefulset.build_updated_statefulset(ctx))
-            _clean_up_after_full_restart(ctx, is_secure=ctx.spec.is_secure)
+            _clean_up_after_full_restart(ctx, step, is_secure=ctx.spec.is_secure)
         except TaskError as error:
             if error.reason in NO_ROLLBACK_REASONS:
                 raise
@@ -136,7 +136,7 @@ def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str,
     """Restart all pods with the earlier template, then raise TaskError with the failure that caused the rollback."""
     _restart_all_pods(ctx, step, build_earlier_statefulset(ctx))
     security = ctx.observed.stored_options.get("security")
-    _clean_up_after_full_restart(ctx, is_secure=security != "insecure", outcome=Outcome.ROLLED_BACK)
+    _clean_up_after_full_restart(ctx, step, is_secure=security != "insecure", outcome=Outcome.ROLLED_BACK)
     streams.start_streams(ctx, step)
     is_switch = step.kind is Kind.SECURITY
     earlier_state = f"{user_option_name('security')}={security}" if is_switch else ctx.observed.image
@@ -200,16 +200,18 @@ def _delete_outdated_pods_and_check_serving(ctx: Context) -> verdict.Verdict:
     return health.check_nodes_live(ctx, ctx.observed.expected_pods()) if readiness.done else readiness
 
 
-def _clean_up_after_full_restart(ctx: Context, *, is_secure: bool, outcome: str = "") -> None:
+def _clean_up_after_full_restart(ctx: Context, step: RestartStep, *, is_secure: bool, outcome: str = "") -> None:
     """Remove the earlier template from the journal, because all pods serve with the requested one.
 
-    If the cluster is insecure now, also delete its certificates and network policy. Passwords stay, because the
-    database keeps them, too. If `outcome` is given, also end the operation in the journal with it.
+    If a change of security leaves the cluster insecure, also delete its certificates and network policy. Passwords
+    stay, because the database keeps them, too. If `outcome` is given, also end the operation in the journal with it.
     """
     names, journal = ctx.names, ctx.observed.journal
-    if not is_secure:
+    if step.kind is Kind.SECURITY and not is_secure:
         for kind, name in (("NetworkPolicy", names.name), ("Secret", names.certificates), ("Secret", names.ca)):
-            ctx.client.delete(kind, name, names.namespace)
+            live = ctx.client.get(kind, name, names.namespace)
+            if live is not None and has_cluster_labels(live, names):
+                objects.delete_object_by_uid(ctx, live)
         journal = replace(journal, certificates={})
     journal = replace(journal, switching={})
     ctx.write_journal(journal.end_operation(format_utc(), outcome) if outcome else journal)

@@ -12,6 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import security
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
 from .factories import ID, NAMES, NEW, OLD, gate_names, journal_during, live, mid_upgrade, refusal, spec, without_engine
@@ -243,3 +244,26 @@ def test_security_change_checks_no_further_gates_if_the_database_does_not_answer
     ctx = context_with_settings(without_engine(live()))
     gates = security.gates_before_security_change(ctx, RestartStep("security/kw", ""))
     assert gate_names(gates) == ["engine_answers", "claims_kept", "rollout_idle"]
+
+
+def test_offline_upgrade_keeps_the_policy_and_secrets_of_others(world):
+    names = (("NetworkPolicy", "kw"), ("Secret", NAMES.ca), ("Secret", NAMES.certificates))
+    foreign = [world.put({"kind": kind, "metadata": {"name": name, "namespace": "db"}}) for kind, name in names]
+    run_once(world, options={"image": NEW, "upgrade_offline": True})
+    assert [world.objects.get(key) for key in names] == foreign
+
+
+def test_offline_upgrade_needs_no_right_to_network_policies(world):
+    def authorize(verb, kind):
+        if kind == "NetworkPolicy":
+            raise KubeError(403, "Forbidden", "no", verb, kind)
+
+    world._authorize = authorize
+    assert "full_stop/kw" in run_once(world, options={"image": NEW, "upgrade_offline": True})["steps"]
+
+
+def test_change_to_insecure_keeps_the_policy_of_others(world):
+    run_once(world, options={**SECURE, "network_policy": False})
+    world.put({"kind": "NetworkPolicy", "metadata": {"name": "kw", "namespace": "db"}})
+    run_once(world, options=INSECURE)
+    assert world.has("NetworkPolicy/kw")
