@@ -374,7 +374,7 @@ sections:
         zh: 保留的备份个数。最近一个通过校验的备份始终保留。
       kaiwudb_backup_keep_for:
         option: kaiwudb_backup.keep_for
-        zh: 备份的保留时长，如 `30d`，规则同上。
+        zh: 备份的保留时长，如 `30d` 或 `6mon`，规则同上。`6M` 是六个月；`6m` 可能是分钟也可能是月，因此只警告、不删除，`0d` 也是如此。
       kaiwudb_backup_max_age:
         en: Age of the newest backup, such as `26h`, at which `backups` fails, and `status` and an alert
           report it.

@@ -58,7 +58,8 @@ options:
     type: int
   keep_for:
     description:
-      - Age at which backups are deleted, such as V(30d), V(26h) or V(4w). The rules of O(keep) apply here too.
+      - Age at which backups are deleted, such as V(30d), V(26h) or V(6mon). The rules of O(keep) apply here too.
+      - V(6M) is six months. V(6m) could be minutes or months, so it only warns and deletes nothing, as does V(0d).
     type: str
   max_age:
     description:
@@ -178,7 +179,7 @@ continued:
   returned: success
   type: bool
 removed:
-  description: Names of older backups that were deleted.
+  description: Names of older backups that were deleted, or in check mode would be.
   returned: success
   type: list
   elements: str

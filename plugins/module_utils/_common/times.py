@@ -73,6 +73,19 @@ def parse_duration(text: object) -> float | None:
     )
 
 
+def spell_out_doubtful_m(text: object) -> tuple[str, str] | None:
+    """Return a duration with `min` and with `mon`, if it has an `m` or `M` that could mean either; else None.
+
+    After hours or before seconds, as in `1h30m`, it can only mean minutes.
+    """
+    typed = str(text).strip().lower()
+    if parse_duration(typed) is None:
+        return None
+    typed = re.sub(r"\d ?h[a-z]*[\d. ]+m(?![a-z])|m(?=[\d. ]+s)", r"\g<0>in", typed)
+    minutes, months = (re.sub(r"m(?![a-z])", unit, typed) for unit in ("min", "mon"))
+    return None if minutes == months else (minutes, months)
+
+
 TIME_EXAMPLES = (
     "write it like 2026-12-21T14:30+08:00, 2026-12-21 14:30 Asia/Shanghai, or 2026-12-21 06:30, which is UTC"
 )

@@ -16,6 +16,7 @@ from .._backup.storage.bucket import S3_ARGS
 from .._backup.storage.destination import open_destination
 from .._cluster.spec import backup_schedule
 from .._cluster.spec.names import Names
+from .._common.backup_limits import parse_backup_limits
 from .._common.call import ModuleCall
 from .._common.errors import InputError, Reason, TaskError
 from .._common.wording import user_option_name
@@ -97,8 +98,8 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
     options = backup_schedule.parse_backup_options(given, S3_ARGS)
     if not requested.get("backup_schedule"):
         return {name: value for name, value in requested.items() if name != "backup_options"}
-    for option in ("keep_for", "max_age"):
-        parse_duration_option(f"backup_{option}", options.get(option))
+    parse_backup_limits({"keep_for": options.get("keep_for")}, "backup_")
+    parse_duration_option("backup_max_age", options.get("max_age"))
     refuse_short_key("backup_key", options.get("key"))
     location, claim = options.get("location", ""), requested.get("backup_claim")
     if claim and "://" in location:

@@ -52,7 +52,6 @@ ARGUMENTS: ArgumentSpec = {
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params, began = module.params, time.monotonic()
     parse_backup_request(params)  # report invalid options before the first request
-    parse_duration_option("keep_for", params["keep_for"])
     max_age = parse_duration_option("max_age", params["max_age"])
     if note := explain_assumed_time_zone(params["as_of"]):
         module.warn(note)  # before the work, because this often explains why it fails
@@ -82,9 +81,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         "location": url,
         "continued": was_continued,
         "removed": removed,
-        "did": f"{pluralize(backup.row_count, 'row')}, {format_bytes(backup.size)}"
-        if backup.finished
-        else "would back up",
+        "did": _summarize(backup, removed),
         "took": format_duration(time.monotonic() - began),
         "msg": f"{params['name']}: {format_result_message(backup, location.url, removed)}",
         "warnings": [*backup.catalogue.left_out_warnings, *warnings],
@@ -140,12 +137,22 @@ def _record_backup_in_lease(
         )
 
 
+def _summarize(backup: Backup, removed: t.Sequence[str]) -> str:
+    older = pluralize(len(removed), "older backup")
+    if not backup.finished:
+        return "would back up" + (f", and delete {older}" if removed else "")
+    return f"{pluralize(backup.row_count, 'row')}, {format_bytes(backup.size)}" + (
+        f"; deleted {older}" if removed else ""
+    )
+
+
 def format_result_message(backup: Backup, url: str, removed_backups: t.Sequence[str]) -> str:
     tables = pluralize(len(backup.catalogue.tables), "table")
     databases = pluralize(len(backup.catalogue.databases), "database")
+    verb = "deleted" if backup.finished else "would delete"
+    removed = f"; {verb} {', '.join(removed_backups)}" if removed_backups else ""
     if not backup.finished:
-        return f"would back up {tables} of {databases} as of {backup.formatted_time} to {url}"
-    removed = f"; removed {pluralize(len(removed_backups), 'older backup')}" if removed_backups else ""
+        return f"would back up {tables} of {databases} as of {backup.formatted_time} to {url}{removed}"
     rows = f"{pluralize(backup.row_count, 'row')}, {format_bytes(backup.size)}"
     return f"{tables} of {databases} as of {backup.formatted_time}, {rows}, in {url}/{backup.folder}{removed}"
 

@@ -37,8 +37,12 @@ class RollbackBackup:
         open_session = InternalSessions(task.connect(task.names)) if is_read_only else task.connect(task.names)
         while True:  # a continued backup is of an earlier moment
             helpers = run.NO_WORKERS if is_read_only else workers.prepare_saving(task)
-            result = run.make_backup(task.location, open_session, task.params, task.call.show, workers=helpers)
+            result = run.make_backup(
+                task.location, open_session, task.params, task.call.show, workers=helpers, keeps_older=True
+            )
             if not result.continued:
+                # It is the only copy of what the rollback does not bring back.
+                retention.protect_for_a_week(task.location, result.backup, "rollback")
                 task.call.show(f"backup {result.backup.folder} has {result.backup.row_count:,} rows")
                 return result.backup.folder
 

@@ -23,6 +23,7 @@ import calendar
 import io
 import itertools
 import json
+import re
 import time
 import typing as t
 import zlib
@@ -46,6 +47,10 @@ _TIME_FORMAT = "%Y%m%dT%H%M%SZ"
 _VERIFICATION_PREFIX = "verified-"
 FILES_FOLDER = "files"
 REMOVAL_MARKER = "removed.json"  # marks a removed backup, some of whose files other backups still need
+_NAME = r"\d{8}T\d{6}Z-[0-9a-f]{4}"
+_RECORD = r"(begun|manifest|summary|dead|removed|verified-\w+)\.json|identity\.vault|restores/\d{8}T\d{6}Z-[^/]+"
+_TABLE_FILE = r"\d+/[^/.]+(\.[0-9a-f]+)?\.(csv\.gz|marks|json|json\.gz)"
+_OWN_PATH = re.compile(rf"[^/]+/({_NAME}/({_RECORD}|data/{_TABLE_FILE})|{FILES_FOLDER}/{_NAME}/{_TABLE_FILE})")
 
 
 @dataclass(frozen=True)
@@ -166,6 +171,11 @@ def format_backup_time(timestamp: float) -> str:
 
 def parse_backup_time(backup_name: str) -> float:
     return calendar.timegm(time.strptime(backup_name.partition("-")[0], _TIME_FORMAT))
+
+
+def is_file_of_backup(path: str) -> bool:
+    """Return whether backups write such a file. Others, such as a note or a renamed copy, are never deleted."""
+    return _OWN_PATH.fullmatch(path) is not None
 
 
 def find_writer_of_file(path: str) -> str:

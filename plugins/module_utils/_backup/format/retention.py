@@ -18,8 +18,11 @@ import io
 import time
 import typing as t
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
+from ..._common.times import format_exact_duration
+from ..._common.wording import pluralize
 from ..schema.items import join_first_few
 from ..storage.destination import Destination
 from . import backup_files
@@ -37,58 +40,91 @@ def remove_old_backups(
     keep_count: int | None,
     keep_seconds: float | None,
     warn: t.Callable[[str], None] = lambda _line: None,
+    *,
+    say: t.Callable[[str], None] = lambda _line: None,
+    check_mode: bool = False,
+    only_steps: bool = False,
 ) -> list[str]:
-    """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`, and return their names.
+    """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`. Say which, and return their names.
 
     Only backups of the same databases or tables as `new_backup` are counted and removed; unfinished ones after a week.
-    Always keep the newest backup, the newest verified one, and those that are being restored. A failure is only a
-    warning, because the new backup is complete.
+    Always keep the newest backup, the newest verified one, and protected ones. A failure is only a warning, because the
+    new backup is complete.
+
+    Args:
+        check_mode: Only name those that would go if `new_backup` were complete.
+        only_steps: Remove nothing but the steps that have led to `new_backup`.
     """
     removed = []
+    new = new_backup.summary
+    if check_mode:
+        new = replace(new, finished=new.formatted_time, reaches="")
     try:
-        backups, unreadable = backup_files.list_backups(destination, new_backup.cluster_folder)
+        backups, unreadable = backup_files.list_backups(destination, new.cluster_folder)
         if unreadable:
             warn(join_first_few(list(unreadable.values()), _MOST_EXPLAINED_BACKUPS, " "))
-        backups = [backup for backup in backups if backup.cluster["id"] == new_backup.cluster["id"]]
-        for backup in _find_outdated_backups(backups, new_backup, keep_count, keep_seconds):
-            if _is_being_restored(destination, backup):
-                warn(f"backup {backup.name} stays until an unfinished restore of it has ended, or for a week.")
-            else:
+        for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds):
+            if only_steps and not (backup.finished and backup.reaches):
+                continue
+            if _is_protected(destination, backup):
+                warn(f"backup {backup.name} stays for up to a week, because of an unfinished restore or a rollback.")
+                continue
+            if not check_mode:
                 backup_files.mark_as_removed(destination, backup)
-                removed.append(backup.name)
-        delete_unneeded_files(destination, new_backup.cluster_folder)
+            say(f"{'would delete' if check_mode else 'deleted'} backup {backup.folder}: {why}")
+            removed.append(backup.name)
+        if not check_mode:
+            delete_unneeded_files(destination, new.cluster_folder)
     except TaskError as error:
-        if error.reason != Reason.DESTINATION:
+        if check_mode or error.reason != Reason.DESTINATION:
             raise
         warn(f"the backup is complete, but files of old backups stay until a later run can delete them: {error.msg}")
     return removed
 
 
 def _find_outdated_backups(
-    backups: list[Summary], new_backup: Backup, keep_count: int | None, keep_seconds: float | None
-) -> list[Summary]:
-    """Return the backups that are too many or too old, and unfinished ones after a week."""
-    # Backups of single tables must not replace complete ones.
-    comparable = [
-        backup for backup in backups if backup.selected_databases_or_tables == new_backup.selected_databases_or_tables
-    ]
-    outdated = [
-        backup for backup in comparable if not backup.finished and time.time() - backup.seconds > _SECONDS_TO_CONTINUE
-    ]
-    # One that lacks old values is a step to the next one, and replaces no other.
-    outdated += [
-        backup for backup in comparable if backup.finished and backup.reaches and backup.seconds < new_backup.seconds
-    ]
-    finished = [backup for backup in comparable if backup.finished and not backup.reaches]
-    verified = [backup for backup in finished if (backup.verified or {}).get("good")]
+    backups: list[Summary], new: Summary, keep_count: int | None, keep_seconds: float | None
+) -> t.Iterator[tuple[Summary, str]]:
+    """Yield the backups that the new one replaces, each with the reason."""
+    # The earlier of two clocks, so that neither a wrong one nor a long run deletes more than check mode has named.
+    now = min(time.time(), new.seconds)
+    others = [backup for backup in backups if backup.folder != new.folder and _is_comparable(backup, new)]
+    whole = []
+    for backup in sorted([new, *others], key=lambda each: each.seconds, reverse=True):
+        if not backup.finished:
+            if time.time() - backup.seconds > _SECONDS_TO_CONTINUE:
+                yield backup, "unfinished for more than a week"
+        elif not backup.reaches:
+            whole.append(backup)
+        elif backup.seconds < new.seconds:
+            yield backup, "only a step to the next one"
+    if new.reaches:  # it lacks old values, and replaces no whole backup
+        return
+    verified = [backup for backup in whole if (backup.verified or {}).get("good")]
     # Another run may have finished a newer backup meanwhile.
-    protected = {backup.folder for backup in (new_backup, *finished[:1], *verified[:1])}
-    for position, backup in enumerate(finished):
-        too_many = keep_count is not None and position >= keep_count
-        too_old = keep_seconds is not None and time.time() - backup.seconds > keep_seconds
-        if (too_many or too_old) and backup.folder not in protected:
-            outdated.append(backup)
-    return outdated
+    kept = {backup.folder for backup in (new, *whole[:1], *verified[:1])}
+    for position, backup in enumerate(whole):
+        if backup.folder in kept:
+            continue
+        if keep_seconds is not None and now - backup.seconds > keep_seconds:
+            yield backup, f"older than {format_exact_duration(round(keep_seconds))}"
+        elif keep_count is not None and position >= keep_count:
+            yield backup, f"beyond the limit of {pluralize(keep_count, 'backup')}"
+
+
+def _is_comparable(backup: Summary, new: Summary) -> bool:
+    """Return whether both are backups of one cluster with the same selection, under the names that they were given."""
+    return (
+        backup.is_of_cluster(new.cluster)
+        and backup_files.is_file_of_backup(f"{backup.folder}/begun.json")
+        and backup.selected_databases_or_tables == new.selected_databases_or_tables
+    )
+
+
+def protect_for_a_week(destination: Destination, backup: Backup, holder: str) -> None:
+    marker_file = f"{backup.folder}/restores/{backup_files.format_backup_time(time.time())}-{holder}"
+    with suppress(TaskError):  # the user may have read-only access
+        destination.write_file(marker_file, io.BytesIO())
 
 
 @contextmanager
@@ -98,17 +134,15 @@ def protect_from_removal(destination: Destination, backup: Backup, target_cluste
     If the restore is interrupted, the protection lasts for a week, so that the next run can continue.
     Without write access, the backup is not protected.
     """
-    marker_file = f"{backup.folder}/restores/{backup_files.format_backup_time(time.time())}-{target_cluster}"
-    with suppress(TaskError):  # the user may have read-only access
-        destination.write_file(marker_file, io.BytesIO())
+    protect_for_a_week(destination, backup, target_cluster)
     yield
     with suppress(TaskError):
         markers = destination.list_files(f"{backup.folder}/restores/")  # also those of earlier attempts
         destination.delete_files([name for name in markers if name.rpartition("Z-")[2] == target_cluster])
 
 
-def _is_being_restored(destination: Destination, backup: AnyBackup) -> bool:
-    """Return whether a restore of the backup has begun within the last week and is not complete."""
+def _is_protected(destination: Destination, backup: AnyBackup) -> bool:
+    """Return whether a rollback or an unfinished restore has protected the backup within the last week."""
     folder = f"{backup.folder}/restores/"
     return any(
         marker_file > folder + backup_files.format_backup_time(time.time() - _SECONDS_TO_CONTINUE)

@@ -19,6 +19,7 @@ class AnyBackup:
     """Properties that a backup and its summary have in common."""
 
     folder: str
+    cluster: dict[str, str]
     seconds: float
     window: int
     asked: dict[str, t.Any]
@@ -38,6 +39,10 @@ class AnyBackup:
     def selected_databases_or_tables(self) -> list[str]:
         """The names of the databases or tables that the backup is limited to; empty if it has everything."""
         return self.asked.get("tables") or self.asked.get("databases") or []
+
+    def is_of_cluster(self, cluster: t.Mapping[str, str]) -> bool:
+        """Return whether this cluster has made the backup. A copy of its volumes in another namespace has the same id."""
+        return all(self.cluster.get(key) == cluster.get(key) for key in ("id", "name", "namespace"))
 
     def folder_of_other_backup(self, backup_name: str) -> str:
         """Return the folder of another backup of the same cluster."""

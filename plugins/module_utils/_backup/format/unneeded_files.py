@@ -19,7 +19,7 @@ from ..._common.errors import Reason, TaskError
 from ..refusals import ignore_failures
 from ..storage.destination import Destination
 from . import backup_files, periods
-from .backup_files import FILES_FOLDER, REMOVAL_MARKER, Backup
+from .backup_files import FILES_FOLDER, REMOVAL_MARKER, Backup, is_file_of_backup
 from .part_files import list_paths_of_part
 from .parts import Part, format_time_key, pair_with_starts
 
@@ -72,7 +72,7 @@ class _KeptFiles:
 def delete_unneeded_files(destination: Destination, cluster_folder: str) -> None:
     """Delete all files of a cluster's removed backups that no other backup needs."""
     listed: dict[str, set[str]] = {}
-    for path in destination.list_file_sizes(f"{cluster_folder}/", FILES_FOLDER):
+    for path in filter(is_file_of_backup, destination.list_file_sizes(f"{cluster_folder}/", FILES_FOLDER)):
         listed.setdefault("/".join(path.split("/")[:2]), set()).add(path)
     removed = sorted(folder for folder, paths in listed.items() if f"{folder}/{REMOVAL_MARKER}" in paths)
     if not removed:
@@ -105,7 +105,7 @@ def delete_unneeded_files(destination: Destination, cluster_folder: str) -> None
     removed = [folder for folder in removed if folder > newest_unreadable and folder not in awaited]
     for folder in removed:
         for paths in _find_unneeded_files(destination, folder, sorted(listed[folder]), kept):
-            destination.delete_files(paths)
+            destination.delete_files(list(filter(is_file_of_backup, paths)))
             for path in paths:
                 listed.get("/".join(path.split("/")[:2]), set()).discard(path)
     destination.delete_files([f"{folder}/{REMOVAL_MARKER}" for folder in removed if len(listed[folder]) == 1])

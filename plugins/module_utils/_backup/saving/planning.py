@@ -68,6 +68,7 @@ def plan_backup(
     [identity] = session.run_sql("SELECT kwdb_internal.cluster_id()::STRING AS id, version() AS version")
     cluster = {**request.cluster, **identity}
     backups = backup_files.list_backups(destination, f"{cluster['name']}-{cluster['id'][:8]}").backups
+    backups = [summary for summary in backups if summary.is_of_cluster(cluster)]
     begun = read_backup_to_continue(destination, backups, request)
     if begun and (request.as_of or not may_have_rolled_back_since(session, begun.seconds)):
         return begun, True

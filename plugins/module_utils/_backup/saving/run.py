@@ -9,6 +9,7 @@ import time
 import typing as t
 from functools import partial
 
+from ..._common.backup_limits import BackupLimits, parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets
 from ..._common.times import parse_duration
@@ -45,7 +46,7 @@ class BackupResult(t.NamedTuple):
 
     backup: Backup  # in check mode the one that would be made
     continued: bool  # whether it completes the backup of an interrupted run
-    removed: list[str]  # names of removed older backups
+    removed: list[str]  # names of older backups that were removed, or would be
     warnings: list[str]  # about damaged older backups, and ranges that moved
 
 
@@ -71,8 +72,7 @@ def parse_backup_request(params: t.Mapping[str, t.Any]) -> planning.BackupReques
             raise InputError(
                 "tables", f"{table!r} is not a full table name. Write DATABASE.TABLE, such as shop.orders."
             )
-    if params["keep"] is not None and params["keep"] < 1:
-        raise InputError("keep", f"{params['keep']} is not allowed. Keep at least 1 backup.")
+    parse_backup_limits(params)
     identity.refuse_short_key("key", params["key"])
     return planning.BackupRequest(
         {"name": params["name"], "namespace": params["namespace"]},
@@ -103,13 +103,17 @@ def make_backup(
     secrets: Secrets | None = None,
     check_mode: bool = False,
     workers: Workers = NO_WORKERS,
+    keeps_older: bool = False,
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
     The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
-    that one too. If a table changes too much meanwhile, begin again once.
+    that one too. If a table changes too much meanwhile, begin again once. With `keeps_older`, remove not even
+    unfinished backups.
     """
-    attempt = partial(_make_one_backup, destination, open_session, params, say, secrets or {}, check_mode, workers)
+    attempt = partial(
+        _make_one_backup, destination, open_session, params, say, secrets or {}, check_mode, keeps_older, workers
+    )
 
     def attempt_twice() -> BackupResult:
         try:
@@ -123,7 +127,7 @@ def make_backup(
     with report_blocking_transactions(open_session, say):
         result = attempt_twice()
         steps: list[Summary] = []
-        while result.backup.reaches:
+        while result.backup.reaches and not check_mode:
             steps = [*steps[-_MOST_STEPS_WITHOUT_PROGRESS:], result.backup.summary]
             _raise_if_steps_do_not_catch_up(steps)
             say(f"backup {steps[-1].name} has all values back to {steps[-1].reaches}; older values follow")
@@ -152,13 +156,30 @@ def _make_one_backup(
     say: t.Callable[[str], None],
     secrets: Secrets,
     check_mode: bool,
+    keeps_older: bool,
     workers: Workers,
 ) -> BackupResult:
-    keep_seconds = parse_duration_option("keep_for", params["keep_for"])
+    limits = parse_backup_limits(params)
+    warnings = list(limits.warnings)
     backup, is_begun = _plan_backup(destination, open_session, params, workers)
     _refuse_half_rebuilt_databases(backup)
+
+    def remove_older(new: Backup) -> BackupResult:
+        keep = BackupLimits() if _list_unreadable_tables(new) else limits  # then it replaces no older backup
+        removed = retention.remove_old_backups(
+            destination,
+            new,
+            keep.number,
+            keep.seconds,
+            warnings.append,
+            say=say,
+            check_mode=check_mode,
+            only_steps=keeps_older,
+        )
+        return BackupResult(new, is_begun, removed, warnings)
+
     if check_mode:
-        return BackupResult(backup, is_begun, [], [])
+        return remove_older(backup)
     if not is_begun:
         mark_as_begun(destination, backup)
     elif not workers.is_own_pod:  # for which the run has begun it
@@ -171,13 +192,14 @@ def _make_one_backup(
             identity.write_identity(destination, folder, own_identity, params["key"])
 
     save_identity(backup.folder)
-    warnings: list[str] = []
     if backup.share_count and workers.save and workers.save(backup):
         backups = backup_files.list_backups(destination, backup.cluster_folder).backups
         whole = find_whole_successor(backups, backup.seconds, backup.asked)
         saved = backup_files.read_backup(destination, whole.folder) if whole else None
         if saved is None:  # they may have come some steps further
-            return _make_one_backup(destination, open_session, params, say, secrets, check_mode, NO_WORKERS)
+            return _make_one_backup(
+                destination, open_session, params, say, secrets, check_mode, keeps_older, NO_WORKERS
+            )
         if saved.folder != backup.folder:
             save_identity(saved.folder)
         backup = saved
@@ -186,11 +208,7 @@ def _make_one_backup(
             backup = take.save_planned_backup(
                 open_session, destination, backup, params["parallel"], say, warnings.append
             )
-    keep_count = params["keep"]
-    if backup.reaches or _list_unreadable_tables(backup):  # it replaces no older backup
-        keep_count = keep_seconds = None
-    removed = retention.remove_old_backups(destination, backup, keep_count, keep_seconds, warnings.append)
-    return BackupResult(backup, is_begun, removed, warnings)
+    return remove_older(backup)
 
 
 def _plan_backup(

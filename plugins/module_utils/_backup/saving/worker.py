@@ -50,7 +50,7 @@ def save_share(
             break
         if share == 0:
             workers = run.Workers(lambda _values: order.shares)
-            return run.make_backup(destination, open_session, params, say, workers=workers).warnings
+            return run.make_backup(destination, open_session, params, say, workers=workers, keeps_older=True).warnings
         step = None if backups[0].folder == helped else planning.read_backup_to_continue(destination, backups, request)
         if step and step.folder != helped:
             rows = help_with_step(destination, open_session, step, share, params["parallel"], say)

@@ -7,12 +7,14 @@ from __future__ import annotations
 import json
 import typing as t
 
+from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError
 from ..._common.stored_format import parse_json_dict
+from ..._common.times import parse_duration
 from ..._common.wording import user_option_name
 from ..._kube.secrets import encode_secret
 from ..spec import backup_schedule
-from ..spec.names import IDENTITY, STOPPED, annotations_of
+from ..spec.names import IDENTITY, PROGRAM, STOPPED, annotations_of
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from .step import Changes, ObjectStep, ScheduleStep, Step, plan_deletions
@@ -87,6 +89,22 @@ def warn_of_expiring_token(spec: Spec, observed: Observed) -> list[str]:
         f"expires, at AWS within 36 hours. Give them a role with {user_option_name('backup_account_annotations')}, "
         "or keys that do not expire."
     ]
+
+
+def warn_of_doubtful_age(spec: Spec, observed: Observed, hash_program: t.Callable[[], str]) -> list[str]:
+    """Return warnings if the schedule's `keep_for` deletes nothing, or if its pods may still misread it."""
+    age = _find_options_in_force(spec, observed).get("keep_for")
+    if not spec.backup_schedule or parse_duration(age) is None:
+        return []
+    limits = parse_backup_limits({"keep_for": age}, "backup_")
+    warnings = [f"{spec.name}: {warning}" for warning in limits.warnings]
+    installed = annotations_of(observed.objects["CronJob"].get(observed.names.scheduled_backups)).get(PROGRAM)
+    if limits.seconds != parse_duration(age) and installed and installed != hash_program():
+        warnings.append(
+            f"{spec.name}: scheduled backups run another release of the collection. Before 1.5.0, "
+            f"{user_option_name('backup_keep_for')}={age} deletes backups too early. Playbook deploy updates them."
+        )
+    return warnings
 
 
 def plan_backup_program_update(

@@ -6,10 +6,12 @@ from __future__ import annotations
 
 import time
 
+from ..._backup import packing
 from ..._common.call import FirstPlan
 from ..._common.times import format_duration
 from ..._tls import expiry
 from ..context.context import Context
+from ..plan.backup_schedule import warn_of_doubtful_age
 from ..plan.exposure import warn_of_open_insecure_cluster
 from ..plan.plan import Plan
 from ..plan.step import Step
@@ -42,6 +44,7 @@ def list_standing_warnings(ctx: Context) -> list[str]:
     """Return the warnings that every run and the status repeat, until their cause is gone."""
     return [
         *warn_of_copy(ctx.observed),
+        *warn_of_doubtful_age(ctx.spec, ctx.observed, packing.hash_collection_code),
         *warn_of_open_insecure_cluster(ctx.spec),
         *warn_of_small_file_systems(ctx.observed),
         *warn_of_unfinished_snapshot(ctx.spec.name, ctx.observed.snapshot),

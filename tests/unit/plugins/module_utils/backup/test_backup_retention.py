@@ -6,15 +6,18 @@ Tests with a database: tests/lab/backup/test_hourly.py.
 """
 
 import io
+import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import MagicMock, Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, retention
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.rollback import RollbackBackup
 
 from .factories import (
     HOUR,
@@ -151,3 +154,45 @@ def test_deletion_of_old_backups_spares_the_backup_that_the_run_has_created(dire
     """Another backup that began at the same time may be of a later moment and end first."""
     oldest, mine, _theirs = (create_backup(directory, hour, build_part(None)) for hour in (1, 2, 3))
     assert retention.remove_old_backups(directory, mine, 1, None) == [oldest.name]
+
+
+@pytest.mark.parametrize("is_begun", [False, True])
+def test_check_mode_counts_the_planned_backup_once(directory, is_begun):
+    one, _two = (create_backup(directory, hour) for hour in (1, 2))
+    planned = replace(build_unfinished_backup(directory, 3), reaches="2026-03")
+    if is_begun:
+        backup_files.mark_as_begun(directory, planned)
+    assert retention.remove_old_backups(directory, planned, 2, None, check_mode=True) == [one.name]
+
+
+@pytest.mark.parametrize("other", [{"namespace": "copy"}, {"id": "0a1b2c3d-2"}])
+def test_backups_of_another_cluster_in_the_same_folder_stay(directory, other):
+    new = create_backup(directory, 2)
+    create_backup(directory, 1, cluster=new.cluster | other)
+    assert retention.remove_old_backups(directory, new, 1, 1.0) == []
+
+
+def test_files_and_copies_that_others_have_made_stay(directory):
+    old, new = (create_backup(directory, hour, build_part(None, file="54/1.0a1b2c3d.csv.gz")) for hour in (1, 2))
+    own = set(directory.list_files())
+    shutil.copytree(Path(directory.url, old.folder), Path(directory.url, f"{old.folder}.audit"))
+    for name in (f"{old.folder}/notes.json", old.path_of_new_file("54/1.csv"), f"{old.cluster_folder}/x/removed.json"):
+        directory.write_file(name, io.BytesIO())
+    before = set(directory.list_files())
+    retention.remove_old_backups(directory, new, 1, None)
+    assert before - set(directory.list_files()) == {name for name in own if old.name in name}
+
+
+def test_clock_that_is_years_ahead_of_the_database_deletes_nothing(directory):
+    _old, new = (create_backup(directory, hour) for hour in (1, 2))
+    assert retention.remove_old_backups(directory, new, None, 2 * HOUR) == []
+
+
+def test_backup_of_a_rollback_deletes_no_other_and_outlives_the_next(directory, monkeypatch):
+    backup_files.mark_as_begun(directory, unfinished := build_unfinished_backup(directory, 1))
+    saved = create_backup(directory, 500)
+    monkeypatch.setattr(run.planning, "plan_backup", Mock(return_value=(saved, False)))
+    monkeypatch.setattr(run.take, "save_planned_backup", Mock(return_value=saved))
+    task = MagicMock(location=directory, params={**run.DEFAULTS, **saved.cluster, "workers": 0})
+    RollbackBackup(directory.url, Mock(), lambda: task).save(is_read_only=False)
+    assert retention.remove_old_backups(directory, create_backup(directory, 501), 1, None) == [unfinished.name]

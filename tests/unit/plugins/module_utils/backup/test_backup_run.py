@@ -20,6 +20,7 @@ OPTIONS = {**run.DEFAULTS, "name": "orders", "namespace": "shop"}
         ({"keep_for": "14d"}, False, 1),
         ({"keep_for": "20h"}, False, 2),
         ({"keep_for": "8w"}, False, 0),
+        ({"keep_for": "2M"}, False, 0),
         ({"keep": 1}, False, 2),
         ({}, True, 0),
     ],
@@ -29,9 +30,14 @@ def test_new_backup_deletes_those_beyond_keep_or_keep_for(directory, monkeypatch
     monkeypatch.setattr(planning, "plan_backup", Mock(return_value=(new, is_begun)))
     monkeypatch.setattr(take, "save_planned_backup", Mock(return_value=new))
     lines = list[str]()
+    files = directory.list_files()
+    checked = run.make_backup(directory, Mock(), OPTIONS | options, print, check_mode=True)
+    assert directory.list_files() == files
     result = run.make_backup(directory, Mock(), OPTIONS | options, lines.append)
+    assert result == checked
+    assert all(name in str(lines) for name in result.removed)
     assert result == (new, is_begun, [backup.name for backup in reversed(older[:removed])], [])
-    assert len(read_all_backups(directory)) == 3 - removed and len(lines) == is_begun
+    assert len(read_all_backups(directory)) == 3 - removed and len(lines) == is_begun + removed
 
 
 def test_backup_option_tables_refuses_a_name_without_its_database():
@@ -39,12 +45,6 @@ def test_backup_option_tables_refuses_a_name_without_its_database():
     assert request.tables == ("shop.orders", "shop.crm.people")
     with refuses_option("tables", "'orders'"):
         run.parse_backup_request(OPTIONS | {"tables": ["orders"]})
-
-
-def test_backup_option_keep_for_with_an_unknown_unit_is_refused():
-    assert run.parse_duration_option("keep_for", "4w") == 2419200
-    with refuses_option("keep_for", "7 moons"):
-        run.parse_duration_option("keep_for", "7 moons")
 
 
 def make_steps(directory, monkeypatch, *reaches):

@@ -473,3 +473,14 @@ def test_session_token_of_a_schedule_gets_a_warning_also_in_later_runs(token, co
     assert len(first) == count
     assert "t0ken" not in str(first)
     assert schedule_plan.warn_of_expiring_token(spec(backup_schedule="hourly"), live(options=given)) == first
+
+
+@pytest.mark.parametrize("age", ["1M", "1m"])
+def test_stored_age_that_an_earlier_program_misreads_is_warned_of_until_a_deploy(world, monkeypatch, age):
+    deploy_with_schedule(world, {"backup_options": {**BUCKET, "keep_for": age}})
+    monkeypatch.setattr(packing, "hash_collection_code", lambda: "v2")
+    assert "too early" in str(read_status(world)["status"])
+    result = run_once(world)
+    assert result["steps"] == ["schedule/kw-backups"]
+    assert ("1min or 1mon" in str(result["warnings"])) == (age == "1m")
+    assert "too early" not in str([result["warnings"], read_status(world)["status"]])
