@@ -32,7 +32,7 @@ options:
     type: str
   test_namespace:
     description:
-      - Namespace of the test cluster. By default O(namespace), followed by C(-verify).
+      - Namespace of the test cluster. By default O(namespace), followed by C(-verify), and shortened to 63 characters with a hash.
     type: str
   storage_size:
     description:

@@ -29,6 +29,7 @@ from .._cluster.spec.options import Options
 from .._cluster.spec.spec import resolve_spec
 from .._cluster.state import look
 from .._cluster.state.no_cluster import explain_missing_cluster
+from .._cluster.state.observed import Observed
 from .._cluster.state.workers import parse_order
 from .._common.errors import Reason, Refusal, TaskError
 from .._common.quantities import format_bytes
@@ -38,6 +39,7 @@ from . import restoration
 from .task import BackupTask, ChangeCluster, Result
 
 LABEL = {"kaiwudb.kubernetes/made-for": "verification"}  # only a cluster with these pod labels is removed
+_LIVE_NAMESPACE = "kaiwudb.kubernetes/verifies"  # a further pod label, which releases before 1.5.0 did not set
 _INHERITED = (
     "engine", "image_pull_policy", "image_pull_secrets", "backup_image", "binary", "storage", "storage_class",
     "storage_size", "local_path", "node_selector", "tolerations", "run_as",
@@ -51,8 +53,33 @@ _IDENTITY_LINES = {
 
 def name_test_cluster(name: str) -> str:
     """Return a name of at most 40 characters, which differs for each live cluster."""
-    short = name if len(name) < 34 else f"{name[:26]}-{hashlib.sha256(name.encode()).hexdigest()[:6]}"
-    return f"{short}-verify"
+    return _add_ending(name, 40)
+
+
+def name_test_namespace(namespace: str) -> str:
+    return _add_ending(namespace, 63)
+
+
+def _add_ending(name: str, limit: int) -> str:
+    ending = "-verify"
+    if len(name + ending) > limit:
+        ending = f"-{hashlib.sha256(name.encode()).hexdigest()[:6]}{ending}"
+    return name[: limit - len(ending)] + ending
+
+
+def is_test_cluster_left(observed: Observed, live_namespace: str) -> bool:
+    """Return whether an earlier drill has left its cluster. Raise Refusal if another cluster or its data is there."""
+    if observed.has_no_cluster and not observed.cluster_id:
+        return False
+    options = observed.options_in_force or observed.options_of_unfinished_removal or observed.journal.options
+    if options.get("pod_labels") in (LABEL, LABEL | {_LIVE_NAMESPACE: live_namespace}):
+        return True
+    problem = (
+        f"the test cluster would be called {observed.names.name}, but namespace {observed.names.namespace} already has "
+        f"{'another cluster' if observed.statefulset else 'the volumes of a cluster'} with this name"
+    )
+    remedy = f"Set {user_option_name('test_namespace')} to another namespace."
+    raise Refusal(problem, Reason.EXISTS, remedy, resumable=False)
 
 
 def build_test_options(names: Names, live: Options, given: Options) -> Options:
@@ -61,7 +88,7 @@ def build_test_options(names: Names, live: Options, given: Options) -> Options:
     options |= {name: live[name] for name in ("image", *_INHERITED) if live.get(name)}
     options |= {name: given[name] for name in ("storage_size", "run_as") if given[name]}
     fixed = {"single_node": True, "profile": "trial", "security": "generated", "create_namespace": True}
-    identity = {"name": names.name, "namespace": names.namespace, "pod_labels": LABEL}
+    identity = {"name": names.name, "namespace": names.namespace}
     return parse_requested_options({**options, **fixed, **identity, "operations": ["create", "initialize"]})
 
 
@@ -77,12 +104,15 @@ class Drill:
     @property
     def _test_names(self) -> Names:
         live = self.task.names
-        return Names(name_test_cluster(live.name), self.task.params["test_namespace"] or f"{live.namespace}-verify")
+        return Names(
+            name_test_cluster(live.name), self.task.params["test_namespace"] or name_test_namespace(live.namespace)
+        )
 
     def run(self) -> Result:
         task, began = self.task, time.monotonic()
         live, cluster_id = self._read_live_cluster()
-        options = build_test_options(self._test_names, live, task.params)
+        labels = LABEL | {_LIVE_NAMESPACE: task.names.namespace}
+        options = {**build_test_options(self._test_names, live, task.params), "pod_labels": labels}
         # With its id, because another cluster may have the same name.
         own_folder = "-".join(filter(None, (task.names.name, cluster_id[:8])))
         cluster, name = choice.choose_cluster_and_backup(
@@ -122,17 +152,9 @@ class Drill:
     def _find_earlier_drill(self) -> tuple[bool, WorkOrder | None]:
         """Return whether a test cluster exists, and the order of its workers. Raise Refusal for another cluster."""
         names = self._test_names
-        observed = look.read_cluster_objects(self.task.client, names, needs_volumes=False)
-        if observed.statefulset is None:
-            return False, None
-        if (observed.options_in_force or {}).get("pod_labels") != LABEL:
-            problem = (
-                f"the test cluster would be called {names.name}, but namespace {names.namespace} already has another "
-                "cluster with this name"
-            )
-            remedy = f"Set {user_option_name('test_namespace')} to another namespace."
-            raise Refusal(problem, Reason.EXISTS, remedy, resumable=False)
-        return True, parse_order(observed.objects["ConfigMap"].get(names.workers))
+        observed = look.read_cluster_objects(self.task.client, names, needs_volumes=None)
+        is_left = is_test_cluster_left(observed, self.task.names.namespace)
+        return is_left, parse_order(observed.objects["ConfigMap"].get(names.workers)) if observed.statefulset else None
 
     def _read_backup_to_continue(self, order: WorkOrder | None, wanted: Backup, *, is_chosen: bool) -> Backup | None:
         """Return the backup that workers have begun to load, if it is the wanted one or was the latest one then."""
@@ -146,6 +168,8 @@ class Drill:
     def _describe_plan(self, backup: Backup, options: Options, *, is_left: bool) -> Result:
         names = self._test_names
         msg = f"{self.task.names.name}: would verify backup {backup.folder} in cluster {names.name} of namespace {names.namespace}"
+        if is_left:
+            msg += ", which an earlier verification has left; it would be removed with its data"
         lines = [msg] if is_left else [msg, *self.deploy(options, self.task.call)["plan_lines"]]
         return {
             "changed": True,

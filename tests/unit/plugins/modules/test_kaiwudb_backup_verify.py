@@ -3,6 +3,7 @@
 """The test cluster in which a backup is verified, the space that it leaves, and what the result says."""
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.limits import Disk
@@ -31,6 +32,27 @@ def test_test_cluster_has_a_valid_name_for_any_length_of_the_original(length):
 def test_test_clusters_of_two_long_names_have_different_names():
     long = "orders-of-the-european-warehouses"
     assert drill.name_test_cluster(f"{long}-1") != drill.name_test_cluster(f"{long}-2")
+
+
+@pytest.mark.parametrize("length", [56, 57, 63])
+def test_test_namespaces_are_valid_and_differ(length):
+    names = {drill.name_test_namespace(last.rjust(length, "a")) for last in "12"}
+    assert [len(name) for name in names] == [63, 63]
+
+
+def observe_cluster_with(labels):
+    return Mock(has_no_cluster=False, options_in_force={"pod_labels": labels})
+
+
+@pytest.mark.parametrize("more", [{}, {"kaiwudb.kubernetes/verifies": "db"}])
+def test_test_cluster_of_this_or_an_earlier_release_is_recognised(more):
+    assert drill.is_test_cluster_left(observe_cluster_with(drill.LABEL | more), "db")
+
+
+@pytest.mark.parametrize("labels", [None, drill.LABEL | {"kaiwudb.kubernetes/verifies": "staging"}])
+def test_cluster_of_a_user_or_of_a_namesakes_drill_is_refused(labels):
+    with fails_with("exists"):
+        drill.is_test_cluster_left(observe_cluster_with(labels), "db")
 
 
 def test_test_cluster_inherits_image_and_storage_but_nothing_that_reaches_outside():
