@@ -18,7 +18,10 @@
             name: kaiwudb.kubernetes.cluster
             rolespec_validate: false # the module checks every option itself, without another task for each cluster
           vars:
-            __kaiwudb_operations: "{{ kaiwudb_operations | default(['create', 'initialize', 'reconfigure', 'scale_out'], true) }}"
+            # The daily job of an AWX that release 1.4.0 has configured sets no kaiwudb_operations, and must not replace a lost cluster either.
+            __kaiwudb_operations: >-
+              {{ kaiwudb_operations | default(['reconfigure', 'scale_out'] if awx_job_template_name | default('') == 'KaiwuDB renew certificates'
+              else ['create', 'initialize', 'reconfigure', 'scale_out'], true) }}
       always: # failed clusters belong to the table too
         - name: Show the results
           ansible.builtin.import_tasks: tasks/summary.yml

@@ -5,6 +5,8 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: kaiwudb-daily
+  annotations:
+    options: -e kaiwudb_operations=reconfigure,scale_out # fail for a lost cluster, instead of creating an empty one
 spec:
   schedule: "17 4 * * *"
   concurrencyPolicy: Forbid

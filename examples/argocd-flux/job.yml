@@ -19,12 +19,14 @@ spec:
       containers:
         - name: ansible
           image: registry.example.com/kaiwudb-ee:1.5.0 # from examples/awx/execution-environment
-          env: [{name: HOME, value: /tmp}]
+          env:
+            - {name: HOME, value: /tmp}
+            - {name: OPTIONS, value: ""} # daily.yml has its own
           command: [sh, -ec]
           args:
             - |
-              ansible-playbook -i /inventory/inventory.yml kaiwudb.kubernetes.deploy --check --diff
-              ansible-playbook -i /inventory/inventory.yml kaiwudb.kubernetes.deploy
+              ansible-playbook -i /inventory/inventory.yml kaiwudb.kubernetes.deploy $OPTIONS --check --diff
+              ansible-playbook -i /inventory/inventory.yml kaiwudb.kubernetes.deploy $OPTIONS
           volumeMounts: [{name: inventory, mountPath: /inventory}]
       volumes:
         - name: inventory

@@ -10,3 +10,5 @@ configMapGenerator:
 replacements:
   - source: {kind: Job, fieldPath: spec}
     targets: [{select: {kind: CronJob}, fieldPaths: [spec.jobTemplate.spec]}]
+  - source: {kind: CronJob, fieldPath: metadata.annotations.options}
+    targets: [{select: {kind: CronJob}, fieldPaths: ["spec.jobTemplate.spec.template.spec.containers.0.env.[name=OPTIONS].value"]}]

@@ -29,8 +29,8 @@ kaiwudb_awx_job_templates:
         required: false
   - name: KaiwuDB renew certificates
     playbook: deploy.yml
-    description: The same as deploy, which renews certificates in time; it goes on after a cluster has failed
-    extra_vars: {kaiwudb_serial: 1, kaiwudb_max_fail_percentage: 100}
+    description: Applies the whole inventory as deploy does, but fails for a cluster that is gone; it goes on after a cluster has failed
+    extra_vars: {kaiwudb_serial: 1, kaiwudb_max_fail_percentage: 100, kaiwudb_operations: [reconfigure, scale_out]}
     survey: [*clusters]
   - name: KaiwuDB rollout
     playbook: rollout.yml

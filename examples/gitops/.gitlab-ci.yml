@@ -30,4 +30,6 @@ rollout:
   timeout: 12h
   script:
     - *differ
-    - if [ -s changed ]; then ansible-playbook -i clusters.yml --limit @changed kaiwudb.kubernetes.rollout; fi
+    # The daily run fails for a lost cluster, instead of creating an empty one.
+    - if [ "$CI_PIPELINE_SOURCE" = schedule ]; then daily="-e kaiwudb_operations=reconfigure,scale_out,scale_in,upgrade"; fi
+    - if [ -s changed ]; then ansible-playbook -i clusters.yml --limit @changed kaiwudb.kubernetes.rollout $daily; fi
