@@ -19,6 +19,12 @@ description:
   - If the cluster does not exist, the module succeeds with RV(exists=false).
   - You can give the same options as to M(kaiwudb.kubernetes.kaiwudb_cluster). RV(plan) and RV(drift) then show what a run with them would do.
 options:
+  backup_options:
+    description:
+      - C(location) and the options for a bucket, as for M(kaiwudb.kubernetes.kaiwudb_backup).
+      - With them, it is one of the RV(problems) if the cluster has no backup with rows, and has taken the place of one that has.
+    type: raw
+    version_added: 1.5.0
   healthy_for:
     description:
       - Seconds for which the cluster must be healthy after its last operation. The module watches it until then.
@@ -356,7 +362,7 @@ backup:
     The backups that the cluster knows of. C(schedule) is the schedule. C(last) is the last backup, with its time C(at), C(where) it is stored, C(rows) and
     C(size), and the number of its C(databases) or C(tables) if it has only some. C(proved) is the time of the last verification, C(failed) that of the last
     failure, with C(why). C(running) is the start of a backup that is running, C(waits) what it waits for, C(progress) its last message. C(overdue) is the
-    number of seconds by which the next backup is late.
+    number of seconds by which the next backup is late. C(hides) describes the backups of an earlier cluster, whose place this empty one has taken.
   returned: success
   type: dict
 plan:

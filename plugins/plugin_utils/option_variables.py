@@ -144,10 +144,13 @@ def _explain_undefined(message: str) -> str:
 def read_options_from_variables(read: t.Mapping[str, str], reader: VariableReader) -> dict[str, t.Any]:
     """Return the values of the options whose variables are set. `read` names the variable of each option."""
     values = reader.read_options({option: name for option, name in read.items() if option != "backup_options"})
-    if "backup_options" in read and "backup_schedule" in values:
+    may_write = "confirm" in read  # the status has no such option
+    if "backup_options" in read and "backup_schedule" in values and may_write:
         values["backup_options"] = reader.read_options(BACKUP)
     elif "backup_options" in read and any(map(reader.is_defined, BACKUP.values())):
-        values["backup_options"] = {}  # only a warning depends on them, so their vault need not be open
+        # Only warnings depend on them, so their vault need not be open, and a value of the wrong type stops nothing.
+        location = reader.read_options_if_possible({name: BACKUP[name] for name in ("location", *S3_ARGS)})
+        values["backup_options"] = {name: value for name, value in location.items() if isinstance(value, str)}
         if values.get("confirm") and values.get("image"):  # it may be a rollback
             values["backup_options"] = reader.read_options_if_possible(BACKUP)
     return {option: value for option, value in values.items() if _counts_as_given(option, value)}

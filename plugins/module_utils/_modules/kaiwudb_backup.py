@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.format import backup_files
+from .._backup.format import backup_files, predecessors
 from .._backup.format.backup_files import Backup
 from .._backup.format.summary import backup_to_dict
 from .._backup.saving import run
@@ -75,6 +75,8 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     url = f"{location.url}/{backup.folder}"
     if not module.check_mode and backup_files.find_newest_backup_of_whole_databases([backup]):
         _record_backup_in_lease(client, backup, url, max_age, identity_secrets.fingerprint(secrets))
+    if hidden := predecessors.describe_cluster_hidden_by(location, backup):
+        warnings.append(f"{names.name}: {predecessors.explain_hidden_cluster(hidden)}")
     return {
         "changed": True,
         "backup": backup_to_dict(backup.summary),

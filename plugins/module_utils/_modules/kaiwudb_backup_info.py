@@ -10,11 +10,12 @@ from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.format import backup_files, budget, lost_files
+from .._backup.format import backup_files, budget, lost_files, predecessors
 from .._backup.format.summary import Summary, backup_to_dict
 from .._backup.restoring.choice import explain_missing_backups
 from .._backup.saving.run import parse_duration_option
 from .._backup.storage.destination import open_destination
+from .._cluster.run import lost_cluster
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
 from .._common.call import ModuleCall
@@ -71,6 +72,9 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         msg += f"; other clusters with this name: {', '.join(namesakes)}"
     if not (all_backups or unreadable):
         msg = explain_missing_backups(location, params["cluster"] or "any cluster")
+    hidden = _warn_of_hidden_backups(all_backups, params, client) if client and namesakes else []
+    if hidden and limits != [None, None]:
+        raise TaskError(hidden[0], Reason.BACKUP_TOO_OLD, **result)
     exceeded_ages = [
         age
         for age, backup, limit in zip(ages, (newest, verified), limits, strict=True)
@@ -82,7 +86,21 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         if namesakes:
             explanation += f". Backups of other clusters with the same name do not count: {', '.join(namesakes)}"
         raise TaskError(explanation, Reason.BACKUP_TOO_OLD, "Check the backup schedule and its last job.", **result)
-    return result | {"msg": msg, "warnings": list(unreadable.values())}
+    return result | {"msg": msg, "warnings": [*hidden, *unreadable.values()]}
+
+
+def _warn_of_hidden_backups(
+    all_backups: t.Sequence[Summary], params: t.Mapping[str, t.Any], client: Client
+) -> list[str]:
+    """Return a warning if the cluster is the empty successor of one that has backups."""
+    names = Names(params["cluster"], params["namespace"])
+    with suppress(KubeError, TaskError):
+        hidden = lost_cluster.find_hidden_backup(
+            all_backups, names, lambda name: client.get("ConfigMap", name, names.namespace)
+        )
+        if hidden:
+            return [f"{names.name}: {predecessors.explain_hidden_cluster(predecessors.describe_cluster_of(hidden))}"]
+    return []
 
 
 def _create_optional_kube_client(module: AnsibleModule) -> Client | None:

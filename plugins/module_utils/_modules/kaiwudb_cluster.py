@@ -18,7 +18,7 @@ from .._cluster.plan.deferred import ROLE_CALL, RoleCall, defer_image_and_replic
 from .._cluster.plan.images import keep_spelling_of_image
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
-from .._cluster.run import dry_run, planning
+from .._cluster.run import dry_run, lost_cluster, planning
 from .._cluster.run.run import run_task
 from .._cluster.run.task import Result, Task
 from .._cluster.spec import cron
@@ -78,6 +78,8 @@ class ClusterTask(Task):
             plan = planning.plan_while_stopped(ctx, is_first=is_first)
         else:
             plan = planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
+        if is_first:
+            plan = lost_cluster.add_warning_of_earlier_backups(plan, ctx.observed, self.backup_options)
         if self.role_call is None or not is_first:
             return plan
         warnings = refuse_or_warn_of_undone_changes(self.role_call, ctx.spec, ctx.observed, plan)
@@ -140,7 +142,8 @@ class SleepTask(Task):
 
 def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
     """Return the task that deploys, removes, stops or starts the cluster, as the option `state` says."""
-    requested = prepare_options_for_backup_pods(parse_requested_options(module.params))
+    given = parse_requested_options(module.params)
+    requested = prepare_options_for_backup_pods(given)
     schedule = requested.get("backup_schedule")
     if schedule and (warning := cron.explain_assumed_time_zone(schedule, datetime.now().astimezone())):
         module.warn(warning)
@@ -150,7 +153,7 @@ def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
     if state == "absent":
         refuse_unconfirmed_removal(requested)
         return RemovalTask(requested, volumes_only=volumes_only)
-    backup_options = module.params.get("backup_options")
+    backup_options = given.get("backup_options")
     role_call = RoleCall(**json.loads(os.environ[ROLE_CALL])) if ROLE_CALL in os.environ else None
     return ClusterTask(requested, volumes_only=volumes_only, backup_options=backup_options, role_call=role_call)
 

@@ -34,4 +34,4 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
 
 
 _OWN_ARGUMENTS = {"healthy_for": {"type": "int"}, "max_silence": {"type": "raw"}}
-MODULE = Module({**AUTH_ARGS, **argument_spec(*DESCRIBING), **_OWN_ARGUMENTS}, run_module)
+MODULE = Module({**AUTH_ARGS, **argument_spec(*DESCRIBING, "backup_options"), **_OWN_ARGUMENTS}, run_module)

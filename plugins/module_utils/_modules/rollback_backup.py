@@ -52,6 +52,6 @@ def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerR
             connect=connect,
         )
 
-    # Without a confirmation, playbooks only tell that some variable for backups is set.
+    # Without a confirmation, playbooks may only tell that some variable for backups is set.
     location = "" if given == {} and ctx.spec.confirm != ctx.spec.name else options.get("location")
     return RollbackBackup(location, lambda: connect(ctx.names), build_task)

@@ -197,9 +197,11 @@ def _find_rebuild_concerns(rebuild: Data) -> t.Iterator[Concern]:
 
 
 def _find_backup_concerns(backup: Data) -> t.Iterator[Concern]:
+    if backup.get("hides"):
+        yield build_concern(State.WARNING, "hides_backups", "rebuild --check", earlier=backup["hides"])
     if backup.get("failed"):
         yield build_concern(State.WARNING, "backup_failed", "backup", since=backup["failed"], why=backup["why"])
-    if backup and not any(backup.get(what) for what in ("last", "schedule", "running", "failed")):
+    if backup and not any(backup.get(what) for what in ("last", "schedule", "running", "failed", "hides")):
         yield build_concern(State.HINT, "no_backup", "backup")
     if backup.get("overdue"):
         yield build_concern(State.WARNING, "backup_overdue", "backup", late=backup["overdue"])

@@ -7,13 +7,17 @@ from __future__ import annotations
 import socket
 import struct
 
+from .._backup.format import backup_files, predecessors
 from .._backup.format.backup_files import Backup
+from .._backup.storage.destination import Destination
+from .._cluster.run.lost_cluster import find_hidden_backup
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import BY_NAME, Options
 from .._cluster.state.journal import Journal
 from .._cluster.state.observed import Observed
 from .._cluster.state.pods import is_pod_ready
 from .._common.errors import Reason, Refusal
+from .._common.wording import format_playbook_command
 from .._kube.client import Client
 from .._kube.errors import fallback_if_forbidden
 
@@ -22,16 +26,35 @@ _ANSWER_SECONDS = 3
 _STOP_IT = "Clients would write into two clusters. Stop or remove the old one first."
 
 
-def refuse_existing_cluster(observed: Observed) -> None:
-    """Raise Refusal if there is a cluster where the new one is to be, or the data of one."""
-    where = f"{observed.names.name} in namespace {observed.names.namespace}"
-    remove = "run playbook remove with kaiwudb_volumes=archive, and then rebuild"
-    if not observed.has_no_cluster:
-        remedy = f"Playbook restore adds data to it. If it is beyond repair, {remove}."
-        raise Refusal(f"cluster {where} still exists", Reason.EXISTS, remedy, resumable=False)
-    if observed.cluster_id:
-        remedy = f"Playbook deploy starts it with their data, which is newer than any backup. If that fails, {remove}."
-        raise Refusal(f"the volumes of {where} still exist", Reason.EXISTS, remedy, resumable=False)
+def refuse_existing_cluster(observed: Observed, location: Destination) -> None:
+    """Raise Refusal, with the commands that lead on, if there is a cluster where the new one is to be, or its data."""
+    if observed.has_no_cluster and not observed.cluster_id:
+        return
+    names = observed.names
+    where = f"{names.name} in namespace {names.namespace}"
+    problem = f"cluster {where} still exists"
+    advice = "Playbook restore adds data to it. If it is beyond repair"
+    if observed.has_no_cluster:
+        problem = f"the volumes of {where} still exist"
+        advice = "Playbook deploy starts it with their data. If that fails, or they lack the data"
+    backups = backup_files.list_backups(location, names.name).backups
+    choice = {}
+    if hidden := find_hidden_backup(backups, names, observed.objects["ConfigMap"].get):
+        problem += (
+            f", but it has no backup with rows, and has taken the place of {predecessors.describe_cluster_of(hidden)}"
+        )
+        advice = "To bring that one back, without what clients have written since"
+        choice = {"restore_cluster": hidden.cluster_folder}
+    remove = format_playbook_command("remove", confirm=names.name, volumes="archive", deletion_protection="false")
+    remedy = (
+        f"{advice}, stop any job that runs deploy, put the present data aside with `{remove}`, and then run "
+        f"`{format_playbook_command('rebuild', **choice)}`."
+    )
+    if not any(backup.finished for backup in backups):
+        remedy = (
+            f"Keep it: {location.url} has no backup of {names.name}. Playbook restore adds the data of another cluster."
+        )
+    raise Refusal(problem, Reason.EXISTS, remedy, resumable=False)
 
 
 def refuse_answering_old_cluster(client: Client, backup: Backup, requested: Options) -> None:

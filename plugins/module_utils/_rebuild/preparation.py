@@ -35,7 +35,7 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
     """Rebuild a cluster with these options, or continue its rebuild. Return the result of kaiwudb_rebuild."""
     params, names, client, call, location = task.params, task.names, task.client, task.call, task.location
     observed = look.read_cluster_objects(client, names, requested, needs_volumes=None)
-    state = _find_rebuild_to_continue(observed)
+    state = _find_rebuild_to_continue(observed, location)
     if state and state.phase is Phase.DONE:
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
     backup = _choose_backup(task, state)
@@ -134,14 +134,14 @@ def _run_phases(run: RebuildRun, warn: t.Callable[[str], None]) -> Result:
     }
 
 
-def _find_rebuild_to_continue(observed: Observed) -> Rebuild | None:
+def _find_rebuild_to_continue(observed: Observed, location: Destination) -> Rebuild | None:
     """Return the record of this cluster's rebuild; None if there is no cluster. Raise Refusal for any other cluster."""
     state = Rebuild.from_configmap(observed.objects["ConfigMap"].get(observed.names.rebuild))
     if state and state.cluster_id in ("", observed.cluster_id):
         is_lost_again = state.phase is Phase.DONE and not observed.ready_pods
         if not is_lost_again:
             return state
-    old_cluster.refuse_existing_cluster(observed)
+    old_cluster.refuse_existing_cluster(observed, location)
     return None
 
 

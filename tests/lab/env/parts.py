@@ -32,7 +32,7 @@ FILES = {
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
     "rebuild-logins": ("rebuild", "rebuild_released", "rebuild_damaged"),
     "workers": ("workers",),
-    "long-names": ("long_names",),
+    "long-names": ("long_names", "lost_cluster"),
 }
 ELSEWHERE = (
     *stages.ALONE,

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.wording import user_option_name
-from ..format import backup_files
+from ..format import backup_files, predecessors
 from ..format.backup_files import Backup
 from ..format.summary import Summary
 from ..schema.items import join_first_few
@@ -42,7 +42,8 @@ def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id
         by_folder.setdefault(backup.cluster_folder, []).append(backup)
     own_backups = [backup for backup in backups if backup.cluster["id"] == own_id]
     others = [folder for folder, summaries in by_folder.items() if summaries[0].cluster["id"] != own_id]
-    other_clusters = ", ".join(f"{folder} (newest: {by_folder[folder][0].formatted_time})" for folder in others)
+    newest = predecessors.find_newest_of_each_cluster(each for each in backups if each.cluster_folder in others)
+    other_clusters = ", ".join(map(predecessors.describe_cluster_of, newest))
     if any(backup.tables for backup in own_backups) or not others:
         if others:
             warn(

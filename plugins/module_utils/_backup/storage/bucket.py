@@ -56,6 +56,7 @@ _BYTES_PER_DOWNLOAD_READ = 1 << 16  # few, because an interrupted read is lost
 _MAX_BYTES_IN_MEMORY = 32 << 20  # a larger download is written to a temporary file
 _MAX_ATTEMPTS = 5  # attempts without progress before an operation fails
 _CONNECT_TIMEOUT = 10  # seconds
+IMPATIENT = "impatient"  # among the options: give up soon, because the run can do without the bucket
 
 
 class ObjectStore(t.NamedTuple):
@@ -142,7 +143,7 @@ class Bucket:
                 endpoint_url=store.endpoint,
                 region_name=session.region_name or _DEFAULT_REGION,
                 verify=ca_file,
-                config=_build_boto_config(store.style),
+                config=_build_boto_config(store.style, is_impatient=IMPATIENT in options),
             )
         for operation in ("PutObject", "UploadPart"):
             self._client.meta.events.register(f"before-call.s3.{operation}", _add_md5_header)
@@ -344,7 +345,7 @@ def _parse_access_keys(options: t.Mapping[str, t.Any]) -> tuple[str | None, str 
     return access, secret, token
 
 
-def _build_boto_config(addressing_style: str | None) -> t.Any:
+def _build_boto_config(addressing_style: str | None, *, is_impatient: bool = False) -> t.Any:
     from botocore.config import Config
 
     common = {
@@ -352,6 +353,8 @@ def _build_boto_config(addressing_style: str | None) -> t.Any:
         "retries": {"max_attempts": _MAX_ATTEMPTS, "mode": "standard"},
         "s3": {"addressing_style": addressing_style} if addressing_style else None,
     }
+    if is_impatient:
+        common |= {"connect_timeout": 3, "read_timeout": 10, "retries": {"max_attempts": 0, "mode": "standard"}}
     try:
         # Otherwise botocore uploads in the format aws-chunked, which many stores refuse or save as content.
         return Config(

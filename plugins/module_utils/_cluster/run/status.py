@@ -34,7 +34,7 @@ from ..state.observed import Observed
 from ..state.rebuild import omit_options_that_wait
 from ..state.series import SilenceLimits
 from ..state.volumes import kube_node_of
-from . import figures, lock, memory_maps, planning
+from . import figures, lock, lost_cluster, memory_maps, planning
 from .growth import increase_storage_size_if_nearly_full
 from .result import classify_replication_state, summarize_cluster, summarize_ranges
 from .snapshot_lines import format_snapshot_lines
@@ -81,6 +81,8 @@ def read_cluster_info(
 
 def _read_existing_cluster_info(ctx: Context, requested: Options, limits: SilenceLimits | None) -> Result:
     client = ctx.client
+    requested = dict(requested)
+    backup_options = requested.pop("backup_options", {})  # only their location, which is not compared
     ctx.refresh_observed_state()
     health = ctx.read_health() if ctx.observed.nodes is not None else None
     zones = zones_by_kube_node(list_kube_nodes_if_allowed(client))
@@ -88,12 +90,14 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
     has_active_run = not ctx.observed.journal.operation or lock.may_have_active_run(client, ctx.names)
     crash_logs = _read_crash_logs(ctx)
     schedule = backups.find_schedule_cronjob(ctx.observed, ctx.spec)
+    backup = backups.read_backup_state(client, ctx.names, schedule, ctx.observed.at.timestamp())
+    backup, unchecked = lost_cluster.add_hidden_backups(backup, ctx.observed, backup_options)
     cluster_info = build_cluster_info(
         ctx,
         health,
         zones,
         plan_result,
-        backups.read_backup_state(client, ctx.names, schedule, ctx.observed.at.timestamp()),
+        backup,
         has_active_run=has_active_run,
         database_figures=figures.Figures()
         if limits is None
@@ -101,7 +105,7 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
         pod_problems=_read_pod_start_problems(ctx, crash_logs),
         damaged_pods=[pod for pod, log in crash_logs.items() if has_damaged_store(ctx.observed, pod, log)],
     )
-    return {**cluster_info, "status": [*cluster_info["status"], *memory_maps.read_memory_map_warning(ctx)]}
+    return {**cluster_info, "status": [*cluster_info["status"], *unchecked, *memory_maps.read_memory_map_warning(ctx)]}
 
 
 def _read_crash_logs(ctx: Context) -> dict[str, str]:

@@ -12,6 +12,7 @@ import typing as t
 from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 
+from ..._backup.format.predecessors import explain_hidden_cluster
 from ..._common import stored_format
 from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration, format_utc, to_unix_time
@@ -55,6 +56,7 @@ class BackupState:
     waits: str = ""  # why this backup is waiting
     overdue: float = 0  # by how many seconds a new backup is overdue
     progress: str = ""  # the last message of the running backup
+    hides: str = ""  # describes the backups of an earlier cluster, whose place this empty one has taken
 
     def to_dict(self) -> dict[str, t.Any]:
         return asdict(self)
@@ -152,6 +154,7 @@ def build_backup_state(
         running,
         waits,
         max(0.0, now - (to_unix_time(since) or now) - max_age, now - due if due and scheduled_extent else 0.0),
+        hides=str(reports[-1].get("hides") or "") if reports and last is scheduled else "",
     )
 
 
@@ -191,6 +194,8 @@ def format_backup_state(backups: BackupState, now: float) -> list[str]:
     line += f"; one was verified {format_age(backups.proved)} ago" if backups.proved else ""
     line += f"; A NEW ONE IS {format_rounded_duration(backups.overdue)} OVERDUE" if backups.overdue else ""
     lines = [f"  backup   {line}{schedule}"]
+    if backups.hides:
+        lines.append(f"  backup   DATA MAY BE MISSING: {explain_hidden_cluster(backups.hides)}")
     if backups.failed:
         lines.append(f"  backup   THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")
     if backups.running:
@@ -206,7 +211,7 @@ def format_cost_of_loss(backups: BackupState, identity: str) -> list[str]:
 
     The identity is the fingerprint of the cluster's certificates and passwords.
     """
-    if not backups.last or not identity:
+    if not backups.last or not identity or backups.hides:
         return []
     if not backups.last.where and (backups.running or backups.failed):
         return []  # its pod is gone, and the CronJob has the fingerprint of the backup that began after it

@@ -39,7 +39,8 @@ def explain_missing_cluster(client: Client, names: Names, *, was_removed: bool =
     problem = f"there is no KaiwuDB cluster {names.name} in namespace {names.namespace} of {client.server}{context}."
     other_contexts = [name for name in client.contexts if name != client.context]
     elsewhere = f"It may be in another context: {_format_shortened_list(other_contexts)}." if other_contexts else ""
-    remedy = "Correct name, namespace or context. If it is lost, playbook rebuild brings it back from its backups. To create a new cluster, run playbook deploy."
+    remedy = "Correct name, namespace or context. If it is lost, playbook rebuild brings it back from its backups. "
+    remedy += "To create a new cluster, run playbook deploy."
     if was_removed:
         remedy = "It was removed, and its data was kept."
     if _has_begun_deploy(client, names):

@@ -122,9 +122,9 @@ def test_false_is_passed_on_only_for_boolean_connection_options():
     assert read(variables) == {"validate_certs": False, "in_cluster": False}
 
 
-def test_backup_variables_become_backup_options_only_with_a_schedule():
+def test_backup_variables_beyond_the_location_become_options_only_with_a_schedule():
     backup = {"kaiwudb_backup_location": "s3://b", "kaiwudb_s3_region": "r", "kaiwudb_backup_passwords": False}
-    assert read(backup) == {"backup_options": {}}
+    assert read(backup) == {"backup_options": {"location": "s3://b", "s3_region": "r"}}
     found = read({**backup, "kaiwudb_backup_schedule": "daily", "kaiwudb_databases": [{"name": "shop"}]})
     assert found["backup_options"] == {"location": "s3://b", "s3_region": "r", "passwords": False}
     assert found["databases"] == [{"name": "shop"}]

@@ -1,0 +1,63 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Finds the backups of a lost cluster, whose place an empty one with its name has taken or is about to take."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ..._common.times import to_unix_time
+from ..._common.wording import pluralize
+from ..storage.destination import Destination
+from . import backup_files
+from .backup_files import Backup
+from .summary import Summary
+
+
+def find_newest_of_each_cluster(backups: t.Iterable[Summary]) -> list[Summary]:
+    """Return each cluster's newest finished backup, if possible a full one. Those without rows come last."""
+    newest: dict[str, Summary] = {}
+    for backup in sorted(backups, key=lambda each: (not (each.reaches or each.asked.get("tables")), each.seconds)):
+        if backup.finished:
+            newest[backup.cluster_folder] = backup
+    return sorted(newest.values(), key=lambda each: (each.rows > 0, each.seconds), reverse=True)
+
+
+def describe_cluster_of(backup: Summary) -> str:
+    content = f"{pluralize(backup.rows, 'row')} in {pluralize(backup.tables, 'table')} as of {backup.formatted_time}"
+    return f"{backup.cluster_folder} ({content}, namespace {backup.cluster.get('namespace')})"
+
+
+def find_hidden_backup(backups: t.Sequence[Summary], cluster: t.Mapping[str, str], created: float) -> Summary | None:
+    """Return the last backup of the cluster's predecessor, unless the cluster has saved or restored rows.
+
+    A namesake in another namespace is no predecessor. Nor is one that has made backups since the Unix time `created`:
+    it lives in another Kubernetes.
+    """
+    for backup in backups:
+        restore = backup.verified or {}
+        is_restored_here = restore.get("cluster") == f"{cluster['name']} in {cluster['namespace']}"
+        is_restored_since = (to_unix_time(restore.get("at")) or 0) >= created
+        if backup.rows and (backup.cluster["id"] == cluster["id"] or (is_restored_here and is_restored_since)):
+            return None
+    namesakes = find_newest_of_each_cluster(
+        each for each in backups if each.cluster.get("namespace") == cluster["namespace"]
+    )
+    return next((each for each in namesakes if each.rows and each.seconds < created), None)
+
+
+def describe_cluster_hidden_by(destination: Destination, new: Backup) -> str:
+    """Describe the predecessor of the cluster that has made this backup, if it is empty; else return ""."""
+    if new.row_count or not new.finished or new.asked.get("tables"):
+        return ""
+    backups = backup_files.list_backups(destination, new.cluster["name"]).backups
+    first = min((each.seconds for each in backups if each.is_of_cluster(new.cluster)), default=new.seconds)
+    hidden = find_hidden_backup(backups, new.cluster, first)
+    return describe_cluster_of(hidden) if hidden else ""
+
+
+def explain_hidden_cluster(description: str) -> str:
+    return (
+        f"this cluster has no backup with rows, and has taken the place of {description}. If that one was lost, run "
+        "playbook rebuild, which prints the way on. If the new start is intended, make a backup once it has rows."
+    )
