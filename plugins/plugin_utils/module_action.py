@@ -79,6 +79,8 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             self._task.environment = [*(self._task.environment or ()), for_messages]
         for line in typed_arguments.explain_unquoted_values(self.MODULE.arguments, given, self._variable_names):
             self._display.warning(line)
+        for line in typed_arguments.explain_doubtful_lifetimes(given):
+            self._display.warning(line)
         arguments = typed_arguments.normalize_arguments(self.MODULE.arguments, given)
         self._task.args = self._build_inventory_arguments() | arguments
         try:

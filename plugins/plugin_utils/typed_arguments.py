@@ -11,10 +11,12 @@ from __future__ import annotations
 
 import re
 import typing as t
+from contextlib import suppress
 
 from ..module_utils._cluster.spec.options import OPTIONS
 from ..module_utils._common import values
 from ..module_utils._common.errors import InputError
+from ..module_utils._common.times import spell_out_doubtful_m
 from ..module_utils._common.unquoted_texts import refuse_unquoted_number
 
 Values = t.Mapping[str, t.Any]  # the arguments of a task
@@ -33,6 +35,8 @@ _UNITS = {
 # restart pods.
 _EXACT = ("comment", "value", *(option.name for option in OPTIONS if option.scope not in ("identity", "run")))
 _NAMES = ("database", "user")
+# Ages at which the database deletes data, and the lists of a cluster in which they also occur.
+_LIFETIMES = {"retentions": "databases", "gc_ttlseconds": "zones"}
 
 
 def normalize_arguments(arguments: Spec, given: Values) -> dict[str, t.Any]:
@@ -123,4 +127,18 @@ def explain_unquoted_values(arguments: Spec, given: Values, names: t.Mapping[str
                 refuse_unquoted_number(names.get(name, name), value)
             except InputError as error:
                 messages.append(error.msg)
+    return messages
+
+
+def explain_doubtful_lifetimes(given: Values) -> list[str]:
+    """Return a message for each lifetime of data whose `m` or `M` means minutes, but may be meant as months."""
+    messages = []
+    for option, list_option in _LIFETIMES.items():
+        entries = [given]
+        with suppress(InputError):
+            entries += values.parse_list_or_dict(list_option, given.get(list_option), list)
+        for value in (entry.get(option) for entry in entries if isinstance(entry, t.Mapping)):
+            if spellings := spell_out_doubtful_m(value):
+                problem = f"{option}: {value!r} counts minutes, not months, and the database deletes what is older"
+                messages.append(f"{problem}. Write {' or '.join(spellings)}.")
     return messages

@@ -4,6 +4,7 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.typed_arguments import (
+    explain_doubtful_lifetimes,
     explain_invalid_values,
     explain_unquoted_values,
     normalize_arguments,
@@ -91,3 +92,17 @@ def test_task_argument_with_an_unquoted_password_is_reported_without_its_value()
     assert [line.partition(":")[0] for line in messages] == ["kaiwudb_password", "database"]
     assert "42798" not in messages[0] and "quotes" in messages[0]
     assert explain_unquoted_values(arguments, {"password": "00123456", "database": "shop", "replicas": 3}, {}) == []
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        {"retentions": "6M"},
+        {"gc_ttlseconds": "6m"},
+        {"databases": ["shop", {"retentions": "6m"}, {"retentions": "1h6m"}]},
+        {"zones": '[{"gc_ttlseconds": "6M"}, {"gc_ttlseconds": 600}]'},
+    ],
+)
+def test_lifetime_that_may_be_meant_as_months_is_explained_with_both_spellings(given):
+    [message] = explain_doubtful_lifetimes(given)
+    assert "6min or 6mon" in message
