@@ -3,7 +3,9 @@
 """The playbooks work with the longest allowed names of cluster and namespace, and find the cluster healthy."""
 
 import pytest
-from kindlab import KWBASE, UPGRADE_IMAGE, temporary_place
+from kindlab import KUBECONFIG, KWBASE, UPGRADE_IMAGE, temporary_place
+
+from local.bucket import served
 
 NAME = "a-cluster-".ljust(40, "x")
 
@@ -32,3 +34,12 @@ def test_playbooks_work_with_the_longest_names(tmp_path):
         assert f"create/Service/{NAME}-ui" in plan
         play("upgrade", "-e", f"kaiwudb_image={UPGRADE_IMAGE} kaiwudb_upgrade_snapshot=true")
         play("remove")
+
+
+@pytest.mark.thorough
+def test_schedule_is_accepted_for_the_longest_name_before_its_namespace_exists(place, tmp_path):
+    with served(tmp_path) as bucket:
+        options = place.defaults | {"kubeconfig": str(KUBECONFIG), "namespace": "n" * 63, "create_namespace": True}
+        options |= {"backup_schedule": "hourly", "backup_location": bucket.pop("location"), **bucket}
+        inventory = place.inventory({NAME: {}}, **{f"kaiwudb_{name}": value for name, value in options.items()})
+        assert "create/CronJob" in place.playbook("-i", inventory, "kaiwudb.kubernetes.deploy", "--check")

@@ -242,7 +242,10 @@ def _send_dry_run(ctx: Context, desired: Object, patch: Object | None = None) ->
     """Send one object as a dry run, and return the result. Raise KubeError if the API server refuses it."""
     meta = desired["metadata"]
     if _needs_fallback_namespace(ctx, desired):
-        meta = {**meta, "namespace": FALLBACK_NAMESPACE, "name": meta["name"].removesuffix(NAME_SUFFIX) + NAME_SUFFIX}
+        name = meta["name"].removesuffix(NAME_SUFFIX)
+        if desired["kind"] == "CronJob":
+            name = name[: 52 - len(NAME_SUFFIX)]  # Kubernetes allows no longer name for this kind
+        meta = {**meta, "namespace": FALLBACK_NAMESPACE, "name": name + NAME_SUFFIX}
     # Use the same requests as the steps. To apply a whole object would keep changes that somebody made by hand, and to
     # apply a namespace needs the right to patch every namespace.
     if patch is not None:
