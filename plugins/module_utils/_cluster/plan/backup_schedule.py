@@ -125,8 +125,10 @@ def plan_backup_program_update(
     identity_steps = [
         step for step in earlier_steps if _changes_identity(step, observed) and step.operation in spec.operations
     ]
+    has_limits = any(map(_find_options_in_force(spec, observed).get, ("keep", "keep_for")))
+    deletions = "; it deletes the old ones that playbook backup names with --check" if has_limits else ""
     if identity and not is_changed and (identity_steps or identity != _find_recorded_fingerprint(observed)):
-        title = "a backup begins, to save the new certificates and passwords"
+        title = f"a backup begins, to save the new certificates and passwords{deletions}"
         # Playbook finalize may do nothing but its own operation, which replaces certificates.
         operation = "finalize" if spec.operations == ("finalize",) else "reconfigure"
         return [ScheduleStep(f"schedule/{name}", title, operation, starts_backup=True)]
@@ -134,7 +136,9 @@ def plan_backup_program_update(
         return []
     starts_backup = is_changed or not (cronjob.get("status") or {}).get("lastSuccessfulTime")
     title = (
-        "a backup begins, to test the new settings" if starts_backup else "its pods get the programs of this release"
+        f"a backup begins, to test the new settings{deletions}"
+        if starts_backup
+        else "its pods get the programs of this release"
     )
     operation = "create" if observed.statefulset is None else "reconfigure"
     return [ScheduleStep(f"schedule/{name}", title, operation, starts_backup=starts_backup)]
