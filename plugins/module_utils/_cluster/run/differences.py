@@ -12,6 +12,7 @@ from ..._kube import masking
 from ..plan.plan import Plan
 from ..spec import diff
 from ..spec.names import MANAGER
+from ..state.managed_fields import extract_template_fields, look_up_field
 from ..state.observed import Observed
 
 # Controllers of Kubernetes itself. They write the status of objects, but no settings, except for the size, which an
@@ -62,7 +63,7 @@ def _find_fields_edited_by_others(
         path: ({"by": str(entry["manager"]), "at": str(entry.get("time") or "")}, *values)
         for entry in _list_other_template_owners(statefulset)
         for path, values in _compare_owned_fields(
-            _extract_owned_template_fields(entry), template, statefulset["spec"]["template"], "template"
+            extract_template_fields(entry), template, statefulset["spec"]["template"], "template"
         ).items()
         if not path.endswith(".image")
     }
@@ -75,18 +76,10 @@ def _compare_owned_fields(fields: Object, desired: t.Any, live: t.Any, path: str
     """
     changes: dict[str, tuple[t.Any, t.Any]] = {}
     for key, nested_fields in fields.items():
-        entry_type, _colon, name = key.partition(":")
-        if entry_type == "k":  # an item of a list, identified by some of its fields
-            item = json.loads(name)
-            name = "/".join(map(str, item.values()))
-            desired_value, live_value = (_find_list_item(where, item) for where in (desired, live))
-        elif entry_type == "f" and isinstance(desired, dict) and isinstance(live, dict):
-            desired_value, live_value = desired.get(name), live.get(name)
-        else:
-            continue
+        name, desired_value, live_value = look_up_field(key, desired, live)
         if live_value is None or name == _RESTART_ANNOTATION:
             continue
-        if set(nested_fields) - {"."} and (desired_value is not None or entry_type == "f"):
+        if set(nested_fields) - {"."} and (desired_value is not None or key.startswith("f:")):
             changes |= _compare_owned_fields(nested_fields, desired_value or {}, live_value, f"{path}.{name}")
         elif desired_value is None:
             changes[f"{path}.{name}"] = (_mask_secrets_in_value(live_value), None)
@@ -101,21 +94,11 @@ def _mask_secrets_in_value(added: t.Any) -> t.Any:
     return value["value"] if isinstance(value, dict) and set(value) == {"name", "value"} else value
 
 
-def _find_list_item(items: t.Any, identity: t.Mapping[str, t.Any]) -> t.Any:
-    """Return the first item that has all fields of `identity`; None if there is none."""
-    objects = (item for item in items or () if isinstance(item, dict))
-    return next((item for item in objects if identity.items() <= item.items()), None)
-
-
 def _list_other_template_owners(statefulset: Object) -> list[Object]:
     """Return the `managedFields` entries of the pod template that are not from the collection or from Kubernetes."""
     entries = statefulset["metadata"].get("managedFields") or ()
     others = (entry for entry in entries if entry.get("manager") not in (MANAGER, *_CONTROLLERS))
-    return [entry for entry in others if _extract_owned_template_fields(entry)]
-
-
-def _extract_owned_template_fields(entry: Object) -> Object:
-    return ((entry.get("fieldsV1") or {}).get("f:spec") or {}).get("f:template") or {}
+    return [entry for entry in others if extract_template_fields(entry)]
 
 
 def _find_last_other_editor(obj: Object | None, field: str) -> dict[str, str]:

@@ -23,6 +23,19 @@ def test_controller_of_kubernetes_is_named_only_if_it_has_scaled_the_cluster(sub
     assert (row["live"], row["wanted"], row.get("by")) == (5, 3, editor)
 
 
+@pytest.mark.parametrize(
+    ("field", "value", "is_drift"),
+    [("dnsPolicy", "ClusterFirst", False), ("dnsPolicy", "Default", True), ("serviceAccount", "kw", False)],
+)
+def test_default_of_kubernetes_is_no_manual_edit(field, value, is_drift):
+    live = statefulset(spec())
+    live["spec"]["template"]["spec"][field] = value
+    owned = {"f:spec": {"f:template": {"f:spec": {f"f:{field}": {}}}}}
+    live["metadata"]["managedFields"] = [{"manager": "kubectl-create", "fieldsV1": owned}]
+    rows = list_planned_changes_and_manual_edits(Plan("kw", ()), observed(live), lambda: statefulset(spec()))
+    assert [row["live"] for row in rows] == [value] * is_drift
+
+
 def test_manual_edit_of_the_pod_template_is_listed_with_editor_and_time():
     live = statefulset(spec())
     live["spec"]["template"]["spec"] |= {"imagePullSecrets": [{"name": "own"}], "hostname": "ours"}
