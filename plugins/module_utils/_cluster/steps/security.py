@@ -162,7 +162,7 @@ def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> Non
         # template.
         statefulset.set_on_delete_strategy(ctx)
         desired["spec"]["updateStrategy"] = {"type": "OnDelete"}
-        written_set = ctx.client.apply(desired)
+        written_set = statefulset.apply_template(ctx, desired)
         if image == ctx.spec.image:
             objects.record_image_if_webhook_rewrote_it(ctx, written_set)
     wait_until_all_pods_serve(ctx, step.id)

@@ -105,7 +105,7 @@ def write_template(ctx: Context, _step: RestartStep) -> None:
     """Write the pod template of a stopped cluster, for all pods that start later."""
     desired = statefulset.build_updated_statefulset(ctx)
     desired["spec"].update(replicas=0, updateStrategy=statefulset.build_rolling_strategy(0))
-    record_image_if_webhook_rewrote_it(ctx, ctx.client.apply(desired))
+    record_image_if_webhook_rewrote_it(ctx, statefulset.apply_template(ctx, desired))
     ctx.refresh_objects()
 
 

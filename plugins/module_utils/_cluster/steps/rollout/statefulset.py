@@ -13,8 +13,9 @@ from ...context.waiting import wait_until_done
 from ...plan.step import RestartStep
 from ...spec import manifests
 from ...spec.names import OPTIONS, annotations_of
+from ...spec.options import BY_NAME
 from ...spec.spec import Spec
-from ...state import revisions, verdict
+from ...state import managed_fields, revisions, verdict
 from ...state.pods import find_database_container, is_being_deleted
 from .. import objects
 
@@ -39,6 +40,25 @@ def build_updated_statefulset(ctx: Context, spec: Spec | None = None) -> dict[st
     return desired
 
 
+def apply_template(ctx: Context, desired: Object) -> Object:
+    """Apply the StatefulSet with another pod template, and return it as it is stored.
+
+    Server-side apply only removes fields that nobody else owns. So if another program has imported the StatefulSet,
+    first take back the fields that come from the options in force.
+    """
+    live = ctx.observed.statefulset_or_raise
+    if managed_fields.find_importer(live["metadata"].get("managedFields") or ()):
+        options = [name for name, option in BY_NAME.items() if option.scope not in ("run", "identity")]
+        earlier = ctx.spec.with_options_in_force(options, ctx.observed.options_in_force or {})
+        template = objects.build_statefulset(ctx, earlier)["spec"]["template"]
+        live = ctx.client.get("StatefulSet", ctx.names.name, ctx.names.namespace) or live
+        if entries := managed_fields.reclaim_template_fields(live, template):
+            condition = {key: value for key, value in desired["metadata"].items() if key == "resourceVersion"}
+            patched = patch_statefulset(ctx, {"metadata": {**condition, "managedFields": entries}})["metadata"]
+            desired = {**desired, "metadata": desired["metadata"] | {key: patched[key] for key in condition}}
+    return ctx.client.apply(dict(desired))
+
+
 def needs_new_template(ctx: Context, step: RestartStep) -> bool:
     """Return whether the step still has to write its image and options into the StatefulSet's template."""
     noted_options = annotations_of(ctx.observed.statefulset_or_raise).get(OPTIONS)
@@ -57,7 +77,7 @@ def write_template_without_restart(ctx: Context, step: RestartStep) -> None:
         desired = build_updated_statefulset(ctx)
         # Refuses the write if somebody has changed the set.
         desired["metadata"]["resourceVersion"] = meta["resourceVersion"]
-        written_set: Object = ctx.client.apply(desired)
+        written_set: Object = apply_template(ctx, desired)
     else:
         index = template["spec"]["containers"].index(find_database_container(template))
         change = [

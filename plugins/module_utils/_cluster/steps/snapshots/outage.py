@@ -95,7 +95,7 @@ def start_all_pods(ctx: Context, step_id: str, desired: Manifest | None) -> None
             desired = deepcopy(desired)  # its template may be the journal's
             desired["spec"].update(replicas=0, updateStrategy={"type": "OnDelete"})
             desired["spec"]["template"]["spec"]["schedulingGates"] = [_GATE]
-            written = ctx.client.apply(desired)
+            written = statefulset.apply_template(ctx, desired)
             if image == ctx.spec.image:
                 objects.record_image_if_webhook_rewrote_it(ctx, written)
         ctx.report_progress(f"all nodes start with {image}")
