@@ -23,7 +23,7 @@ from ..gates import disruption
 from ..gates.gate import Gate
 from ..plan.step import RestartStep
 from ..plan.step_kinds import Kind
-from ..spec.names import OPTIONS, Manifest, annotations_of, has_cluster_labels
+from ..spec.names import OPTIONS, STOPPED, Manifest, annotations_of, has_cluster_labels
 from ..state import pods, releases, verdict
 from ..state.journal import Outcome
 from ..state.pods import find_database_container
@@ -180,7 +180,8 @@ def wait_until_all_pods_serve(ctx: Context, step_id: str) -> None:
 def complete_full_restart(ctx: Context, step_id: str) -> None:
     """Check that the pods have their old data, and restore the update strategy and the settings."""
     sleep.raise_if_pod_has_other_cluster_id(ctx)
-    statefulset.patch_statefulset(ctx, {"spec": {"updateStrategy": statefulset.build_rolling_strategy(0)}})
+    strategy = {"updateStrategy": statefulset.build_rolling_strategy(0)}
+    statefulset.patch_statefulset(ctx, {"metadata": {"annotations": {STOPPED: None}}, "spec": strategy})
     statefulset.wait_until_template_processed(ctx, step_id)
     durability.restore_settings(ctx)
 
