@@ -226,6 +226,7 @@ reason:
     - V(exists) means that a database or table already exists, V(damaged) that a file of the backup has changed, V(differs) that a table differs from the
       backup, V(unfinished) that the backup is incomplete, V(locked) that another run is working on the cluster, V(destination) that the backup cannot be read,
       V(not_found) that something does not exist, V(invalid_option) that an option is wrong, V(wrong_key) that O(key) does not open the identity.
+    - V(paused) means that the cluster is paused, V(lock_lost) that another run has taken the lock. The next run continues an interrupted restore.
   returned: failure
   type: str
 """

@@ -12,8 +12,9 @@ from pathlib import Path
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import scheduled
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import older_formats
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context import lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CertificateStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures, lock
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.certificates import CA_DAYS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import (
     growth,

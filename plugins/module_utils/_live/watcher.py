@@ -15,8 +15,9 @@ import typing as t
 from dataclasses import replace
 from types import MappingProxyType
 
+from .._cluster.context import lock
 from .._cluster.context.context import Context
-from .._cluster.run import lock, status
+from .._cluster.run import status
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.spec.spec import Spec, resolve_spec
 from .._cluster.state import backups, look, series

@@ -25,11 +25,12 @@ from .._cluster.run import dry_run, missing_rights, planning
 from .._cluster.run.run import run_task
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_requested_options
-from .._cluster.spec.names import Names
+from .._cluster.spec.names import PAUSED, Names
 from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state import adopt, look
 from .._cluster.state.adopt import ForeignCluster
 from .._cluster.state.observed import Observed
+from .._cluster.state.pause import build_pause_refusal, find_who_paused
 from .._common.call import ModuleCall
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
@@ -80,6 +81,10 @@ class AdoptTask(Task):
     def _plan_adoption(self, ctx: Context) -> tuple[list[t.Any], Changes]:
         """Return the steps of the adoption and their changes. Set `ctx.observed` to the state after these steps."""
         found_cluster, adoption = self._read_cluster_and_options()
+        if paused_by := find_who_paused(found_cluster.statefulset):  # the predicted StatefulSet lacks the mark
+            refusal = build_pause_refusal(ctx.spec.name, paused_by)
+            refusal.remedy = f"To end the pause, remove the annotation {PAUSED} from its StatefulSet."
+            raise refusal
         refuse_unadoptable_cluster(found_cluster, adoption)
         provided = found_cluster.secrets.get(ctx.spec.certificates_secret or "", {})
         ctx.observed = replace(predict_state_after_adoption(ctx.observed, ctx.spec, found_cluster), provided=provided)

@@ -10,7 +10,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
 from .._cluster.plan import single_replica
-from .._cluster.plan.plan import Plan
+from .._cluster.plan.plan import Plan, refuse_steps_during_pause
 from .._cluster.plan.replace import plan_replacement
 from .._cluster.plan.step import Step
 from .._cluster.run import missing_rights, planning, storage_class
@@ -69,7 +69,7 @@ class ReplaceTask(Task):
             keeps_volume=keeps_volume,
         )
         self._save_loss_for_result(ctx, plan, loss)
-        planning.refuse_paused_cluster(ctx, plan)
+        refuse_steps_during_pause(ctx.observed, plan.steps)
         plan = planning.evaluate_gates_of_first_gated_step(ctx, planning.plan_follow_up(ctx, plan))
         if plan.steps and is_first:
             planning.refuse_foreign_objects(ctx, plan)

@@ -12,12 +12,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.plan.plan import END_PAUSE_REMEDY
-from .._cluster.run.lock import hold_lock_in_call
-from .._cluster.spec.names import PAUSED, Names, annotations_of
+from .._cluster.context.guard import Guard, warn_of_change_during_pause
+from .._cluster.spec.names import Names
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
-from .._common.errors import Reason, Refusal
+from .._common.errors import Reason
 from .._common.paths import parse_local_path, refuse_unwritable_path
 from .._common.private_file import open_private_file
 from .._common.wording import pluralize, user_option_name
@@ -266,6 +265,8 @@ def _run_statements(module: AnsibleModule, params: dict[str, Any]) -> Result:
         elif result["truncated"]:
             advice = f"set {user_option_name('result_file')} to get all"
             module.warn(f"only {params['max_rows']} of {result['rowcount']} rows are returned; {advice}")
+    if result["changed"]:
+        warn_of_change_during_pause(client, Names(params["name"], params["namespace"]), module.warn)
     return result
 
 
@@ -283,17 +284,8 @@ def _migrate(module: AnsibleModule, params: dict[str, Any], call: ModuleCall) ->
         return StatementRequest(statements, None, None, params["single_transaction"], collector=RowCollector(0))
 
     open_session = partial(open_admin_session, client, names, pods, login, params["statement_timeout"])
-    refuse_pause = partial(_refuse_paused_cluster, client, names)
-    hold_lock = partial(hold_lock_in_call, client, names, call)
-    run = MigrationRun(History(login.database), open_session, build_request, refuse_pause, hold_lock, call)
+    run = MigrationRun(History(login.database), open_session, build_request, Guard(client, names, call), call)
     return run.migrate(files) | {"server": client.server}
-
-
-def _refuse_paused_cluster(client: Client, names: Names) -> None:
-    notes = annotations_of(client.get("StatefulSet", names.name, names.namespace))
-    if PAUSED in notes:
-        cause = f"{names.name} is paused ({notes[PAUSED] or 'somebody'}), but needs a migration"
-        raise Refusal(cause, Reason.PAUSED, END_PAUSE_REMEDY, resumable=False)
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:

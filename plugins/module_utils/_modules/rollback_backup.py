@@ -32,16 +32,12 @@ def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerR
     def connect(_names: Names) -> OpenSession:
         return build_session_opener(ctx.client, params)
 
-    def show(line: str) -> None:
-        ctx.raise_if_lock_lost()
-        ctx.report_progress(line)
-
     def build_task() -> BackupTask:
         if "location" not in params:
             raise InputError("backup_location", "a rollback needs it. Set a directory or s3://BUCKET/PREFIX.")
         destination = open_destination(params)
         refuse_path_in_installed_collection("backup_location", destination.url)
-        call = replace(ctx.call, show=show)
+        call = replace(ctx.call, show=ctx.report_progress)
         return BackupTask(
             params=params,
             names=ctx.names,
@@ -50,7 +46,7 @@ def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerR
             location=destination,
             warn=ctx.warn,
             connect=connect,
-        )
+        ).guarded_by(ctx.guard.check_lock)
 
     # Without a confirmation, playbooks may only tell that some variable for backups is set.
     location = "" if given == {} and ctx.spec.confirm != ctx.spec.name else options.get("location")

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._cluster.context.guard import warn_of_change_during_pause
 from .._cluster.spec.names import Names
 from .._common.call import ModuleCall
 from .._common.errors import Refusal
@@ -44,7 +45,10 @@ def build_sql_object_module(
         module.hide([setting.value for setting in declared.settings if setting.is_secret and setting.value])
         client = Client(read_connection_options(module))
         import_psycopg()
-        return _plan_and_apply_changes(client, module.params, declared, module.check_mode) | {"server": client.server}
+        result = _plan_and_apply_changes(client, module.params, declared, module.check_mode)
+        if result["changed"]:
+            warn_of_change_during_pause(client, Names(module.params["name"], module.params["namespace"]), module.warn)
+        return result | {"server": client.server}
 
     return Module({**AUTH_ARGS, **LOGIN_ARGUMENTS, **arguments}, run_module, rules=rules)
 

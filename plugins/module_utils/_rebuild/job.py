@@ -45,6 +45,7 @@ class WorkerJob:
     options: Options
     say: t.Callable[[str], None]
     warn: t.Callable[[str], None]
+    check_guard: t.Callable[[], None] = lambda: None
 
     def find_obstacle(self) -> str:
         """Return why the existing cluster cannot have workers; "" if nothing is known against it."""
@@ -65,6 +66,7 @@ class WorkerJob:
 
     def start(self, order: WorkOrder, worker_count: int) -> bool:
         """Replace an earlier Job by a new one. Return whether it exists now."""
+        self.check_guard()
         self._delete()
         try:
             self._create(order, worker_count)
@@ -160,6 +162,7 @@ class WorkerJob:
         last_activity = time.monotonic()
         reporter = ProgressReporter(self.say)
         while True:
+            self.check_guard()
             state = read_worker_state(self.client, self.names, order)
             for share in sorted(state.whole_shares - whole):
                 record_share(order.list_parts(share))

@@ -15,6 +15,7 @@ from .._backup.format.identity import Identity
 from .._backup.format.summary import backup_to_dict
 from .._backup.restoring import choice, restore, restore_plan, users_and_settings
 from .._backup.storage.destination import Destination
+from .._cluster.context.guard import Guard
 from .._cluster.spec import manifests
 from .._cluster.spec.options import Options
 from .._cluster.state import look
@@ -38,6 +39,11 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
     state = _find_rebuild_to_continue(observed, location)
     if state and state.phase is Phase.DONE:
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
+    guard = Guard(client, names, call)
+    ends_pause = bool(observed.paused_by) and requested.get("paused") is False
+    if state and not ends_pause:
+        guard.check()
+    task = task.guarded_by(guard.check_cheaply)
     backup = _choose_backup(task, state)
     if state is None:
         old_cluster.refuse_answering_old_cluster(client, backup, requested)
@@ -50,6 +56,7 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
         client=client,
         names=names,
         call=call,
+        guard=guard,
         state=state or Rebuild(backup.folder),
         location=location,
         plan=plan,
@@ -78,6 +85,8 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
         for name in (names.workers, names.rebuild):  # those of an earlier cluster
             if name in observed.objects["ConfigMap"]:
                 client.delete("ConfigMap", name, names.namespace)
+    if ends_pause:
+        run.deploy()
     return _run_phases(run, task.warn)
 
 

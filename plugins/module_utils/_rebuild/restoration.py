@@ -18,7 +18,7 @@ from .._backup.restoring.limits import NO_LIMITS, Limits
 from .._backup.restoring.restore import RestoreResult, format_not_restored_warnings, restore_backup
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers
-from .._cluster.run.lock import hold_lock_in_call
+from .._cluster.context.guard import Guard
 from .._cluster.spec.names import PROVED, Names
 from .._cluster.state.journal import Journal
 from .._common.errors import Reason, Refusal, TaskError
@@ -40,6 +40,9 @@ def restore(
 ) -> Result:
     """Restore a backup, or some of its databases or tables under these names. Return the result of kaiwudb_restore."""
     location, names = task.location, task.names
+    guard = Guard(task.client, names, task.call, task.warn)
+    guard.check()
+    task = task.guarded_by(guard.check_cheaply)
     saved_identity = _open_identity(task, backup)
     if saved_identity:
         backup = saved_identity.add_to(backup)
@@ -49,7 +52,7 @@ def restore(
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
     target_cluster = f"{names.namespace}-{names.name}"
     with nullcontext() if task.call.check else retention.protect_from_removal(location, backup, target_cluster):
-        result = _check_files_and_restore(task, open_session, plan)
+        result = _check_files_and_restore(task, guard, open_session, plan)
     if leftovers:
         result["warnings"].append(
             f"interrupted restores have left the tables {', '.join(leftovers)}. Drop them if nobody needs them."
@@ -73,7 +76,7 @@ def _open_identity(task: BackupTask, backup: Backup) -> identity.Identity | None
         return None
 
 
-def _check_files_and_restore(task: BackupTask, open_session: OpenSession, plan: RestorePlan) -> Result:
+def _check_files_and_restore(task: BackupTask, guard: Guard, open_session: OpenSession, plan: RestorePlan) -> Result:
     backup, began = plan.backup, time.monotonic()
     run_workers = workers.prepare_loading(task, plan)
     # Then the files of time series are checked when they are loaded.
@@ -83,7 +86,9 @@ def _check_files_and_restore(task: BackupTask, open_session: OpenSession, plan: 
     checked = replace(plan, history_later=is_large)
     damaged_files.refuse_damaged_files(task.location, checked, task.params["parallel"], task.call.show)
     check_seconds = time.monotonic() - began
-    restored = RestoreResult((), {}) if task.call.check else _restore_under_lock(task, open_session, plan, run_workers)
+    restored = (
+        RestoreResult((), {}) if task.call.check else _restore_under_lock(task, guard, open_session, plan, run_workers)
+    )
     differences = [table.differences for table in restored.tables if not table.same]
     description = f"{pluralize(len(plan.tables), 'table')} of backup {backup.folder}"
     result = {
@@ -117,13 +122,20 @@ def _check_files_and_restore(task: BackupTask, open_session: OpenSession, plan: 
 
 
 def _restore_under_lock(
-    task: BackupTask, open_session: OpenSession, plan: RestorePlan, run_workers: RunWorkers | None
+    task: BackupTask, guard: Guard, open_session: OpenSession, plan: RestorePlan, run_workers: RunWorkers | None
 ) -> RestoreResult:
     params = task.params
-    with hold_lock_in_call(task.client, task.names, task.call) as show:
+    with guard.hold():
+        guard.check()
         try:
             restored = restore_backup(
-                open_session, task.location, plan, params["parallel"], show, params["accept_differences"], run_workers
+                open_session,
+                task.location,
+                plan,
+                params["parallel"],
+                task.call.show,
+                params["accept_differences"],
+                run_workers,
             )
         except TaskError as error:
             if error.reason == Reason.DIFFERS:

@@ -14,7 +14,6 @@ import time
 import typing as t
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
-from functools import partial
 
 from .._backup.pace import MESSAGE_INTERVAL
 from .._backup.reconnecting_session import OpenSession, RetryingSession
@@ -26,7 +25,7 @@ from .._backup.restoring.shares import RunWorkers
 from .._backup.restoring.users_and_settings import format_password_update
 from .._backup.schema.items import join_first_few
 from .._backup.storage.destination import Destination
-from .._cluster.run.lock import hold_lock_in_call
+from .._cluster.context.guard import Guard
 from .._cluster.spec.names import Names
 from .._cluster.state.journal import Journal
 from .._cluster.state.rebuild import Phase, Rebuild
@@ -38,7 +37,6 @@ from .._kube.client import Client
 from .._kube.errors import KubeError
 from .logins import Logins
 
-Say = t.Callable[[str], None]
 _MOST_RECORDED_CHARACTERS = 200  # for each table, because the record has to fit into a ConfigMap
 
 
@@ -53,6 +51,7 @@ class RebuildRun:
     client: Client
     names: Names
     call: ModuleCall
+    guard: Guard
     state: Rebuild
     location: Destination
     plan: RestorePlan
@@ -91,26 +90,28 @@ class RebuildRun:
             with self._hold_lock():
                 self._create_secrets()
             self.deploy()
-            with self._hold_lock() as say:
-                self._restore_schema(say)
+            with self._hold_lock():
+                self._restore_schema()
         elif self.state.tables:
-            with self._hold_lock() as say:
-                say(f"trying again to restore {pluralize(len(self.state.tables), 'table')}")
+            with self._hold_lock():
+                self.call.show(f"trying again to restore {pluralize(len(self.state.tables), 'table')}")
                 plan = restore.plan_retry_of_tables(self.plan, set(map(int, self.state.tables)))
-                self._record(tables=self._restore_tables(self.connect(), plan, say))
+                self._record(tables=self._restore_tables(self.connect(), plan))
         if self.state.phase is Phase.HISTORY:
             self.deploy()
             self.call.show(f"open for clients after {format_duration(time.time() - self.call.handover.began)}")
             self._load_history()
         result = self.deploy()
+        self.guard.check()  # during a pause, a deployment may succeed and leave steps for later
         self._record(phase=Phase.DONE)
         return result
 
     @contextmanager
-    def _hold_lock(self) -> t.Iterator[Say]:
-        with hold_lock_in_call(self.client, self.names, self.call) as show:
+    def _hold_lock(self) -> t.Iterator[None]:
+        with self.guard.hold():
+            self.guard.check()
             self._raise_if_superseded()
-            yield show
+            yield
 
     def _raise_if_superseded(self) -> None:
         current = read_rebuild(self.client, self.names) or self.state
@@ -118,6 +119,7 @@ class RebuildRun:
             raise Refusal("another run has continued this rebuild meanwhile", Reason.LOCKED)
 
     def _record(self, **changes: t.Any) -> None:
+        self.guard.check_lock()
         self.state = replace(self.state, **{"recorded": time.time(), **changes})
         self.client.apply(self.state.to_configmap(self.names))
 
@@ -127,25 +129,25 @@ class RebuildRun:
                 self.client.apply(secret)
             self._record()
 
-    def _restore_schema(self, say: Say) -> None:
-        say(f"restoring users, schema and relational tables of backup {self.plan.backup.folder}")
+    def _restore_schema(self) -> None:
+        self.call.show(f"restoring users, schema and relational tables of backup {self.plan.backup.folder}")
         open_session = self.connect()
-        unfinished = self._restore_tables(open_session, self.plan, say)
+        unfinished = self._restore_tables(open_session, self.plan)
         if self.root_hash:
             with RetryingSession(open_session) as session:
                 session.run_sql(format_password_update("root", self.root_hash))
         journal = Journal.from_configmap(self.client.get("ConfigMap", self.names.journal, self.names.namespace))
         self._record(phase=Phase.HISTORY, cluster_id=journal.cluster_id, tables=unfinished)
 
-    def _restore_tables(self, open_session: OpenSession, plan: RestorePlan, say: Say) -> dict[str, str]:
+    def _restore_tables(self, open_session: OpenSession, plan: RestorePlan) -> dict[str, str]:
         """Restore all but the history. Return what the record keeps of the tables that are not whole."""
         restored = restore.restore_backup(
-            open_session, self.location, plan, self.session_count, say, self.accept_differences
+            open_session, self.location, plan, self.session_count, self.call.show, self.accept_differences
         )
         self.left_out |= restored.left_out
         self.left_out |= {f"a part of {table.table}": table.differences for table in restored.tables if not table.whole}
         for line in restore.format_not_restored_warnings(self.left_out):
-            say(line)  # at once, because the end of the run may be days away
+            self.call.show(line)  # at once, because the end of the run may be days away
         return {str(table_id): why[:_MOST_RECORDED_CHARACTERS] for table_id, why in restored.unfinished.items()}
 
     def _load_history(self) -> None:
@@ -166,11 +168,11 @@ class RebuildRun:
                 seconds_left=round((history.rows - position.rows) / rows_per_second) if rows_per_second else None,
             )
 
-        def report_progress(say: Say) -> None:
+        def report_progress() -> None:
             if abs(time.time() - self.state.recorded) >= MESSAGE_INTERVAL:
                 with suppress(KubeError):  # without this record, a later run only repeats some parts
                     record_position()
-                say(self.state.describe(time.time()))
+                self.call.show(self.state.describe(time.time()))
 
         def report_workers() -> None:
             if read_rebuild(self.client, self.names) is None:
@@ -178,13 +180,13 @@ class RebuildRun:
                     "somebody has removed the cluster during its rebuild.", Reason.NO_CLUSTER, resumable=False
                 )
             self._raise_if_superseded()
-            report_progress(self.call.show)
+            report_progress()
 
         self.call.show(f"loading {pluralize(history.rows - rows_at_start, 'row')} of time series, the newest first")
         if self.run_workers:
             history.let_workers_load(self.run_workers, report_workers)
-        with self._hold_lock() as say:
-            history.load(partial(report_progress, say))
+        with self._hold_lock():
+            history.load(report_progress)
             record_position()
             self._finish_history(loader.open_session)
 

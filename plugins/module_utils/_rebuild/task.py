@@ -5,7 +5,9 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from functools import partial
 
 from .._backup.reconnecting_session import OpenSession
 from .._backup.storage.destination import Destination
@@ -13,6 +15,7 @@ from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options
 from .._common.call import ModuleCall
 from .._kube.client import Client
+from .._sql.psycopg_session import WireSession
 
 Result = dict[str, t.Any]
 ChangeCluster = t.Callable[[Options, ModuleCall], Result]  # deploys or removes one, as kaiwudb_cluster does
@@ -29,3 +32,26 @@ class BackupTask:
     location: Destination
     warn: t.Callable[[str], None]
     connect: t.Callable[[Names], OpenSession]  # raises SqlError if no pod of that cluster runs
+    check_guard: t.Callable[[], None] = lambda: None  # raises TaskError if the work must stop
+
+    def guarded_by(self, check: t.Callable[[], None]) -> BackupTask:
+        """Return a task that calls `check` before each SQL statement, and while it waits for workers."""
+
+        @contextmanager
+        def open_guarded(open_session: OpenSession, number: int, address: str | None) -> t.Iterator[t.Any]:
+            with open_session(number, address) as session:
+                yield _GuardedSession(session, check)
+
+        return replace(self, check_guard=check, connect=lambda names: partial(open_guarded, self.connect(names)))
+
+
+@dataclass(frozen=True)
+class _GuardedSession:
+    """A proxy that checks the guard before every use of a session."""
+
+    _session: WireSession
+    _check: t.Callable[[], None]
+
+    def __getattr__(self, name: str) -> t.Any:
+        self._check()
+        return getattr(self._session, name)

@@ -131,7 +131,14 @@ def _build_job(task: BackupTask, option_names: t.Iterable[str]) -> WorkerJob:
         options = read_ca_file(options)
     if variables := (params.get("backup_options") or {}).get("env"):  # a rebuilt cluster has no schedule yet
         options |= backup_schedule.parse_backup_options({"env": variables}, ())
-    return WorkerJob(client=task.client, names=task.names, options=options, say=task.call.show, warn=task.warn)
+    return WorkerJob(
+        client=task.client,
+        names=task.names,
+        options=options,
+        say=task.call.show,
+        warn=task.warn,
+        check_guard=task.check_guard,
+    )
 
 
 def read_ca_file(given: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

@@ -9,7 +9,6 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.call import Handover, ModuleCall
-from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
 from ..._common.types import Object
 from ..._engine import start_command
@@ -27,6 +26,7 @@ from ..state.journal import Journal
 from ..state.observed import Observed
 from ..state.pods import find_database_container
 from ..state.run_progress import RunProgress
+from .guard import Guard
 from .unready_pods import list_pods_without_data
 
 POLL_SECONDS = 2.0  # seconds between two queries, because the database offers nothing to watch
@@ -91,8 +91,7 @@ class Context:
         self.measurements: dict[str, t.Any] = {}  # measurements of the current step, for the module's result
         # End of the call as a time.monotonic() value; None for no limit.
         self.deadline = None if call.seconds is None else time.monotonic() + call.seconds
-        # Returns who has taken the lock; "" while this run holds it.
-        self.find_lock_taker: t.Callable[[], str] = lambda: ""
+        self.guard = Guard(client, self.names, call)
         self.resumed_rollback_id = ""  # id of the earlier run whose rollback this one completes
         self.growth_warnings: tuple[str, ...] = ()  # why nearly full volumes cannot grow
         self.open_newer_rows: t.Callable[[Context], NewerRows] | None = None  # None: this task cannot roll back
@@ -202,9 +201,7 @@ class Context:
             raise CallTimeOver
 
     def raise_if_lock_lost(self) -> None:
-        if other_user := self.find_lock_taker():
-            cause = f"{other_user} has taken over the lock of {self.spec.name}, so this run stops."
-            raise TaskError(cause, Reason.LOCK_LOST, resumable=True)
+        self.guard.check_lock()
 
     def wait_for_pod_change(self, seconds: float = POLL_SECONDS) -> None:
         """Wait until one of the cluster's pods changes, but no longer than `seconds`; with many ranges, a little longer.

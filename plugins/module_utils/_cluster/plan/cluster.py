@@ -36,7 +36,7 @@ from . import (
 from .deferred import list_deferred_steps
 from .headline import format_headline
 from .interrupted import find_interrupted_step_id, plan_interrupted_step
-from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
+from .plan import Plan, exclude_disallowed_steps, refuse_steps_during_pause
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
 from .step import Changes, LoginStep, Step, VolumeStep
@@ -330,10 +330,7 @@ def _postpone_steps_if_paused(
         return [Step("pause", "later runs change nothing")], steps
     if observed.paused_by and desired is None and any(not step.has(Trait.ONLY_WAITS) for step in steps):
         if any(step.requested for step in steps):
-            first_step = steps[0].id
-            more = f" and {len(steps) - 1} more steps" if steps[1:] else ""
-            explanation = f"{spec.name} is paused ({observed.paused_by}), but this run would do {first_step}{more}"
-            raise Refusal(explanation, Reason.PAUSED, END_PAUSE_REMEDY, step=first_step, resumable=False)
+            refuse_steps_during_pause(observed, steps)
         changes.clear()
         return [], steps
     if observed.paused_by and desired is False:

@@ -13,14 +13,13 @@ from ..._common.wording import user_option_name
 from ..gates.gate import Gate
 from ..spec.spec import Spec
 from ..state.lost_node import Replacement
+from ..state.observed import Observed
+from ..state.pause import build_pause_refusal
 from . import kept_options
 from .step import Changes, Step, VolumeStep
 from .step_kinds import Kind, Trait
 
 Rows = tuple[t.Mapping[str, t.Any], ...]  # of a table: each has the values by column
-
-# A command, not an option to set: in an inventory it would end every later pause as well.
-END_PAUSE_REMEDY = "To end the pause, run playbook pause with -e kaiwudb_pause=false."
 
 
 @dataclass(frozen=True)
@@ -110,6 +109,20 @@ def format_volume_table(rows: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
     """Return the table of volumes as lines of text; [] if it has no rows."""
     cells = [["-" if row[name] is None else row[name] for name in VOLUME_COLUMNS] for row in rows]
     return format_table([name.replace("_", " ") for name in VOLUME_COLUMNS], cells, max_width=UNLIMITED_WIDTH)
+
+
+def stays_paused(observed: Observed, steps: t.Sequence[Step]) -> bool:
+    """Return whether the cluster is paused, and none of the steps ends the pause."""
+    return bool(observed.paused_by) and all(step.kind != Kind.RESUME for step in steps)
+
+
+def refuse_steps_during_pause(observed: Observed, steps: t.Sequence[Step]) -> None:
+    """Raise Refusal if the steps would change a paused cluster.
+
+    The run asks this of every plan. A planner may ask earlier, so that the user hears of the pause before any gate.
+    """
+    if stays_paused(observed, steps) and any(not step.has(Trait.ONLY_WAITS) for step in steps):
+        raise build_pause_refusal(observed.names.name, observed.paused_by, *(step.id for step in steps))
 
 
 # The playbook that allows an operation. All other operations are allowed by playbook deploy.

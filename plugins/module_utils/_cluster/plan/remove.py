@@ -10,10 +10,11 @@ from dataclasses import replace
 from ..._common.errors import Reason, Refusal
 from ..spec.spec import Spec
 from ..state.observed import Observed
+from ..state.pause import build_pause_refusal
 from ..state.snapshot import Method, Snapshot
 from ..state.volumes import is_being_wiped
 from . import backup_schedule, cert_manager, monitoring
-from .plan import END_PAUSE_REMEDY, Plan, exclude_disallowed_steps
+from .plan import Plan, exclude_disallowed_steps
 from .snapshot import plan_deletion
 from .step import Step, plan_deletions
 
@@ -51,7 +52,7 @@ def plan_removal(
     if volumes_only:
         observed = _reduce_to_unused_volumes(spec, observed)
     if observed.paused_by:
-        raise Refusal(f"{spec.name} is paused ({observed.paused_by})", Reason.PAUSED, END_PAUSE_REMEDY, resumable=False)
+        raise build_pause_refusal(spec.name, observed.paused_by)
     are_claims_kept = bool(observed.claims) and removal_keeps_claims(spec)
     kept_passwords = {f"Secret/{observed.names.users}"} if removal_keeps_passwords(spec, observed) else set()
     is_kind_kept = {"PersistentVolume": spec.volumes == "retain", "PersistentVolumeClaim": are_claims_kept}

@@ -24,7 +24,7 @@ from ..plan import kept_options, login_secrets, new_cluster, openshift, restart_
 from ..plan import objects as objects_of
 from ..plan.cluster import plan_cluster
 from ..plan.follow_up import add_follow_up_steps
-from ..plan.plan import END_PAUSE_REMEDY, Plan
+from ..plan.plan import Plan, refuse_steps_during_pause
 from ..plan.remove import plan_removal
 from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
@@ -350,17 +350,9 @@ def refuse_missing_cluster(ctx: Context) -> None:
         raise build_missing_cluster_error(ctx.client, ctx.names)
 
 
-def refuse_paused_cluster(ctx: Context, plan: Plan) -> None:
-    """Raise TaskError if the plan would change a paused cluster."""
-    if plan.steps and ctx.observed.paused_by:
-        step = plan.steps[0].id
-        message = f"{ctx.spec.name} is paused ({ctx.observed.paused_by}), but needs {step}"
-        raise Refusal(message, Reason.PAUSED, END_PAUSE_REMEDY, step=step, resumable=False)
-
-
 def validate_plan_and_add_gates(ctx: Context, plan: Plan, *, is_first: bool) -> Plan:
     """Return the plan with its evaluated gates. Raise TaskError for a pause, a failed gate or a missing right."""
-    refuse_paused_cluster(ctx, plan)
+    refuse_steps_during_pause(ctx.observed, plan.steps)
     plan = evaluate_gates_of_first_gated_step(ctx, plan)
     if plan.steps and is_first:
         missing_rights.refuse_missing_rights(ctx.client, plan, ctx.spec.namespace)

@@ -25,9 +25,10 @@ from ..._common.wording import user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
 from ..._kube.client import Client
 from ..context.context import POLL_SECONDS, CallTimeOver, Context
+from ..context.guard import Guard
 from ..plan import kept_options
 from ..plan.deferred import build_result_without_cluster
-from ..plan.plan import Plan
+from ..plan.plan import Plan, refuse_steps_during_pause
 from ..plan.rollout import list_outdated_pods, restart_id_to_continue
 from ..plan.snapshot import add_warning_of_outdated_snapshot
 from ..plan.step import PullImageStep, RestartStep, Step
@@ -47,7 +48,6 @@ from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
 from .differences import list_planned_changes_and_manual_edits
 from .growth import increase_storage_size_if_nearly_full
-from .lock import Lock
 from .planning import is_namespace_usable
 from .result import (
     build_plan_result,
@@ -71,7 +71,7 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
     handover = call.handover
     result = {}
     if call.only_releases_lock:
-        Lock(client, task.names, call.lock_holder).release()
+        Guard(client, task.names, call).release_kept_lock()
         return {}
     try:
         with convert_client_errors(), contextlib.closing(_prepare_context_with_retries(task, client, call)) as ctx:
@@ -95,7 +95,7 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
         # An earlier call has kept the lock, but this one has ended before it took it again: it was refused, or had
         # nothing to do.
         if handover.locked and "handover" not in result:
-            Lock(client, task.names, call.lock_holder).release()
+            Guard(client, task.names, call).release_kept_lock()
 
 
 # ---- 1. read the cluster and determine the options
@@ -164,10 +164,16 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
 # ---- 2. plan
 
 
+def _make_plan(task: Task, ctx: Context, *, is_first: bool) -> Plan:
+    plan = task.plan(ctx, is_first=is_first)
+    refuse_steps_during_pause(ctx.observed, plan.steps)
+    return plan
+
+
 def _make_first_plan(task: Task, ctx: Context) -> Plan:
     """Return the first plan of this call. If this is the run's first call, keep the plan for the run's result."""
     handover = ctx.handover
-    plan = task.plan(ctx, is_first=not handover.first)
+    plan = _make_plan(task, ctx, is_first=not handover.first)
     if not handover.first:
         plan = add_warning_of_outdated_snapshot(plan, ctx.observed)
     handover.first = handover.first or build_plan_result(plan)
@@ -207,7 +213,7 @@ def _apply_plan_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
         handover.changed = True
         ctx.refresh_observed_state()
         # Now also check what needs the namespace: rights in it, and dry runs.
-        task.plan(ctx, is_first=True)
+        _make_plan(task, ctx, is_first=True)
     if ctx.observed.namespace is None or (task.is_removal and not is_namespace_usable(ctx.observed.namespace)):
         return _replan_and_apply_with_retries(task, ctx)  # there is no namespace for a lock, or it is being deleted
     with hold_lock(ctx):
@@ -231,7 +237,7 @@ def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
                     ctx.refresh_objects()
                 else:
                     ctx.refresh_observed_state()
-                plan = task.plan(ctx, is_first=False)
+                plan = _make_plan(task, ctx, is_first=False)
                 _mark_interrupted_step_done_if_unplanned(ctx, plan)  # another run may have ended it meanwhile
                 if ctx.call.again and ctx.call.seconds:
                     # The call's time begins now. Otherwise a slow look at the cluster would leave none for the work.
@@ -304,7 +310,7 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
             has_restarted_pod = False
             ctx.refresh_observed_state()
         if needs_new_plan:
-            plan = task.plan(ctx, is_first=False)
+            plan = _make_plan(task, ctx, is_first=False)
             if has_restarted_pod and step.pod not in list_outdated_pods(ctx.spec, ctx.observed):
                 # The journal still names this step, so the plan has it once more.
                 plan = replace(plan, steps=tuple(item for item in plan.steps if item.id != step.id))
@@ -360,6 +366,9 @@ def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step
     step = batch[0]
     handover = ctx.handover
     ctx.raise_if_time_over_or_lock_lost()
+    # A pause prevents the next disruption, but no step that ends one, or returns to a release that works.
+    if step.has(Trait.DISRUPTIVE) and step.kind != Kind.ROLLBACK and not rollback.find_rollback_of_this_run(ctx):
+        ctx.guard.check()
     journal_entries.record_step_start_in_journal(task, ctx, plan, step)
     handover.record_step_start(step.id)
     run_step_parts(ctx, batch)
@@ -431,25 +440,11 @@ def _end_operation_and_build_result(
     return build_run_result(ctx, plan, range_state=range_state)
 
 
-@contextlib.contextmanager
-def hold_lock(ctx: Context) -> t.Iterator[None]:
-    """Hold the cluster's lock for the block. If the run continues with another call, keep the lock for that call."""
-    lock = Lock(
-        ctx.client,
-        ctx.names,
-        ctx.call.lock_holder,
-        is_already_held=ctx.handover.locked,
+def hold_lock(ctx: Context) -> t.ContextManager[None]:
+    """Let the guard hold the lock, and tell others through it what this run is doing."""
+    return ctx.guard.hold(
+        show=ctx.report_progress,
+        describe_operation=lambda: format_current_operation(ctx.observed),
         describe_progress=lambda: ctx.run_progress.to_json(),  # pylint: disable=unnecessary-lambda
+        has_next_call=lambda: ctx.has_next_call,
     )
-    ctx.find_lock_taker = lock.read_who_took_lock_away
-    ctx.raise_if_lock_lost()  # the machine may have slept since an earlier call of this run took the lock
-    try:
-        lock.take(lambda: format_current_operation(ctx.observed), ctx.report_progress)
-        ctx.handover.locked = True
-        yield
-    finally:
-        if ctx.has_next_call:
-            lock.stop_renewing()
-        else:
-            lock.release()
-            ctx.handover.locked = False

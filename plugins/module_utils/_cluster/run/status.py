@@ -17,7 +17,7 @@ from ..._engine.errors import NO_SPACE, find_crash_cause
 from ..._engine.parse import NodeRow
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..context import stuck_pods
+from ..context import lock, stuck_pods
 from ..context.context import Context
 from ..plan import backup_schedule, kept_options
 from ..plan.images import keep_spelling_of_image
@@ -34,7 +34,7 @@ from ..state.observed import Observed
 from ..state.rebuild import omit_options_that_wait
 from ..state.series import SilenceLimits
 from ..state.volumes import kube_node_of
-from . import figures, lock, lost_cluster, memory_maps, planning
+from . import figures, lost_cluster, memory_maps, planning
 from .growth import increase_storage_size_if_nearly_full
 from .result import classify_replication_state, summarize_cluster, summarize_ranges
 from .snapshot_lines import format_snapshot_lines

@@ -20,10 +20,11 @@ from ..._engine.profiles import START_SINGLE_REPLICA
 from ..._kube.errors import KubeError
 from ..._kube.masking import restore_env_secrets
 from ..._kube.secrets import decode_secret
-from ..spec.names import MADE_FOR, OPTIONS, PAUSED, STOPPED, Names, annotations_of, ordinal_in_name
+from ..spec.names import MADE_FOR, OPTIONS, STOPPED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import Spec
 from . import store_identity
 from .journal import Journal
+from .pause import find_who_paused
 from .pods import find_database_container, is_pod_ready, may_database_be_running
 from .rebuild import Phase, Rebuild
 from .snapshot import Snapshot
@@ -225,8 +226,7 @@ class Observed:
     @property
     def paused_by(self) -> str:
         """Who paused the cluster, and when; "" if it is not paused."""
-        notes = annotations_of(self.statefulset)
-        return notes[PAUSED] or "somebody" if PAUSED in notes else ""
+        return find_who_paused(self.statefulset)
 
     @property
     def options_of_unfinished_removal(self) -> dict[str, t.Any]:

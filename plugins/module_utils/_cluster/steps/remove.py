@@ -243,7 +243,7 @@ def delete_namespace_if_empty(ctx: Context, step: Step) -> None:
             cause = f"it has {example} and {more_count} more" if more_count else f"it has {example}"
         ctx.report_progress(f"namespace {ctx.names.namespace} kept: {cause}")
         return
-    ctx.find_lock_taker = lambda: ""  # the lock is deleted with the namespace
+    ctx.guard.forget_lock()  # the lock is deleted with the namespace
     ctx.client.delete("Namespace", ctx.names.namespace, propagation="Background")
 
     def check_namespace_gone() -> Verdict:

@@ -77,6 +77,8 @@ class History:
 
         def record_progress(count: int) -> None:
             self._write(session, "UPDATE {} SET statements_done = %s WHERE version = %s", [count, migration.version])
+            if request.on_commit:
+                request.on_commit(count)
 
         self._claim(session, migration, who)
         try:

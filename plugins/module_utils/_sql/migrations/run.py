@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
@@ -20,6 +20,19 @@ from .files import Migration
 from .history import History
 
 
+class Guard(t.Protocol):
+    """The guard of the cluster, which belongs to a higher layer."""
+
+    def hold(self) -> AbstractContextManager[None]:
+        """Hold the cluster's lock."""
+
+    def check(self) -> None:
+        """Raise TaskError if the lock is lost, or the cluster is paused."""
+
+    def check_lock(self) -> None:
+        """Raise TaskError if the lock is lost."""
+
+
 @dataclass
 class MigrationRun:
     """The migration of one database."""
@@ -27,8 +40,7 @@ class MigrationRun:
     history: History
     open_session: Callable[[], AbstractContextManager[WireSession]]
     build_request: Callable[[Migration], StatementRequest]
-    refuse_if_paused: Callable[[], None]
-    hold_lock: Callable[[], AbstractContextManager[Callable[[str], None]]]  # yields a function that shows progress
+    guard: Guard
     call: ModuleCall
     version: str = ""
     applied: list[str] = field(default_factory=list)
@@ -41,7 +53,7 @@ class MigrationRun:
         try:
             pending = plan.list_pending(migrations, records or (), self.history.table)
             if pending:
-                self.refuse_if_paused()
+                self.guard.check()
                 self._check_syntax(pending)
                 self._apply_all(pending, must_create_table=records is None)
         except (TaskError, SqlError) as error:
@@ -66,16 +78,31 @@ class MigrationRun:
             for migration in pending:
                 self.call.show(f"pending: {migration.name}")
             return
-        with self.hold_lock() as show:
+        with self.guard.hold():
             for migration in pending:
-                show(f"applying {migration.name}")
+                self.guard.check()
+                self.call.show(f"applying {migration.name}")
                 self._apply(migration, must_create_table=must_create_table and not self.applied)
 
     def _apply(self, migration: Migration, *, must_create_table: bool) -> None:
+        request = self.build_request(migration)
+
+        def check_before_next_statement(done: int) -> None:
+            """Stop for a lost lock. A pause waits for the end of the file, because half of one needs a repair."""
+            try:
+                if done < len(request.statements):
+                    self.guard.check_lock()
+            except TaskError as error:
+                repair = plan.explain_repair(migration.version, migration.checksum, self.history.table)
+                remedy = f"{migration.name} is applied up to statement {done}. {repair}"
+                raise TaskError(error.why, error.reason, remedy, changed=True, resumable=False) from None
+
         with self.open_session() as session:  # a file's USE and SET must not reach the next file
             if must_create_table:
                 self.history.create(session)
-            self.history.apply(session, migration, self.build_request(migration), self.call.who)
+            self.history.apply(
+                session, migration, replace(request, on_commit=check_before_next_statement), self.call.who
+            )
         self.version = migration.version
         self.applied.append(migration.name)
 

@@ -24,7 +24,7 @@ class Patch:
 PATCHES = {
     "gates": Patch("no gate refuses", {"gates/gate.py:select_failed_gates": "return []"}),
     "decommission": Patch("a node that leaves is not decommissioned", {"steps/decommission.py:decommission_node": "return"}),
-    "lock": Patch("nobody takes the lock", {"run/lock.py:take": "return", "run/lock.py:read_who_took_lock_away": "return ''"}),
+    "lock": Patch("nobody takes the lock", {"context/lock.py:take": "return", "context/lock.py:read_who_took_lock_away": "return ''"}),
     "memory": Patch("journal, claims and volumes are not asked whether the cluster existed before", {
         "state/observed.py:initialized": "return bool(self.ready_pods)",
     }),

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Choice of the backup to restore, new names of databases and tables, and the lock against other runs."""
+"""Choice of the backup to restore, and new names of databases and tables."""
 
 from dataclasses import replace
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 import yaml
@@ -12,7 +11,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import wrap_show_with_lock_check
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_restore
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
@@ -155,13 +153,3 @@ def test_new_names_can_be_a_dictionary_json_or_plain_text(typed, names):
 def test_new_names_that_are_equal_or_that_yaml_has_converted_are_refused(typed, option):
     with refuses_option(option):
         kaiwudb_restore.parse_old_and_new_names("databases", yaml.safe_load(typed))
-
-
-def test_restore_stops_if_another_run_has_taken_the_lock():
-    takers, reported = ["", "ben/2"], []
-    lock = SimpleNamespace(read_who_took_lock_away=lambda: takers.pop(0))
-    say = wrap_show_with_lock_check(lock, "orders", reported.append)
-    say("half loaded")
-    with fails_with("lock_lost", "ben/2"):
-        say("more")
-    assert reported == ["half loaded"]

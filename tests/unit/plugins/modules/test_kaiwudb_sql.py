@@ -72,6 +72,7 @@ def commands(monkeypatch):
 
     pods = [pod("kw-0"), pod("kw-1")]
     client = SimpleNamespace(server="https://fake", list=lambda *_where, **_how: (pods, "1"), exec=run_in_pod)
+    client.get = lambda *_what: None
     monkeypatch.setattr(kaiwudb_sql, "Client", lambda _connection: client)
     monkeypatch.setattr(kaiwudb_sql, "read_connection_options", lambda _module: None)
     monkeypatch.setitem(sys.modules, "psycopg", None)

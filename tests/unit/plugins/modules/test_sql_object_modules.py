@@ -32,6 +32,7 @@ def session(monkeypatch):
         return nullcontext(made)
 
     client = SimpleNamespace(server="https://fake", list=lambda *_where, **_how: ([pod("kw-0")], "1"))
+    client.get = lambda *_what: None
     monkeypatch.setattr(sql_objects, "open_admin_session", open_session)
     monkeypatch.setattr(sql_objects, "Client", lambda _connection: client)
     monkeypatch.setattr(sql_objects, "read_connection_options", lambda _module: None)

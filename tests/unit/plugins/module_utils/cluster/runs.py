@@ -9,6 +9,7 @@ import itertools
 import json
 from collections.abc import Callable, Iterator
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
@@ -66,6 +67,11 @@ def context(client: Any, state: Observed | None = None, options: Spec | None = N
     wanted = options or spec()
     observed = live(options=options) if state is None else state
     return Context(client, wanted, observed, ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
+
+
+def lose_lock(ctx: Context, find_taker: Callable[[], str]) -> None:
+    """Give the run a lock that is lost as soon as the function names another run."""
+    ctx.guard._lock = Mock(read_who_took_lock_away=find_taker)
 
 
 def run_once(

@@ -44,7 +44,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.tests.unit.typed import NONSENSE
 
 from .factories import NAMES, live, spec, spec_for
-from .runs import KW, context, failure, refused, run_once
+from .runs import KW, context, failure, lose_lock, refused, run_once
 from .single_steps import Server
 
 BUCKET = {"location": "s3://backups/kaiwudb", "s3_access_key": "who", "s3_secret_key": "s3cret", "keep_for": "14d"}
@@ -128,7 +128,7 @@ def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled
 def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world, clock):
     server = Server(clock, scheduled_world["CronJob/kw-backups"])
     ctx = context(server)
-    ctx.find_lock_taker = lambda: "ben"
+    lose_lock(ctx, lambda: "ben")
     with refused("lock_lost"):
         backup_schedule.install_backup_program(ctx, ScheduleStep("schedule/kw-backups", ""))
     assert server.writes == []

@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import JOURNAL, Engine, live, range_row, spec
+from .runs import lose_lock
 from .single_steps import NOT_YET, context, in_turn
 
 
@@ -127,7 +128,7 @@ def test_timer_keeps_counting_across_module_calls(clock):
 @pytest.mark.parametrize("action", [Context.raise_if_time_over_or_lock_lost, Context.wait_for_pod_change])
 def test_context_sends_no_request_after_the_lock_is_lost(clock, action):
     ctx, client = context(clock)
-    ctx.find_lock_taker = lambda: "bob"
+    lose_lock(ctx, lambda: "bob")
     with fails_with("lock_lost", "bob", resumable=True):
         action(ctx)
     assert client.sent == []
@@ -135,7 +136,7 @@ def test_context_sends_no_request_after_the_lock_is_lost(clock, action):
 
 def test_context_stops_the_run_if_the_lock_is_lost_during_its_wait_for_a_pod_change(clock):
     ctx, client = context(clock)
-    ctx.find_lock_taker = lambda: "bob" if client.sent else ""
+    lose_lock(ctx, lambda: "bob" if client.sent else "")
     with fails_with("lock_lost"):
         ctx.wait_for_pod_change()
 

@@ -33,7 +33,7 @@ from .factories import (
     volume,
 )
 from .fakes import Client
-from .runs import KW, context, failure, refused, run_in_calls, run_once
+from .runs import KW, context, failure, lose_lock, refused, run_in_calls, run_once
 from .single_steps import FIVE_TO_THREE, THREE_ROWS, Engine, context_and_server, context_with_settings
 from .world import World
 
@@ -126,7 +126,7 @@ def test_decommission_stalls_after_stall_timeout_or_a_time_from_range_size_and_s
 
 def test_decommission_sends_no_command_after_it_has_lost_the_lock(clock):
     ctx = draining_context(clock, {0: 7})
-    ctx.find_lock_taker = lambda: "bob/2"
+    lose_lock(ctx, lambda: "bob/2")
     with refused("lock_lost"):
         decommission.decommission_node(ctx, LAST, 5)
     assert ctx.engine.decommissioned == []

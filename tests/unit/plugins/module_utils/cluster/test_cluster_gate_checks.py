@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.g
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 
 from .factories import live, spec, statefulset
-from .runs import failure
+from .runs import failure, lose_lock
 from .single_steps import context, context_and_server, in_turn
 
 STEP = Step("upgrade/kw-2", "x", pod="kw-2")
@@ -97,6 +97,6 @@ def test_refusal_after_wait_timeout_is_based_on_newly_read_objects(clock):
 
 def test_wait_for_gates_fails_if_the_lock_is_lost_while_they_are_evaluated(clock):
     ctx, _client = context(clock)
-    ctx.find_lock_taker = lambda: "bob" if ctx.handover.proven else ""
+    lose_lock(ctx, lambda: "bob" if ctx.handover.proven else "")
     with fails_with("lock_lost"):
         wait_for_gates(ctx, lambda: [_gate("space", True)], STEP)

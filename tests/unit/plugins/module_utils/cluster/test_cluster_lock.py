@@ -11,13 +11,14 @@ from contextlib import nullcontext
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context import lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import POLL_SECONDS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lock, transient_errors
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.lock import (
     LEASE_SECONDS,
     Lock,
     build_lock_lease,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import transient_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import MAX_TEMPORARY_ERRORS, hold_lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK

@@ -7,7 +7,7 @@ earlier release.
 import json
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import build_lock_lease
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.lock import build_lock_lease
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.diff import merge_overrides
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO

@@ -42,7 +42,7 @@ from .factories import (
     volume,
     without_engine,
 )
-from .runs import KW, refused, run_once
+from .runs import KW, lose_lock, refused, run_once
 from .single_steps import context_and_server, helper_pod
 from .volume_factories import DYNAMIC, PV, bound_claim
 
@@ -329,7 +329,7 @@ def test_removal_keeps_a_namespace_that_may_contain_other_objects(clock, without
 def test_removal_deletes_an_empty_namespace(clock):
     ctx, client = context_and_server(live(without=CLAIM_NAMES), clock)
     # The lock is deleted with the namespace, before the namespace itself is gone.
-    ctx.find_lock_taker = lambda: "nobody (it was deleted)"
+    lose_lock(ctx, lambda: "nobody (it was deleted)")
     there = [{"kind": "Namespace"}] * 2
     client.get = lambda *_what: there.pop() if there else None
     remove.delete_namespace_if_empty(ctx, Step("remove/namespace", ""))

@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 
 from . import runs
 from .factories import ID, NAMES, claim, engine_health, journal_during, live, pod, ranges, row, store, volume
-from .runs import kill_at_each_write, refused, run_once
+from .runs import kill_at_each_write, lose_lock, refused, run_once
 from .single_steps import STORE, THREE_ROWS, ContextWithFixedEngine, Engine, context_and_server
 from .world import World, csv_of
 
@@ -146,15 +146,15 @@ def test_scale_in_that_lost_its_lock_sends_no_more_commands_and_writes(clock, wh
     ctx.fixed_health = HEALTHY
     judged = decommission.gates_for_leaving_node
 
-    def lose_lock(*args):
-        ctx.find_lock_taker = lambda: "bob/2"
+    def take_lock_away(*args):
+        lose_lock(ctx, lambda: "bob/2")
         return judged(*args) if args else None
 
     ctx.engine = engine = Engine()
     if before:
-        client.on_watch = lose_lock
+        client.on_watch = take_lock_away
     else:
-        monkeypatch.setattr(decommission, "gates_for_leaving_node", lose_lock)
+        monkeypatch.setattr(decommission, "gates_for_leaving_node", take_lock_away)
     with refused("lock_lost", untouched=client):
         runs.do_step(ctx, LAST)
     assert engine.decommissioned == before

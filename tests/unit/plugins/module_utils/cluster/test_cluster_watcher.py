@@ -11,8 +11,8 @@ from dataclasses import replace
 from functools import partial
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.lock import build_lock_lease
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.lock import build_lock_lease
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation

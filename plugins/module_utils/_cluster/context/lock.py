@@ -10,7 +10,6 @@ import threading
 import time
 import typing as t
 
-from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.times import format_lease_time, to_unix_time
 from ..._common.types import Object
@@ -229,26 +228,3 @@ class Lock:
             with contextlib.suppress(Exception):
                 if not turn % 2 or self._describe_progress() != self._written_progress:
                     self._renew_once()
-
-
-@contextlib.contextmanager
-def hold_lock_in_call(client: Client, names: Names, call: ModuleCall) -> t.Iterator[t.Callable[[str], None]]:
-    """Hold the cluster's lock. Yield a function that shows progress, and ends the run if the lock is lost."""
-    lock = Lock(client, names, call.lock_holder)
-    lock.take(lambda: "", call.show)
-    try:
-        yield wrap_show_with_lock_check(lock, names.name, call.show)
-    finally:
-        lock.release()
-
-
-def wrap_show_with_lock_check(lock: Lock, cluster_name: str, show: t.Callable[[str], None]) -> t.Callable[[str], None]:
-    """Return a function that shows a progress line, but raises TaskError if another run has taken the lock."""
-
-    def show_or_raise_if_lock_is_lost(line: str) -> None:
-        if taker := lock.read_who_took_lock_away():
-            explanation = f"{taker} has taken over the lock of {cluster_name}, so this run stops"
-            raise TaskError(explanation, Reason.LOCK_LOST, "Run again when the other run has ended, to continue.")
-        show(line)
-
-    return show_or_raise_if_lock_is_lost
