@@ -10,7 +10,7 @@ from dataclasses import replace
 from ..state.observed import Observed
 from ..state.snapshot import Stage
 from ..state.streams import StreamState, can_streams_start
-from .plan import Plan
+from .plan import Plan, stays_paused
 from .step import Step
 from .step_kinds import Trait
 
@@ -20,7 +20,7 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
 
     `streams` are those to start again; None if the database does not tell which it has.
     """
-    if observed.paused_by or plan.paused:
+    if stays_paused(observed, plan.steps) or plan.paused:
         return plan
     snapshot = observed.snapshot
     if snapshot and snapshot.is_rolling_back and not any(step.operation == "upgrade" for step in plan.steps):

@@ -57,6 +57,13 @@ def test_streams_survive_an_offline_upgrade_and_a_stop(clock):
     check_streams(world)
 
 
+def test_streams_survive_an_upgrade_that_ends_a_pause(clock):
+    world = cluster_with_streams(clock)
+    run_once(world, options={"paused": True})
+    run_once(world, options={"image": NEWER, "paused": False})
+    check_streams(world)
+
+
 def test_streams_stay_stopped_until_the_end_of_a_maintenance(clock):
     world, story = cluster_with_streams(clock), STORY_BY_NAME["drain"]
     run_story_command(world, story.command)
