@@ -78,7 +78,6 @@
                 body:
                   query: "{{ kaiwudb_wave_query }}"
               register: kaiwudb_answer
-              run_once: true
               when: kaiwudb_wave_query | default('', true) != ''
 
             - name: Check the answer

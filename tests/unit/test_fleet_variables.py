@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The variables of each cluster count, even if the first cluster of a play has others."""
+
+import json
+import re
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.parse import parse_qs
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
+from ansible_collections.kaiwudb.kubernetes.tests.unit.test_released_plays import Project
+
+
+class Prometheus(BaseHTTPRequestHandler):
+    """A server with an alert for the query `alerts` below the path /us."""
+
+    def do_POST(self):
+        form = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        is_firing = self.path.startswith("/us/") and form["query"] == ["alerts"]
+        rows = [{"metric": {"alertname": "WritesFail"}}] * is_firing
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.end_headers()
+        self.wfile.write(json.dumps({"data": {"resultType": "vector", "result": rows}}).encode())
+
+
+@pytest.fixture
+def prometheus():
+    with HTTPServer(("127.0.0.1", 0), Prometheus) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+@pytest.fixture
+def play(tmp_path, monkeypatch):
+    """Return a function that runs a playbook on settled clusters, and returns its exit status and output."""
+    monkeypatch.setenv("PWD", str(tmp_path))
+    world = LivingWorld(use_fake_clock(monkeypatch))
+    run_once(world)
+
+    def run(playbook, *arguments, **hosts):
+        project = Project(tmp_path)
+        for host, options in hosts.items():
+            project.add_host(host, {f"kaiwudb_{name}": value for name, value in options.items()}, world.state())
+        return project.run(f"kaiwudb.kubernetes.{playbook}", *arguments), project.output
+
+    return run
+
+
+@pytest.mark.parametrize(("path", "query"), [("eu", "alerts"), ("us", "others"), ("us", "")])
+def test_rollout_stops_at_an_alert_of_the_second_cluster_of_a_wave(play, prometheus, path, query):
+    first = {"prometheus_url": f"{prometheus}/{path}", "wave_query": query}
+    second = {"prometheus_url": f"{prometheus}/us", "wave_query": "alerts"}
+    status, output = play("rollout", "-e", "kaiwudb_waves=2", eu=first, us=second, cn={})
+    assert status
+    assert re.search("1 us .*WritesFail.* 2 cn not begun", output), output
