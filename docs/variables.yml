@@ -522,8 +522,8 @@ sections:
           the web UI report a table.
         zh: 表[多久没有新数据](day-to-day.md#磁盘用量与写入监控)时，由 `status` 和 Web 界面报告。
       kaiwudb_fail_on_drift:
-        en: Whether `drift` fails if a cluster differs from the inventory.
-        zh: 有差异时让 `drift` 失败。
+        en: Whether `drift` fails if a cluster differs from the inventory. Each cluster can have its own value.
+        zh: 有差异时让 `drift` 失败。每个集群可以有自己的值。
         default: 'false'
       kaiwudb_report_file:
         en: File into which `drift` writes the differences as JSON.

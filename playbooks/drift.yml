@@ -9,6 +9,7 @@
   vars_files: [vars/controller.yml]
   vars:
     __kaiwudb_drift: "{{ __kaiwudb_results | kaiwudb.kubernetes.drift }}"
+    __kaiwudb_wishes: "{{ ansible_play_hosts | map('extract', hostvars, '__kaiwudb_wish') }}"
   tasks:
     - name: Compare the cluster with the inventory
       ansible.builtin.import_tasks: tasks/compare.yml
@@ -28,15 +29,22 @@
         lines: "{{ __kaiwudb_drift.lines }}"
       run_once: true
 
+    - name: Note what each cluster asks for
+      ansible.builtin.set_fact:
+        __kaiwudb_wish:
+          host: "{{ inventory_hostname }}"
+          file: "{{ kaiwudb_report_file | default('', true) }}"
+          may_differ: "{{ kaiwudb_fail_on_drift | default('') | string | trim | lower in ['', 'none', 'false', 'no', 'off', '0', 'n', 'f'] }}"
+
     - name: Write the report
       ansible.builtin.copy:
         content: "{{ __kaiwudb_drift.clusters | to_nice_json }}"
-        dest: "{{ [lookup('ansible.builtin.env', 'PWD') | default('.', true), kaiwudb_report_file | trim | expandvars | expanduser] | path_join }}"
+        dest: "{{ [lookup('ansible.builtin.env', 'PWD') | default('.', true), item | trim | expandvars | expanduser] | path_join }}"
         mode: "0644"
       check_mode: false
       diff: false
       run_once: true
-      when: kaiwudb_report_file | default('', true) != ''
+      loop: "{{ __kaiwudb_wishes | map(attribute='file') | select | unique }}"
 
     - name: Fail if a cluster could not be compared, or must not differ
       kaiwudb.kubernetes.kaiwudb_show:
@@ -44,7 +52,5 @@
       run_once: true
       vars:
         __kaiwudb_unknown: "{{ 'Clusters that could not be compared: ' ~ __kaiwudb_drift.unknown | join(', ') ~ '.' if __kaiwudb_drift.unknown else '' }}"
-        __kaiwudb_differ: >-
-          {{ '' if __kaiwudb_drift.differ == []
-          or kaiwudb_fail_on_drift | default('') | string | trim | lower in ['', 'none', 'false', 'no', 'off', '0', 'n', 'f']
-          else 'Clusters that differ: ' ~ __kaiwudb_drift.differ | join(', ') ~ '.' }}
+        __kaiwudb_forbidden: "{{ __kaiwudb_wishes | rejectattr('may_differ') | map(attribute='host') | select('in', __kaiwudb_drift.differ) }}"
+        __kaiwudb_differ: "{{ 'Clusters that differ: ' ~ __kaiwudb_forbidden | join(', ') ~ '.' if __kaiwudb_forbidden else '' }}"

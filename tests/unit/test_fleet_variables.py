@@ -59,3 +59,11 @@ def test_rollout_stops_at_an_alert_of_the_second_cluster_of_a_wave(play, prometh
     status, output = play("rollout", "-e", "kaiwudb_waves=2", eu=first, us=second, cn={})
     assert status
     assert re.search("1 us .*WritesFail.* 2 cn not begun", output), output
+
+
+@pytest.mark.parametrize("is_second_strict", [True, False])
+def test_drift_fails_and_reports_as_the_cluster_that_differs_says(play, tmp_path, is_second_strict):
+    second = {"cache": "1GiB", "fail_on_drift": is_second_strict, "report_file": "drift.json"}
+    status, output = play("drift", eu={"fail_on_drift": not is_second_strict}, us=second)
+    assert bool(status) is is_second_strict, output
+    assert (tmp_path / "drift.json").exists()
