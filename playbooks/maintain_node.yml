@@ -17,7 +17,12 @@
           ansible.builtin.import_role:
             name: kaiwudb.kubernetes.maintain_node
       always: # failed clusters belong to the table too
+        - name: Note what was asked of the cluster
+          ansible.builtin.set_fact:
+            __kaiwudb_asked: "{{ kaiwudb_kubernetes_node | default('?') }} {{ kaiwudb_maintenance_state | default('?') }}"
+
         - name: Show the results
           ansible.builtin.import_tasks: tasks/summary.yml
           vars:
-            kaiwudb_asked: "{{ kaiwudb_kubernetes_node | default('?') }} {{ kaiwudb_maintenance_state | default('?') }}"
+            kaiwudb_asked: maintain_node
+            __kaiwudb_by_host: "{{ __kaiwudb_asked_by_host }}"

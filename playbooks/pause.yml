@@ -18,9 +18,14 @@
         - name: Pause the cluster, or end the pause
           ansible.builtin.import_tasks: tasks/pause.yml
       always: # failed clusters belong to the table too
+        - name: Note what was asked of the cluster
+          ansible.builtin.set_fact:
+            __kaiwudb_asked: >-
+              {{ 'pause' if [kaiwudb_pause | default(''), kaiwudb_paused, 'true'] | reject('in', ['', none]) | first | string | trim | lower
+              in ['true', 'yes', 'on', '1', 'y', 't'] else 'resume' }}
+
         - name: Show the results
           ansible.builtin.import_tasks: tasks/summary.yml
           vars:
-            kaiwudb_asked: >-
-              {{ 'pause' if [kaiwudb_pause | default(''), kaiwudb_paused, 'true'] | reject('in', ['', none]) | first | string | trim | lower
-              in ['true', 'yes', 'on', '1', 'y', 't'] else 'resume' }}
+            kaiwudb_asked: pause
+            __kaiwudb_by_host: "{{ __kaiwudb_asked_by_host }}"

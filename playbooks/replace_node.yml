@@ -17,7 +17,12 @@
           ansible.builtin.import_role:
             name: kaiwudb.kubernetes.replace_node
       always: # failed clusters belong to the table too
+        - name: Note what was asked of the cluster
+          ansible.builtin.set_fact:
+            __kaiwudb_asked: "replace {{ kaiwudb_node | default('?') }}"
+
         - name: Show the results
           ansible.builtin.import_tasks: tasks/summary.yml
           vars:
-            kaiwudb_asked: "replace {{ kaiwudb_node | default('?') }}"
+            kaiwudb_asked: replace_node
+            __kaiwudb_by_host: "{{ __kaiwudb_asked_by_host }}"

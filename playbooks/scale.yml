@@ -28,7 +28,12 @@
           vars:
             __kaiwudb_operations: [scale_out, scale_in]
       always: # failed clusters belong to the table too
+        - name: Note what was asked of the cluster
+          ansible.builtin.set_fact:
+            __kaiwudb_asked: "scale {{ kaiwudb_replicas | default('', true) }}"
+
         - name: Show the results
           ansible.builtin.import_tasks: tasks/summary.yml
           vars:
-            kaiwudb_asked: "scale {{ kaiwudb_replicas | default('', true) }}"
+            kaiwudb_asked: scale
+            __kaiwudb_by_host: "{{ __kaiwudb_asked_by_host }}"

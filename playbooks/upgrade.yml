@@ -19,7 +19,12 @@
           vars:
             __kaiwudb_operations: [upgrade]
       always: # failed clusters belong to the table too
+        - name: Note what was asked of the cluster
+          ansible.builtin.set_fact:
+            __kaiwudb_asked: "upgrade {{ (kaiwudb_image | default('', true)).split('@')[0].split(':')[-1] }}"
+
         - name: Show the results
           ansible.builtin.import_tasks: tasks/summary.yml
           vars:
-            kaiwudb_asked: "upgrade {{ (kaiwudb_image | default('', true)).split('@')[0].split(':')[-1] }}"
+            kaiwudb_asked: upgrade
+            __kaiwudb_by_host: "{{ __kaiwudb_asked_by_host }}"

@@ -6,7 +6,7 @@
 
 - name: Show the results
   kaiwudb.kubernetes.kaiwudb_show:
-    lines: "{{ __kaiwudb_results | kaiwudb.kubernetes.summary(kaiwudb_asked) }}"
+    lines: "{{ __kaiwudb_results | kaiwudb.kubernetes.summary(kaiwudb_asked, by_host=__kaiwudb_by_host | default({})) }}"
     failure: "{{ __kaiwudb_why_it_stops }}"
   run_once: true
   when: __kaiwudb_ends

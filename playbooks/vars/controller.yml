@@ -5,5 +5,7 @@ ansible_python_interpreter: "{{ kaiwudb_python | default(ansible_playbook_python
 # Inventories often set ansible_become for all hosts, but mean only remote machines.
 ansible_become: "{{ ansible_connection | default('local') != 'local' and hostvars[inventory_hostname].ansible_become | default(false) }}"
 __kaiwudb_in_playbook: true # a failure is printed as one line
+__kaiwudb_asked_by_host: >-
+  {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars) | map(attribute='__kaiwudb_asked', default=''))) }}
 __kaiwudb_results: >-
   {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kaiwudb_result', default={}))) }}

@@ -23,6 +23,10 @@ options:
     description: Name of the playbook, such as V(deploy).
     type: str
     required: true
+  by_host:
+    description: Texts that replace O(asked) for some hosts, such as V(scale 5).
+    type: dict
+    version_added: 1.5.0
 """
 
 EXAMPLES = r"""

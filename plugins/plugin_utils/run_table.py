@@ -18,19 +18,23 @@ HEAD = ("cluster", "asked", "did", "nodes", "ranges", "took", "note")
 _MIGRATION_HEAD = ("cluster", "asked", "did", "version", "note")
 
 
-def format_run_summary(results: t.Mapping[str, Result], asked: str) -> list[str]:
+def format_run_summary(
+    results: t.Mapping[str, Result], asked: str, by_host: t.Mapping[str, str] | None = None
+) -> list[str]:
     """Return the table at the end of a run, with the hints below it.
 
     Args:
         results: by host. An empty result means that the host was not reached.
         asked: name of the playbook.
+        by_host: texts that replace it for some hosts.
     """
+    asked_of = {**dict.fromkeys(results, asked), **(by_host or {})}
     reached = {host: result for host, result in results.items() if result}
     head, format_cells = (
         (_MIGRATION_HEAD, _format_migration_cells) if asked == "migrate" else (HEAD, format_result_cells)
     )
     return [
-        *format_table(head, [[host, asked, *format_cells(result)] for host, result in reached.items()]),
+        *format_table(head, [[host, asked_of[host], *format_cells(result)] for host, result in reached.items()]),
         *name_clusters_not_begun(results),
         *_repeat_error_messages(reached),
         *_name_new_backups(reached),

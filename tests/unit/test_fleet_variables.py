@@ -67,3 +67,8 @@ def test_drift_fails_and_reports_as_the_cluster_that_differs_says(play, tmp_path
     status, output = play("drift", eu={"fail_on_drift": not is_second_strict}, us=second)
     assert bool(status) is is_second_strict, output
     assert (tmp_path / "drift.json").exists()
+
+
+def test_table_shows_what_was_asked_of_each_cluster(play):
+    _status, output = play("scale", "--check", eu={"replicas": 3}, us={"replicas": 4})
+    assert re.search("eu scale 3 .* us scale 4 ", output), output
