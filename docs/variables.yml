@@ -229,14 +229,14 @@ sections:
         en: Path of the Python that runs the modules. By default Ansible's own.
         zh: 运行模块的 Python 的路径，默认与 Ansible 相同。
       kaiwudb_serial:
-        en: Number or percentage of clusters in a batch. Not for `drift`.
-        zh: 每批处理的集群数或百分比。不适用于 `drift`。
+        en: Number or percentage of clusters in a batch. Give it with `-e`, because Ansible forms batches without the variables of the inventory. Not for `drift`.
+        zh: 每批处理的集群数或百分比。请用 `-e` 给出，因为 Ansible 分批时不读取清单中的变量。不适用于 `drift`。
         default: 100%
       kaiwudb_max_fail_percentage:
         en: Percentage of a batch that may fail. With `100` and a number in `kaiwudb_serial`, every cluster
           gets its turn. Otherwise Ansible ends a run when a whole batch has failed, and the table names
-          the clusters that are left. Not for `drift`.
-        zh: 每批允许失败的百分比。设为 `100` 且 `kaiwudb_serial` 是数字时，每个集群都会轮到；否则一批全部失败即结束，结果表列出剩余的集群。不适用于 `drift`。
+          the clusters that are left. If clusters have different values, the lowest counts. Not for `drift`.
+        zh: 每批允许失败的百分比。设为 `100` 且 `kaiwudb_serial` 是数字时，每个集群都会轮到；否则一批全部失败即结束，结果表列出剩余的集群。各集群的值不同时，以最小的为准。不适用于 `drift`。
   - en: Run control
     zh: 执行控制
     rows:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 
 from ..module_utils._common.errors import Reason, Refusal
@@ -14,6 +15,8 @@ from . import mistyped_variables
 from .option_variables import Values, VariableReader, select_variables
 
 _STATE = "kaiwudb_state"
+_SERIAL = "kaiwudb_serial"
+_MAY_FAIL = "kaiwudb_max_fail_percentage"
 _TARGET = (*AUTH_ARGS, "name", "namespace")
 _SECURITY = (
     "*security*", "ca_*", "certificate*", "issuer", "network_policy", "*_clients", "outside*", "run_as",
@@ -69,11 +72,25 @@ def check_variables(
     ignored = [f"{line}; it is ignored" for line in undefined.values()]
     ignored += _check_state(variables, reader, must_stop=is_strict or _STATE in extra_vars)
     similar = {*misspelt.values(), *mistyped_variables.explain_misspelt_prefixes(variables)}
-    return [*ignored, *unknown, *sorted(similar)]
+    return [*ignored, *unknown, *sorted(similar), *_check_batches(variables, reader)]
 
 
 def read_strict(reader: VariableReader) -> bool:
     return parse_boolean("kaiwudb_strict", reader.read("kaiwudb_strict").get("kaiwudb_strict") or False)
+
+
+def _check_batches(variables: Values, reader: VariableReader) -> list[str]:
+    """Warn if all clusters are in one batch against `kaiwudb_serial`. Ansible forms batches without host variables."""
+    serial = str(reader.rendered.get(_SERIAL, {}).get(_SERIAL) or "")
+    hosts = variables.get("ansible_play_batch") or ()
+    if "__kaiwudb_serial" not in variables or not (size := re.fullmatch(r"([1-9]\d*)(%?)", serial)):
+        return []
+    if not size[2] and str(reader.rendered.get(_MAY_FAIL, {}).get(_MAY_FAIL)) in ("100", "100%"):
+        return []  # they take turns in one batch
+    most = int(size[1]) * len(variables["ansible_play_hosts_all"]) // 100 if size[2] else int(size[1])
+    if len(hosts) <= max(most, 1):
+        return []
+    return [f"{_SERIAL} makes no batches from the inventory, so a failure stops no other cluster. Give it with -e."]
 
 
 def _check_state(variables: Values, reader: VariableReader, *, must_stop: bool) -> list[str]:

@@ -43,11 +43,11 @@ def play(tmp_path, monkeypatch):
     world = LivingWorld(use_fake_clock(monkeypatch))
     run_once(world)
 
-    def run(playbook, *arguments, **hosts):
+    def run(playbook, *arguments, unreached=(), **hosts):
         project = Project(tmp_path)
         for host, options in hosts.items():
             project.add_host(host, {f"kaiwudb_{name}": value for name, value in options.items()}, world.state())
-        return project.run(f"kaiwudb.kubernetes.{playbook}", *arguments), project.output
+        return project.run(f"kaiwudb.kubernetes.{playbook}", *arguments, unreached=unreached), project.output
 
     return run
 
@@ -72,3 +72,15 @@ def test_drift_fails_and_reports_as_the_cluster_that_differs_says(play, tmp_path
 def test_table_shows_what_was_asked_of_each_cluster(play):
     _status, output = play("scale", "--check", eu={"replicas": 3}, us={"replicas": 4})
     assert re.search("eu scale 3 .* us scale 4 ", output), output
+
+
+def test_lowest_share_of_failures_stops_the_next_batch(play):
+    failing = {"max_fail_percentage": 0, "replicas": "many"}
+    _status, output = play("deploy", "-e", "kaiwudb_serial=2", eu={}, us=failing, cn={}, unreached=["cn"])
+    assert "The run stops before the next cluster" in output
+
+
+@pytest.mark.parametrize("arguments", [(), ("-e", "kaiwudb_serial=1")])
+def test_batches_that_only_the_inventory_asks_for_get_a_warning(play, arguments):
+    _status, output = play("deploy", *arguments, eu={}, us={"serial": 1})
+    assert ("kaiwudb_serial makes no batches" in output) is not bool(arguments)

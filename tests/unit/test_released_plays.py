@@ -61,14 +61,14 @@ class Project:
     def write(self, name, content):
         (self.folder / name).write_text(json.dumps(content, default=sorted), encoding="utf-8")
 
-    def run(self, *arguments):
+    def run(self, *arguments, unreached=()):
         """Run ansible-playbook, and return its exit status."""
         self.write("hosts.yml", {"kaiwudb": {"hosts": self.hosts}})
         plugins = str(Path(__file__).with_name("callback_plugins"))
         done = run_playbook(self.folder, "-i", "hosts.yml", "-e", TARGET, *arguments, ANSIBLE_CALLBACK_PLUGINS=plugins)
         self.output = " ".join((done.stdout + done.stderr).split())
         self.results = list(map(json.loads, (self.folder / "results.jsonl").read_text(encoding="utf-8").splitlines()))
-        assert {result["host"] for result in self.results} == set(self.hosts), self.output
+        assert {result["host"] for result in self.results} == set(self.hosts) - set(unreached), self.output
         return done.returncode
 
     def run_plays(self, plays_by_host):

@@ -3,4 +3,4 @@
 ---
 - name: Let the next clusters have their turn
   ansible.builtin.meta: clear_host_errors
-  when: kaiwudb_max_fail_percentage | default('') | string in ['100', '100%']
+  when: __kaiwudb_limits | unique == [100]
