@@ -36,7 +36,7 @@ from . import (
 from .deferred import list_deferred_steps
 from .headline import format_headline
 from .interrupted import find_interrupted_step_id, plan_interrupted_step
-from .plan import Plan, exclude_disallowed_steps, refuse_steps_during_pause
+from .plan import Plan, add_resume_step, exclude_disallowed_steps, refuse_steps_during_pause
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
 from .step import Changes, LoginStep, Step, VolumeStep
@@ -125,7 +125,7 @@ def plan_cluster(
         zones="" if volumes_only else foresee_zone_loss(spec, observed, volume_rows, kube_nodes),
         warnings=tuple(_list_warnings(spec, observed, profile, steps, kube_nodes, volumes_only)),
     )
-    plan = exclude_disallowed_steps(plan, spec)
+    plan = exclude_disallowed_steps(add_resume_step(spec, observed, plan), spec)
     plan = _refuse_or_warn_of_risks(spec, observed, plan, switch, sql_changes)
     return _add_last_waits_and_headline(spec, observed, plan, held_steps, volumes_only)
 
@@ -315,7 +315,7 @@ def _postpone_steps_if_paused(
 ) -> tuple[list[Step], list[Step]]:
     """Return the steps that this run may do if the cluster is paused, and those that wait for the end of the pause.
 
-    Also add the step that begins or ends the pause. Raise Refusal (reason `paused`) if the user asked for a step that
+    Also add the step that begins the pause. Raise Refusal (reason `paused`) if the user asked for a step that
     has to wait.
     """
     desired = spec.paused if "paused" in spec.requested else None
@@ -333,9 +333,6 @@ def _postpone_steps_if_paused(
             refuse_steps_during_pause(observed, steps)
         changes.clear()
         return [], steps
-    if observed.paused_by and desired is False:
-        changes[key] = ("paused", None)
-        return [Step("resume", f"paused {observed.paused_by}"), *steps], []
     return steps, []
 
 

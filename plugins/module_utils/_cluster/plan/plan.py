@@ -111,6 +111,14 @@ def format_volume_table(rows: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
     return format_table([name.replace("_", " ") for name in VOLUME_COLUMNS], cells, max_width=UNLIMITED_WIDTH)
 
 
+def add_resume_step(spec: Spec, observed: Observed, plan: Plan) -> Plan:
+    """Return the plan with a first step that ends the cluster's pause, if the user asks for that."""
+    if not (observed.paused_by and "paused" in spec.requested and spec.paused is False):
+        return plan
+    changes = {**plan.changes, f"StatefulSet/{spec.name} paused": ("paused", None)}
+    return replace(plan, steps=(Step("resume", f"paused {observed.paused_by}"), *plan.steps), changes=changes)
+
+
 def stays_paused(observed: Observed, steps: t.Sequence[Step]) -> bool:
     """Return whether the cluster is paused, and none of the steps ends the pause."""
     return bool(observed.paused_by) and all(step.kind != Kind.RESUME for step in steps)

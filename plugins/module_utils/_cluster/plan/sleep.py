@@ -16,7 +16,7 @@ from ..spec.spec import Spec
 from ..state.observed import Observed, are_all_pods_serving
 from ..state.sleep import build_stopped_refusal
 from . import backup_schedule, certificates, objects, rollout
-from .plan import Plan, exclude_disallowed_steps
+from .plan import Plan, add_resume_step, exclude_disallowed_steps
 from .step import Changes, RestartStep, Step
 from .volumes import lost_volumes, make
 
@@ -84,6 +84,8 @@ def plan_change_of_stopped_cluster(spec: Spec, observed: Observed, profile: Prof
     options = rollout.changed_template_options(spec, observed)
     changed = [*options, *(["image"] if spec.image != observed.image else ())]
     if not changed or observed.pods:
+        if (resumption := add_resume_step(spec, observed, Plan(f"{spec.name}: resume", ()))).steps:
+            return resumption
         raise build_stopped_refusal(observed)
     in_force = observed.options_in_force or {}
     changes: Changes = {
@@ -100,7 +102,7 @@ def plan_change_of_stopped_cluster(spec: Spec, observed: Observed, profile: Prof
         f"{spec.name} stays stopped, and only the options of its pods change. Run playbook start, then this again."
     )
     plan = Plan(f"{spec.name}: change the stopped cluster", tuple(steps), changes=changes, warnings=(warning,))
-    return exclude_disallowed_steps(plan, spec)
+    return exclude_disallowed_steps(add_resume_step(spec, observed, plan), spec)
 
 
 def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:

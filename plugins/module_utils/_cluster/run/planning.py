@@ -24,7 +24,7 @@ from ..plan import kept_options, login_secrets, new_cluster, openshift, restart_
 from ..plan import objects as objects_of
 from ..plan.cluster import plan_cluster
 from ..plan.follow_up import add_follow_up_steps
-from ..plan.plan import Plan, refuse_steps_during_pause
+from ..plan.plan import Plan, add_resume_step, refuse_steps_during_pause
 from ..plan.remove import plan_removal
 from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step import ObjectStep, VolumeStep
@@ -131,6 +131,7 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
                 ctx.observed, journal=rollout.update_held_version_in_journal(ctx.observed.journal, held_version)
             )
     if not volumes_only and (rollback := snapshots.plan_rollback_if_due(ctx, is_first=is_first)):
+        rollback = add_resume_step(ctx.spec, ctx.observed, rollback)
         return validate_plan_and_add_gates(ctx, plan_follow_up(ctx, rollback), is_first=is_first)
     warnings = _assume_namespace_of_earlier_role(ctx)
     logins = LoginSecrets() if volumes_only else read_login_secrets(client, ctx.spec, ctx.observed)

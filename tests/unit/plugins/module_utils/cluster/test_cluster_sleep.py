@@ -224,6 +224,15 @@ def test_paused_cluster_is_not_stopped(world):
         set_state(world, "stopped")
 
 
+@pytest.mark.parametrize(("options", "steps"), [({}, ["resume"]), ({"cache": "1GiB"}, ["resume", "amend/kw"])])
+def test_pause_of_a_stopped_cluster_can_be_ended(clock, options, steps):
+    stopped = LivingWorld(clock)
+    set_state(stopped, "stopped")
+    stopped["StatefulSet/kw"]["metadata"]["annotations"][PAUSED] = "20:00 by ann"
+    assert run_once(stopped, options={"paused": False, **options})["steps"] == steps
+    assert set_state(stopped, "started")["changed"]
+
+
 def test_paused_cluster_is_not_started(stopped):
     """A deployment refuses a stopped cluster, so the mark is set by hand."""
     stopped["StatefulSet/kw"]["metadata"]["annotations"][PAUSED] = "20:00 by ann"
