@@ -21,10 +21,10 @@ import typing as t
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, TaskError
 from ..._kube.client import Client
-from ..._kube.errors import KubeError
+from ..._kube.errors import KubeError, suppress_http_status
 from ..spec.names import Names
 from ..state.pause import build_pause_refusal, find_who_paused
-from .lock import Lock
+from .lock import Lock, refuse_foreign_lease
 
 PAUSE_INTERVAL = 5.0  # seconds for which `check_cheaply` trusts its last answer
 
@@ -103,6 +103,11 @@ class Guard:
             else:
                 lock.release()
                 handover.locked = False
+
+    def check_lock_is_own(self) -> None:
+        """Raise the Refusal with which `hold` would leave another program's Lease alone. This is for check mode."""
+        with suppress_http_status(403):
+            refuse_foreign_lease(self._client.get("Lease", self._names.lock, self._names.namespace), self._names)
 
     def forget_lock(self) -> None:
         """Stop checking the lock, because this run is about to release or delete it."""

@@ -15,7 +15,7 @@ from ..._common.times import format_lease_time, to_unix_time
 from ..._common.types import Object
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
-from ..spec.names import AT_WORK, Manifest, Names
+from ..spec.names import AT_WORK, Manifest, Names, has_cluster_labels
 from ..state.journal import Journal
 
 # Seconds without renewal after which the run that holds the lock counts as dead.
@@ -27,6 +27,13 @@ RENEWAL_INTERVAL = 5.0
 def build_lock_lease(names: Names, holder: str, now: str, seconds: int) -> Manifest:
     body = {"holderIdentity": holder, "acquireTime": now, "renewTime": now, "leaseDurationSeconds": seconds}
     return names.build_manifest("Lease", names.lock, spec=body)
+
+
+def refuse_foreign_lease(lease: Object | None, names: Names) -> None:
+    if lease and not has_cluster_labels(lease, names):
+        cause = f"Lease {names.lock} has the name of the lock of {names.name}, but not the labels of this cluster"
+        remedy = "Choose another name for the cluster, or delete that object."
+        raise Refusal(cause, Reason.FOREIGN_OBJECT, remedy, resumable=False)
 
 
 def may_have_active_run(client: Client, names: Names) -> bool:
@@ -101,6 +108,7 @@ class Lock:
                 break
             self._wait_for_lease_change()
             lease = self._read_lease() or self._create_lease()
+        refuse_foreign_lease(lease, self._names)
         self._write_holder(lease, self._holder)
         self._renewed = self._read_clocks()
         self._thread = threading.Thread(target=self._renew_repeatedly, daemon=True)

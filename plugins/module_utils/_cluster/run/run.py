@@ -183,6 +183,8 @@ def _make_first_plan(task: Task, ctx: Context) -> Plan:
 
 def _build_no_op_result(task: Task, ctx: Context, plan: Plan) -> Result:
     """Return the result of a run that does no step, because it is in check mode or its plan is empty."""
+    if plan.has_writing_steps:
+        ctx.guard.check_lock_is_own()
     for line in list_terminating_volume_warnings(ctx.observed):
         ctx.report_progress(line)
     result = build_run_result(ctx, plan)

@@ -258,6 +258,13 @@ def test_run_neither_starts_nor_awaits_workers_during_a_pause(world):
         job.wait(Mock())
 
 
+@pytest.mark.parametrize("is_check", [False, True])
+def test_lease_of_another_program_is_not_taken_as_the_lock(world, is_check):
+    world.put({"kind": "Lease", "metadata": {"name": NAMES.lock, "namespace": "db"}, "spec": {"holderIdentity": "app"}})
+    with refused("foreign_object", untouched=world):
+        run_once(world, options={"image": NEWER}, check=is_check)
+
+
 def test_many_statements_share_one_request_for_the_pause(clock):
     client = Mock(get=Mock(return_value=None))
     guard = Guard(client, NAMES, ModuleCall())
