@@ -10,8 +10,12 @@
       its.kaiwudb_namespace | default(''), 'max_silence': its.kaiwudb_max_silence | default(''), 'connection': way, 'page': its.kaiwudb_ui |
       default('', true) == '' and its.kaiwudb_ui_node_port | default('', true) == '' and its.kaiwudb_ui_forward_seconds | default('') | string is
       not search('[1-9]')}) -%} {%- endfor -%} {{ found }}
-    port: "{{ kaiwudb_ui_port | default(omit, true) }}"
-    seconds: "{{ kaiwudb_ui_seconds | default(omit, true) }}"
+    port: >-
+      {{ kaiwudb_ui_port | default('') or ansible_play_hosts | map('extract', hostvars) | map(attribute='kaiwudb_ui_port', default='')
+      | select | first | default(omit) }}
+    seconds: >-
+      {{ kaiwudb_ui_seconds | default('') or ansible_play_hosts | map('extract', hostvars) | map(attribute='kaiwudb_ui_seconds', default='')
+      | select | first | default(omit) }}
     dest: >-
       {{ [lookup('ansible.builtin.env', 'PWD') | default('.', true), kaiwudb_report_dest | default('', true) | trim | expandvars | expanduser] |
       path_join }}

@@ -9,6 +9,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.parse import parse_qs
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import use_fake_clock
@@ -84,3 +85,12 @@ def test_lowest_share_of_failures_stops_the_next_batch(play):
 def test_batches_that_only_the_inventory_asks_for_get_a_warning(play, arguments):
     _status, output = play("deploy", *arguments, eu={}, us={"serial": 1})
     assert ("kaiwudb_serial makes no batches" in output) is not bool(arguments)
+
+
+@pytest.mark.parametrize("seconds", [0, 60])
+def test_ui_opens_no_port_if_any_cluster_asks_for_the_page(tmp_path, seconds):
+    (tmp_path / "hosts").write_text(f"eu\nus kaiwudb_ui_seconds={seconds}\n")
+    variables = f"kaiwudb_namespace=db kaiwudb_kubeconfig={tmp_path}/missing"
+    done = run_playbook(tmp_path, "-i", "hosts", "-e", variables, "--check", "kaiwudb.kubernetes.ui")
+    assert ("opens the HTTP port of us" in done.stdout) is not bool(seconds)
+    assert not (seconds and done.returncode), done.stdout
