@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import socket
 import struct
+from functools import partial
 
 from .._backup.format import backup_files, predecessors
 from .._backup.format.backup_files import Backup
@@ -23,6 +24,7 @@ from .._kube.errors import fallback_if_forbidden
 
 _TLS_REQUEST = struct.pack("!II", 8, 80877103)  # the first message of a PostgreSQL client; the answer is S or N
 _ANSWER_SECONDS = 3
+_WAY_ON = "stop any job that runs deploy, put the present data aside with `{}`, and then run `{}`."
 _STOP_IT = "Clients would write into two clusters. Stop or remove the old one first."
 
 
@@ -33,27 +35,23 @@ def refuse_existing_cluster(observed: Observed, location: Destination) -> None:
     names = observed.names
     where = f"{names.name} in namespace {names.namespace}"
     problem = f"cluster {where} still exists"
-    advice = "Playbook restore adds data to it. If it is beyond repair"
+    advice = "Playbook restore adds data to it."
     if observed.has_no_cluster:
         problem = f"the volumes of {where} still exist"
-        advice = "Playbook deploy starts it with their data. If that fails, or they lack the data"
+        advice = "Playbook deploy starts it with their data."
     backups = backup_files.list_backups(location, names.name).backups
-    choice = {}
+    remove = partial(format_playbook_command, "remove", confirm=names.name, volumes="archive")
+    rebuild = partial(format_playbook_command, "rebuild")
     if hidden := find_hidden_backup(backups, names, observed.objects["ConfigMap"].get):
-        problem += (
-            f", but it has no backup with rows, and has taken the place of {predecessors.describe_cluster_of(hidden)}"
-        )
-        advice = "To bring that one back, without what clients have written since"
-        choice = {"restore_cluster": hidden.cluster_folder}
-    remove = format_playbook_command("remove", confirm=names.name, volumes="archive", deletion_protection="false")
-    remedy = (
-        f"{advice}, stop any job that runs deploy, put the present data aside with `{remove}`, and then run "
-        f"`{format_playbook_command('rebuild', **choice)}`."
-    )
-    if not any(backup.finished for backup in backups):
-        remedy = (
-            f"Keep it: {location.url} has no backup of {names.name}. Playbook restore adds the data of another cluster."
-        )
+        earlier = predecessors.describe_cluster_of(hidden)
+        problem += f", but it has no backup with rows, and has taken the place of {earlier}"
+        way = _WAY_ON.format(remove(deletion_protection="false"), rebuild(restore_cluster=hidden.cluster_folder))
+        remedy = f"To bring that one back, without what clients have written since, {way}"
+    elif newest := predecessors.find_newest_of_each_cluster(backups):
+        choices = " or ".join(map(predecessors.describe_cluster_of, newest))
+        remedy = f"{advice} To replace it by a backup of {choices}, {_WAY_ON.format(remove(), rebuild())}"
+    else:
+        remedy = f"{advice} {location.url} has no backup of it."
     raise Refusal(problem, Reason.EXISTS, remedy, resumable=False)
 
 

@@ -45,6 +45,12 @@ def test_drill_spares_kept_volumes_with_the_name_of_its_cluster(plant, place):
     assert "the volumes of a cluster" in play(plant, "verify_backup", fails=True, verify_namespace=place.namespace)
 
 
+def test_rebuild_does_not_advise_to_lift_the_protection_of_a_cluster_with_rows(plant):
+    said = play(plant, "rebuild", fails=True)
+    assert "kaiwudb_volumes=archive" in said
+    assert "deletion_protection" not in said
+
+
 def test_daily_jobs_fail_for_a_lost_cluster(plant, place):
     manual = re.search(r"deploy -e (kaiwudb_operations=\S+)", (REPO / "docs/en/certificates.md").read_text())[1]
     templates = yaml.safe_load((REPO / "examples/awx/job-templates.yml").read_text())["kaiwudb_awx_job_templates"]
