@@ -2,10 +2,12 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The playbooks work with the longest allowed names of cluster and namespace, and find the cluster healthy."""
 
+from http.server import BaseHTTPRequestHandler
+
 import pytest
 from kindlab import KUBECONFIG, KWBASE, UPGRADE_IMAGE, temporary_place
 
-from local.bucket import served
+from background import serving
 
 NAME = "a-cluster-".ljust(40, "x")
 
@@ -37,9 +39,13 @@ def test_playbooks_work_with_the_longest_names(tmp_path):
 
 
 @pytest.mark.thorough
-def test_schedule_is_accepted_for_the_longest_name_before_its_namespace_exists(place, tmp_path):
-    with served(tmp_path) as bucket:
+@pytest.mark.independent
+def test_schedule_is_accepted_for_the_longest_name_before_its_namespace_exists(place):
+    with serving(BaseHTTPRequestHandler) as broken_store:
         options = place.defaults | {"kubeconfig": str(KUBECONFIG), "namespace": "n" * 63, "create_namespace": True}
-        options |= {"backup_schedule": "hourly", "backup_location": bucket.pop("location"), **bucket}
+        options |= {"backup_schedule": "hourly", "backup_location": "s3://lab", "s3_endpoint": broken_store}
+        options |= {"s3_access_key": "lab", "s3_secret_key": "lab-secret"}
         inventory = place.inventory({NAME: {}}, **{f"kaiwudb_{name}": value for name, value in options.items()})
-        assert "create/CronJob" in place.playbook("-i", inventory, "kaiwudb.kubernetes.deploy", "--check")
+        plan = place.playbook("-i", inventory, "kaiwudb.kubernetes.deploy", "--check")
+    assert "create/CronJob" in plan
+    assert "not checked for backups" in plan
