@@ -101,6 +101,8 @@ def list_outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     outdated = {name for name, pod in observed.pods.items() if name in names and is_outdated(pod)} - set(edited_pods)
     if has_wanted_image and not all_outdated and not outdated:
         return []
+    if not outdated:  # only the template has another image; the steps correct it, and restart no pod that matches it
+        outdated = set(names)
     return [name for name in reversed(names) if name in outdated or name not in observed.pods]
 
 
