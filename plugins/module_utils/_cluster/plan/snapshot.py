@@ -77,6 +77,8 @@ def add_snapshot_steps(spec: Spec, observed: Observed, plan: Plan, snapshot: Sna
     if last and not (plan.paused or plan.held or observed.paused_by):
         is_over = not snapshot and (last.stage is Stage.SPENT or spec.image != last.target)
         if is_over and "upgrade" in spec.operations:
+            if observed.journal.operation.name == "upgrade":  # it ends with the deletion
+                steps = [step for step in steps if step.kind is not Kind.CLOSE]
             steps.append(plan_deletion(last, "upgrade"))
         elif "finalize" in spec.operations and (snapshot or not last.is_upgrading):
             steps.append(plan_deletion(last, "finalize"))
