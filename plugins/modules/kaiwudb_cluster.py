@@ -154,6 +154,7 @@ steps:
 plan:
   description:
     - The plan before the first step, with C(headline), C(steps), C(remaining), C(gates) and, for new volumes, C(placement).
+    - C(deletes) names all that the run may delete, as C(Kind/name), C(Kind/namespace/name) or C(directory PLACE:PATH).
     - For a new cluster C(decided) lists options that were not given and that the collection chose for this Kubernetes cluster, each with C(value) and C(why).
     - Each gate has C(name), C(value), C(limit), C(holds), C(sentence) and C(waived). If C(waits) is true, a run waits for the gate before it refuses.
   returned: always

@@ -59,6 +59,7 @@ class Reason(StrEnum):
     EXISTS = "exists"
     FORBIDDEN = "forbidden"
     FOREIGN_OBJECT = "foreign_object"
+    UNPLANNED_DELETION = "unplanned_deletion"
     FORMAT = "format"
     FSTAB = "fstab"
     HUGE_PAGES = "huge_pages"

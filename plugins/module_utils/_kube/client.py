@@ -24,6 +24,7 @@ from .resources import KINDS, build_rest_path
 from .retries import RequestSender
 
 Objects = list[Object]  # a name of its own, because `list` is a method inside the class
+Propagation = Literal["Orphan", "Background", "Foreground"]
 FIELD_MANAGER = "kaiwudb.kubernetes"
 PAGE = 500  # objects in one answer to a list request
 
@@ -241,10 +242,10 @@ class Client:
         namespace: str | None = None,
         *,
         grace: int | None = None,
-        propagation: Literal["Orphan", "Background", "Foreground"] | None = None,
+        propagation: Propagation | None = None,
         uid: str | None = None,
     ) -> bool:
-        """Delete an object and return whether it existed.
+        """Delete an object and return whether it existed. Only ``deletion.delete_if_own`` may call this.
 
         With ``uid`` raise KubeError with reason Conflict if a new object has the same name. Without ``uid`` the
         request is not retried after a lost answer, because the retry could delete such a new object.

@@ -10,15 +10,17 @@ import re
 import stat
 import typing as t
 from contextlib import suppress
+from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.run import account_file, account_roles, account_tokens
+from .._cluster.run.account_ownership import DEFAULT_ACCOUNT, Pair, belongs_to_account
 from .._cluster.spec.login_secrets import split_address
 from .._cluster.spec.names import NAMESPACE
 from .._common import times
 from .._common.call import ModuleCall
-from .._common.errors import InputError
+from .._common.errors import InputError, Reason, TaskError
 from .._common.paths import parse_local_path
 from .._common.private_file import hold_file_lock, write_private_file
 from .._common.types import Object
@@ -26,13 +28,14 @@ from .._common.wording import user_option_name
 from .._kube import kubeconfig
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
+from .._kube.deletion import delete_if_own
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._sql.objects.users import SECRET_ADDRESS
 from .module import ArgumentSpec, Module, Result
 
 ARGUMENTS: ArgumentSpec = {
     "namespace": {"type": "str", "required": True},
-    "account": {"type": "str", "default": "kaiwudb-ansible"},
+    "account": {"type": "str", "default": DEFAULT_ACCOUNT},
     "cluster_wide": {"type": "bool"},
     "login_secrets": {"type": "list", "elements": "str", "default": [], "no_log": False},
     "dest": {"type": "path"},
@@ -45,22 +48,8 @@ ARGUMENTS: ArgumentSpec = {
 _COMPARED = ("rules", "roleRef", "subjects")
 
 
-def _find_objects_to_change(
-    client: Client, desired: t.Sequence[Object], state: str
-) -> list[tuple[Object, Object | None]]:
-    """Return the objects that must be created, changed or deleted, each together with its existing version."""
-    changes = []
-    for obj in desired:
-        meta = obj["metadata"]
-        live = client.get(obj["kind"], meta["name"], meta.get("namespace"))
-        if state == "absent":
-            is_settled = live is None
-        else:
-            obj = _keep_existing_subjects(obj, live)
-            is_settled = live is not None and all(live.get(key) == obj[key] for key in _COMPARED if key in obj)
-        if not is_settled:
-            changes.append((obj, live))
-    return changes
+def _is_up_to_date(obj: Object, live: Object | None) -> bool:
+    return live is not None and all(live.get(key) == obj[key] for key in _COMPARED if key in obj)
 
 
 def _keep_existing_subjects(obj: Object, live: Object | None) -> Object:
@@ -92,13 +81,38 @@ class AccountUpdater:
 
     def apply_or_delete_objects(self, desired: t.Sequence[Object], state: str = "present") -> None:
         """Create or change these Kubernetes objects, or delete them if `state` is `absent`."""
-        for obj, live in _find_objects_to_change(self.client, desired, state):
-            meta = obj["metadata"]
-            if not self.check and state == "present":
-                self.client.apply(obj)
-            elif not self.check and live:
-                self.client.delete(obj["kind"], meta["name"], meta.get("namespace"), uid=live["metadata"]["uid"])
-            self.changes.append(f"{'-' if state == 'absent' else ''}{obj['kind']}/{meta['name']}")
+        group = [
+            (obj, self.client.get(obj["kind"], obj["metadata"]["name"], obj["metadata"].get("namespace")))
+            for obj in desired
+        ]
+        if state == "absent":
+            self._delete_own_objects(group)
+        else:
+            self._apply_own_objects(group)
+
+    def _apply_own_objects(self, group: t.Sequence[Pair]) -> None:
+        for obj, live in group:
+            # An existing namespace or ServiceAccount is used as it is.
+            if live and obj["kind"] not in ("Namespace", "ServiceAccount") and not belongs_to_account(group, obj, live):
+                cause = f"{_name_object(obj)} exists, but was not made for account {self.name}"
+                remedy = f"It was not touched. Choose another {user_option_name('account')}, or delete that object."
+                raise TaskError(cause, Reason.FOREIGN_OBJECT, remedy, resumable=False)
+        for obj, live in group:
+            desired = _keep_existing_subjects(obj, live)
+            if not _is_up_to_date(desired, live):
+                if not self.check:
+                    self.client.apply(desired)
+                self.changes.append(_name_object(obj))
+
+    def _delete_own_objects(self, group: t.Sequence[Pair]) -> None:
+        for obj, live in group:
+            is_own = partial(belongs_to_account, group, obj)
+            if live and is_own(live):
+                if not self.check:
+                    delete_if_own(self.client, live, is_own)
+                self.changes.append(f"-{_name_object(obj)}")
+            elif live:
+                self.warnings.append(f"{_name_object(obj)} stays, because it was not made for account {self.name}")
 
     def grant_login_secrets(self, addresses: t.Sequence[str], account_namespace: str, state: str) -> None:
         """Give the account the rights for these Secrets in other namespaces, or take them away.
@@ -262,6 +276,10 @@ class AccountUpdater:
         self.written = not old_file or not _is_file_private_and_up_to_date(self.dest, content)
         if self.written:
             write_private_file(self.dest, content)
+
+
+def _name_object(obj: Object) -> str:
+    return f"{obj['kind']}/{obj['metadata']['name']}"
 
 
 def _build_namespace(name: str) -> Object:

@@ -11,21 +11,24 @@ import time
 import typing as t
 from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import partial
 
 from .._backup import packing
 from .._backup.pace import ProgressReporter
 from .._backup.restoring.shares import WorkOrder
 from .._cluster.spec import backup_schedule, workers
-from .._cluster.spec.names import Names, has_cluster_labels
+from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options
 from .._cluster.spec.spec import Spec, resolve_spec
 from .._cluster.state import look
+from .._cluster.state.ownership import is_own
 from .._cluster.state.workers import WorkerState, parse_order, read_worker_state
 from .._common.errors import Reason, Refusal
 from .._common.stored_format import parse_json_dict
 from .._common.types import Object
 from .._common.wording import pluralize
 from .._kube.client import Client
+from .._kube.deletion import delete_if_own
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
 
@@ -108,7 +111,7 @@ class WorkerJob:
 
     def _read_own_configmap(self) -> Object | None:
         configmap = self.client.get("ConfigMap", self.names.workers, self.names.namespace)
-        return configmap if configmap and has_cluster_labels(configmap, self.names) else None
+        return configmap if configmap and is_own(self.names, configmap) else None
 
     def _read_job(self) -> Object | None:
         return self.client.get("Job", self.names.workers, self.names.namespace)
@@ -181,10 +184,10 @@ class WorkerJob:
 
     def _delete(self) -> None:
         """Delete the ConfigMap, and wait until Kubernetes has deleted all that it owns."""
-        if self._read_own_configmap() is None:
+        if (configmap := self._read_own_configmap()) is None:
             return
         with suppress(KubeError):  # what stays is replaced by the next run
-            self.client.delete("ConfigMap", self.names.workers, self.names.namespace, propagation="Foreground")
+            delete_if_own(self.client, configmap, partial(is_own, self.names), propagation="Foreground")
             deadline = time.monotonic() + _DELETION_SECONDS
             while (self._read_own_configmap() or self._read_job()) and time.monotonic() < deadline:
                 time.sleep(0.5)

@@ -20,11 +20,13 @@ from .._cluster.spec import manifests
 from .._cluster.spec.options import Options
 from .._cluster.state import look
 from .._cluster.state.observed import Observed
+from .._cluster.state.ownership import is_own
 from .._cluster.state.rebuild import Phase, Rebuild
 from .._cluster.steps.objects import refuse_foreign_object
 from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
+from .._kube.deletion import delete_if_own
 from .._sql.objects.declared import parse_declared_objects
 from . import old_cluster, workers
 from .logins import plan_logins
@@ -70,21 +72,22 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
     )
     checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
     _check_secrets_and_files(run, observed)
+    configmaps = observed.objects["ConfigMap"]
+    leftovers = [name for name in (names.workers, names.rebuild) if state is None and name in configmaps]
     if call.check:
+        deletes = [*(f"ConfigMap/{name}" for name in leftovers), *checked["plan"]["deletes"]]
         result = _describe(run, "would continue the rebuild" if state else "would rebuild")
         warnings = [*restore.format_not_restored_warnings(run.left_out), *run.damage_warnings]
         return result | {
             "did": f"would: {result['did']}",
             "diff": checked["diff"],
-            "plan_lines": [result["msg"]],
+            "plan_lines": [result["msg"], *(f"  may delete  {name}" for name in deletes)],
             "warnings": warnings,
         }
     if observed.namespace is None:
         client.create(manifests.build_namespace(names))
-    elif state is None:
-        for name in (names.workers, names.rebuild):  # those of an earlier cluster
-            if name in observed.objects["ConfigMap"]:
-                client.delete("ConfigMap", name, names.namespace)
+    for name in leftovers:
+        delete_if_own(client, configmaps[name], partial(is_own, names))
     if ends_pause:
         run.deploy()
     return _run_phases(run, task.warn)
@@ -92,8 +95,8 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
 
 def _check_secrets_and_files(run: RebuildRun, observed: Observed) -> None:
     if observed.namespace is not None:
-        for secret in run.logins.secrets:
-            refuse_foreign_object(run.client, run.names, secret)
+        for obj in (*run.logins.secrets, run.state.to_configmap(run.names)):
+            refuse_foreign_object(run.client, run.names, obj)
     run.check_files()
     for change in run.logins.changes:
         run.call.show(change)

@@ -16,14 +16,17 @@ from ..._engine.engine import Engine, build_pod_command_runner
 from ..._engine.profiles import PROFILES
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
+from ..._kube.resources import KINDS
 from ..._sql.engine_queries import QueryRunner
+from ..plan.step import Step
 from ..spec import manifests
-from ..spec.names import CONTAINER, has_cluster_labels
+from ..spec.names import CONTAINER
 from ..spec.spec import Spec
 from ..state import look
 from ..state.engine_health import EngineHealth
 from ..state.journal import Journal
 from ..state.observed import Observed
+from ..state.ownership import is_own
 from ..state.pods import find_database_container
 from ..state.run_progress import RunProgress
 from .guard import Guard
@@ -88,6 +91,7 @@ class Context:
             timeout=8.0,
             total_timeout=16.0,
         )
+        self.current_steps: t.Sequence[Step] = ()  # they say what may be deleted now
         self.measurements: dict[str, t.Any] = {}  # measurements of the current step, for the module's result
         # End of the call as a time.monotonic() value; None for no limit.
         self.deadline = None if call.seconds is None else time.monotonic() + call.seconds
@@ -132,6 +136,10 @@ class Context:
 
     # ---- observation
 
+    def read_object(self, kind: str, name: str) -> Object | None:
+        """Read an object of the cluster's namespace, or a cluster-scoped one. It may belong to anybody."""
+        return self.client.get(kind, name, self.names.namespace if KINDS[kind].namespaced else None)
+
     def refresh_observed_state(self) -> Observed:
         """Read the cluster's state again: its objects, its database nodes, and the pods that run without their data."""
         self.refresh_objects()
@@ -160,7 +168,7 @@ class Context:
     def refresh_pods(self) -> t.Mapping[str, Object]:
         """Read the cluster's pods again into `observed`, and return them by name."""
         items, self._pods_version = self.client.list("Pod", self.spec.namespace, labels=self.names.pod_selector)
-        pods = {item["metadata"]["name"]: item for item in items if has_cluster_labels(item, self.names)}
+        pods = {item["metadata"]["name"]: item for item in items if is_own(self.names, item)}
         self.observed = self.observed.with_replaced_objects(Pod=pods)
         return pods
 

@@ -12,6 +12,7 @@ from ..spec.names import REMINDER
 from ..state.pods import claim_names_of
 from ..state.verdict import Verdict
 from .context import Context
+from .deletion import delete_object
 
 SCHEDULER_PATIENCE = 10.0  # seconds a pod may wait after its claims were bound; the scheduler usually needs one or two
 
@@ -119,7 +120,7 @@ def make_controller_retry_pod_creation(ctx: Context, pod: str) -> bool:
 def _delete_pod_if_allowed(ctx: Context, pod: Object) -> bool:
     """Delete this pod, so that the StatefulSet controller creates it again. Return False if this account may not do so."""
     try:
-        ctx.client.delete("Pod", pod["metadata"]["name"], ctx.spec.namespace, uid=pod["metadata"]["uid"])
+        delete_object(ctx, pod)
     except KubeError as error:
         if error.status not in (403, 409):
             raise

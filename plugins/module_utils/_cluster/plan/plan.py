@@ -31,6 +31,7 @@ class Plan:
     remaining: tuple[Step, ...] = ()
     changes: Changes = field(default_factory=dict)
     gates: tuple[Gate, ...] = ()
+    deletes: tuple[str, ...] = ()  # all that the steps may delete, in the notation of `deletions.py`
     updates: frozenset[str] = frozenset()  # the keys of `changes` that only another release of the collection causes
     held: bool = False  # whether `pause_after` ends the plan here
     paused: bool = False  # whether the remaining steps wait for the end of a pause
@@ -63,6 +64,7 @@ class Plan:
             "waiting_volumes": [*self.waiting],
             "remaining": [step.to_module_result() for step in self.remaining],
             "gates": [gate.to_module_result() for gate in self.gates],
+            "deletes": [*self.deletes],
             "held": self.held,
             "placement": [*self.placement],
             "decided": [*self.decided],
@@ -83,6 +85,7 @@ class Plan:
         lines = format_table((), rows, max_width=UNLIMITED_WIDTH, right_aligned=(0,))
         lines += [f"{row['option']} {row['value']}: {row['why']}" for row in self.decided]
         lines += format_volume_table(self.placement)
+        lines += [f"may delete  {name}" for name in self.deletes]
         if self.zones:
             lines.append(f"zones  {self.zones}")
         lines += kept_options.format_options_kept_from_earlier_runs(self.kept)

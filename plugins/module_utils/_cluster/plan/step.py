@@ -91,6 +91,13 @@ def plan_deletions(
 
 
 @dataclass(frozen=True, kw_only=True)
+class RemovalStep(Step):
+    """A step in the removal of a cluster."""
+
+    objects: tuple[str, ...] = ()  # what it deletes, in the notation of `deletions.py`
+
+
+@dataclass(frozen=True, kw_only=True)
 class LoginStep(Step):
     """A step that creates, changes or deletes a Secret of declared users. Its subject is NAMESPACE/NAME."""
 

@@ -25,6 +25,7 @@ from ..._common.wording import user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
 from ..._kube.client import Client
 from ..context.context import POLL_SECONDS, CallTimeOver, Context
+from ..context.deletion import delete_by_name
 from ..context.guard import Guard
 from ..plan import kept_options
 from ..plan.deferred import build_result_without_cluster
@@ -46,6 +47,7 @@ from ..steps.actions import run_step_parts
 from ..steps.rollout import rollback
 from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
+from .deletions import add_deletions_to_plan
 from .differences import list_planned_changes_and_manual_edits
 from .growth import increase_storage_size_if_nearly_full
 from .planning import is_namespace_usable
@@ -176,6 +178,7 @@ def _make_first_plan(task: Task, ctx: Context) -> Plan:
     plan = _make_plan(task, ctx, is_first=not handover.first)
     if not handover.first:
         plan = add_warning_of_outdated_snapshot(plan, ctx.observed)
+        plan = add_deletions_to_plan(ctx, plan)
     handover.first = handover.first or build_plan_result(plan)
     _mark_interrupted_step_done_if_unplanned(ctx, plan)
     return plan
@@ -221,7 +224,7 @@ def _apply_plan_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
     with hold_lock(ctx):
         result = _replan_and_apply_with_retries(task, ctx)
     if task.is_removal and not task.keeps_lock and not result["in_progress"]:
-        ctx.client.delete("Lease", ctx.names.lock, ctx.names.namespace)
+        delete_by_name(ctx, "Lease", ctx.names.lock)
     return result
 
 

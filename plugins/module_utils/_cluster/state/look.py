@@ -20,11 +20,12 @@ from ..._kube.errors import KubeError, fallback_if_forbidden
 from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..spec import cert_manager
 from ..spec.monitoring import MONITORS
-from ..spec.names import Names, has_cluster_labels, ordinal_in_name
+from ..spec.names import Names, ordinal_in_name
 from . import ranges, stuck_ranges, transfers, zones
 from .engine_health import EngineHealth, Job, Store
 from .journal import Journal
 from .observed import Observed
+from .ownership import is_own
 from .ranges import Constraint, Range
 
 # Kinds that are listed by the cluster's labels in its namespace. PersistentVolumes are cluster-scoped and listed
@@ -94,9 +95,7 @@ def read_cluster_objects(
     if needs_volumes is not False:
         try:
             items = client.list("PersistentVolume", labels=names.volume_selector)[0]
-            volumes = index_volumes_by_generated_name(
-                [item for item in items if has_cluster_labels(item, names)], names
-            )
+            volumes = index_volumes_by_generated_name([item for item in items if is_own(names, item)], names)
             observed = observed.with_replaced_objects(PersistentVolume=volumes)
         except KubeError as error:
             storage = "local" if needs_volumes else ""
@@ -123,7 +122,8 @@ def read_cluster_objects(
     # If the requested options name no Secret, the one in the options in force is read.
     option_sets = (requested, options)
     securities = {each.get("security") or "insecure" for each in option_sets} - {"insecure"}
-    if securities:
+    # On the way to insecure, the options change before the certificates are deleted.
+    if securities or (journal.switching and journal.switching.get("kind") != "full_stop"):
         provided = [each.get("certificates_secret") for each in option_sets if each.get("security") == "provided"]
         observed = _read_and_add_security_objects(client, observed, next(filter(None, provided), ""))
     if "cert_manager" in securities:
@@ -224,7 +224,7 @@ def _read_kube_nodes_of_unready_pods(client: Client, observed: Observed) -> dict
 
 def _index_own_objects_by_name(items: t.Iterable[Object | None], names: Names) -> dict[str, Object]:
     """Return the existing objects that belong to the cluster, by name."""
-    return {obj["metadata"]["name"]: obj for obj in items if obj and has_cluster_labels(obj, names)}
+    return {obj["metadata"]["name"]: obj for obj in items if obj and is_own(names, obj)}
 
 
 def index_volumes_by_generated_name(volumes: t.Iterable[Object], names: Names) -> dict[str, Object]:

@@ -90,6 +90,7 @@ def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
     """
     step = batch[0]
     handover = ctx.handover
+    ctx.current_steps = batch
     for part in PARTS[step.kind]:
         if part.gates:
             wait_for_gates(ctx, partial(part.gates, ctx, step), step)

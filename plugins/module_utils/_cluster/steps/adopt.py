@@ -8,11 +8,11 @@ import typing as t
 from dataclasses import replace
 
 from ..context.context import Context
+from ..context.deletion import delete_object
 from ..plan.step import AdoptStep, LabelStep
 from ..plan.step_kinds import Kind
 from ..spec.names import has_cluster_labels
 from ..state import revisions
-from .objects import delete_object_by_uid
 from .part import Part
 from .rollout import statefulset
 
@@ -44,7 +44,7 @@ def complete_adoption(ctx: Context, step_id: str) -> None:
     old_revision = revisions.revision_of_adopted_pods(ctx.observed.journal)
     live = ctx.client.get("StatefulSet", names.name, names.namespace)
     if live is not None and not has_cluster_labels(live, names):
-        statefulset.delete_statefulset_but_keep_pods(ctx, live, step_id)
+        statefulset.delete_statefulset_but_keep_pods(ctx, live, step_id, is_adopted=True)
         live = None
     pods = [names.pod_name(ordinal) for ordinal in range(desired["spec"]["replicas"])]
     # The old StatefulSet must be gone first: its controller would release pods whose labels have changed, and create
@@ -78,7 +78,7 @@ def _delete_old_revisions(ctx: Context, old_revision: str) -> None:
     for revision in ctx.client.list("ControllerRevision", ctx.names.namespace)[0]:
         meta = revision["metadata"]
         if meta["name"].rpartition("-")[0] == prefix and not meta.get("ownerReferences"):
-            delete_object_by_uid(ctx, revision)
+            delete_object(ctx, revision, is_adopted=True)
 
 
 PARTS = {

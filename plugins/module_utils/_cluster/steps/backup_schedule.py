@@ -10,6 +10,7 @@ from ..._backup import packing
 from ..._common.types import Object
 from ..._kube.errors import KubeError
 from ..context.context import Context
+from ..context.deletion import delete_by_name
 from ..plan.backup_schedule import fingerprint_identity_to_save
 from ..plan.step import ScheduleStep
 from ..plan.step_kinds import Kind
@@ -50,17 +51,15 @@ def _install_archive(ctx: Context, archive_name: str, owner: Object) -> None:
     for name, piece in reversed(list(zip_longest(names, pieces))):
         if piece:
             ctx.client.apply(backup_schedule.build_program_configmap(ctx.names, name, piece, owner))
-            continue
-        leftover = ctx.client.get("ConfigMap", name, ctx.names.namespace)
-        if leftover and owner in leftover["metadata"].get("ownerReferences", ()):
-            ctx.client.delete("ConfigMap", name, ctx.names.namespace)
+        else:
+            delete_by_name(ctx, "ConfigMap", name)
 
 
 def _start_first_backup(ctx: Context, cronjob: Object, owner: Object) -> None:
     """Create a Job from the CronJob now, so that wrong settings show at once and not at the next scheduled time."""
     job_template, names = cronjob["spec"]["jobTemplate"], ctx.names
     name = f"{names.scheduled_backups}-now"
-    if ctx.client.delete("Job", name, names.namespace, propagation="Background"):  # left by an earlier change
+    if delete_by_name(ctx, "Job", name, propagation="Background"):  # left by an earlier change
         wait_until_deleted(ctx, "Job", [name], "schedule")
     metadata = {
         **job_template.get("metadata", {}),

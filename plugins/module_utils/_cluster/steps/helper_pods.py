@@ -10,14 +10,15 @@ from ..._common.errors import Reason, TaskError
 from ..._common.types import Object
 from ..._kube.errors import KubeError
 from ..context.context import CallTimeOver, Context
+from ..context.deletion import delete_object
 from ..context.waiting import wait_until_done
 from ..spec import helper_pods
-from ..spec.names import COMPONENT, RUN, Manifest, annotations_of, has_cluster_labels
+from ..spec.names import COMPONENT, RUN, Manifest, annotations_of
 from ..spec.spec import Spec
 from ..state.kube_nodes import build_database_pod_template
+from ..state.ownership import is_own
 from ..state.pods import find_database_container, is_being_deleted
 from ..state.verdict import Verdict, check_each_pod
-from .objects import delete_object_by_uid
 
 T = t.TypeVar("T")
 
@@ -100,7 +101,7 @@ def _create_pod_unless_running(ctx: Context, name: str, manifest: Manifest) -> N
             cause = f"Pod {name} exists in {namespace}, but does not belong to KaiwuDB cluster {cluster}"
             remedy = "It was not touched. Delete it, or give the cluster another name."
             raise TaskError(cause, Reason.FOREIGN_OBJECT, remedy, node=name, resumable=False)
-        delete_object_by_uid(ctx, live_pod, grace=0)
+        delete_object(ctx, live_pod, grace=0)
         ctx.report_progress(f"removed pod {name} of an interrupted run")
     send_pod_within_limit_range(ctx, ctx.client.create, manifest)
 
@@ -144,8 +145,8 @@ def _has_same_node_and_command(pod: Object, manifest: Manifest) -> bool:
 
 
 def is_own_helper_pod(ctx: Context, pod: Object) -> bool:
-    """Return whether the pod has the labels of this cluster and is not a database pod."""
-    return has_cluster_labels(pod, ctx.names) and is_helper_pod(pod)
+    """Return whether the pod belongs to this cluster and is not a database pod."""
+    return is_own(ctx.names, pod) and is_helper_pod(pod)
 
 
 def is_helper_pod(pod: Object) -> bool:
@@ -157,7 +158,7 @@ def _delete_helper_pods_of_this_run(ctx: Context, manifests: t.Mapping[str, Mani
     for name, manifest in manifests.items():
         live_pod = ctx.client.get("Pod", name, ctx.names.namespace)
         if live_pod is not None and is_own_helper_pod(ctx, live_pod) and _is_of_same_run(live_pod, manifest):
-            delete_object_by_uid(ctx, live_pod, grace=0)
+            delete_object(ctx, live_pod, grace=0)
 
 
 def build_helper_pod(

@@ -11,6 +11,7 @@ from ..._common.types import Object
 from ..._kube.errors import suppress_http_status
 from ..._kube.secrets import decode_secret, encode_secret
 from ..context.context import Context
+from ..context.deletion import delete_object
 from ..plan.login_secrets import plan_login_secrets
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
@@ -19,7 +20,6 @@ from ..spec.certificates import CA
 from ..spec.login_secrets import split_address
 from ..state.login_secrets import LoginSecrets, read_login_secrets
 from . import sql_objects
-from .objects import delete_object_by_uid
 from .part import Part
 
 
@@ -62,7 +62,7 @@ def delete_login_secrets(ctx: Context, _step: Step) -> None:
 
 def _delete_if_allowed(ctx: Context, address: str, secret: Object) -> None:
     with suppress_http_status(403):  # the plan has warned of it
-        delete_object_by_uid(ctx, secret)
+        delete_object(ctx, secret)
         ctx.report_progress(f"deleted Secret {address}")
 
 

@@ -12,6 +12,7 @@ from ..._common.errors import Reason, Refusal
 from ..._common.times import format_utc, parse_duration
 from ..._kube.errors import KubeError, suppress_http_status
 from ..context.context import Context
+from ..context.deletion import delete_object
 from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..gates.gate import Gate
@@ -151,7 +152,7 @@ def _evict_and_check_pod_gone(ctx: Context, step: MaintenanceStep) -> verdict.Ve
     try:
         if not is_being_deleted(pod):
             with suppress_http_status(404, 409):
-                ctx.client.evict(step.pod, ctx.names.namespace, uid=step.uid)
+                delete_object(ctx, pod, evict=True)
     except KubeError as error:
         if error.status != 429:
             raise

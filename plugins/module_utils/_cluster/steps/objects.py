@@ -14,16 +14,17 @@ from ..._common.wording import pluralize
 from ..._kube.answers import parse_server_version
 from ..._kube.client import Client
 from ..._kube.errors import suppress_http_status
-from ..._kube.resources import KINDS
 from ..context.context import Context
+from ..context.deletion import delete_object
 from ..context.waiting import wait_until_done
 from ..plan import rollout
 from ..plan.step import ObjectStep, Step
 from ..plan.step_kinds import Kind
 from ..spec import manifests
-from ..spec.names import PAUSED, Manifest, Names, has_cluster_labels
+from ..spec.names import PAUSED, Manifest, Names
 from ..spec.spec import Spec
 from ..state import copied_namespace, pods
+from ..state.ownership import is_own
 from ..state.verdict import DONE, Verdict
 from .health import wait_until_containers_run
 from .part import Part
@@ -31,10 +32,10 @@ from .volumes.binding import create_and_bind_claims
 
 
 def refuse_foreign_object(client: Client, names: Names, obj: Object) -> None:
-    """Raise Refusal if an object of the same kind and name exists, but lacks the cluster's labels."""
+    """Raise Refusal if an object of the same kind and name exists, but is not the cluster's own."""
     kind, meta = obj["kind"], obj["metadata"]
     live = client.get(kind, meta["name"], meta.get("namespace"))
-    if live is not None and not has_cluster_labels(live, names):
+    if live is not None and not is_own(names, live):
         place = f"exists in {meta.get('namespace') or 'the Kubernetes cluster'}"
         cause = f"{kind} {meta['name']} {place}, but does not belong to KaiwuDB cluster {names.name}, according to its labels"
         remedy = "Choose another name for the cluster, or delete that object."
@@ -100,17 +101,18 @@ def _delete_outdated_pods(ctx: Context, names: t.Sequence[str], step_id: str) ->
     """Delete pods that have an old template, in a cluster that was never initialised, and wait until they are gone."""
     old_uids = {ctx.observed.pods[name]["metadata"].get("uid") for name in names if name in ctx.observed.pods}
     for name in names:
-        ctx.client.delete("Pod", name, ctx.names.namespace, grace=1)
+        with suppress_http_status(409):  # the controller has replaced it already
+            delete_object(ctx, ctx.observed.pods.get(name), grace=1)
 
     def check_old_pods_gone() -> Verdict:
         remaining = [name for name, pod in ctx.refresh_pods().items() if pod["metadata"].get("uid") in old_uids]
         return Verdict(False, f"pod {remaining[0]} is being deleted") if remaining else DONE
 
     wait_until_done(ctx, check_old_pods_gone, step_id, poll_seconds=0.5)
-    for name, pod in ctx.observed.pods.items():
+    for pod in ctx.observed.pods.values():
         # The scheduler refused this pod because an old one was still there, and would not try again for minutes.
         if (cause := pods.find_start_failure(pod)) is not None and cause.never == Reason.UNSCHEDULABLE:
-            ctx.client.delete("Pod", name, ctx.names.namespace, grace=1)
+            delete_object(ctx, pod, grace=1)
 
 
 def repair_object(ctx: Context, step: ObjectStep) -> None:
@@ -119,9 +121,10 @@ def repair_object(ctx: Context, step: ObjectStep) -> None:
     ctx.client.patch(kind, name, ctx.names.namespace, step.patch)
 
 
-def delete_object(ctx: Context, step: ObjectStep) -> None:
-    kind, name = step.subject.split("/")
-    ctx.client.delete(kind, name, ctx.names.namespace, uid=step.uid)
+def delete_planned_object(ctx: Context, step: ObjectStep) -> None:
+    live = ctx.read_object(*step.subject.split("/"))
+    if live is not None and step.uid in (None, live["metadata"]["uid"]):
+        delete_object(ctx, live, is_adopted=step.operation == "adopt" and step.uid is not None)
 
 
 def set_or_remove_pause_annotation(ctx: Context, step: Step) -> None:
@@ -138,18 +141,9 @@ def set_annotations(ctx: Context, obj: Object, annotations: t.Mapping[str, str |
     return ctx.client.patch(obj["kind"], meta["name"], meta.get("namespace"), patch)
 
 
-def delete_object_by_uid(ctx: Context, obj: Object, grace: int | None = None) -> None:
-    """Delete an object by its uid. Raise KubeError (409) if another object has taken its name meanwhile."""
-    meta = obj["metadata"]
-    ctx.client.delete(obj["kind"], meta["name"], meta.get("namespace"), grace=grace, uid=meta.get("uid"))
-
-
 def wait_until_deleted(ctx: Context, kind: str, names: t.Iterable[str], step_id: str) -> None:
-    # If the right to read them is missing, the error then names the correct kind of role.
-    namespace = ctx.names.namespace if KINDS[kind].namespaced else None
-
     def check_objects_gone() -> Verdict:
-        remaining = [name for name in names if ctx.client.get(kind, name, namespace) is not None]
+        remaining = [name for name in names if ctx.read_object(kind, name) is not None]
         return Verdict(False, f"{kind} {remaining[0]} is still being deleted") if remaining else DONE
 
     wait_until_done(ctx, check_objects_gone, step_id, poll_seconds=0.5)
@@ -158,7 +152,7 @@ def wait_until_deleted(ctx: Context, kind: str, names: t.Iterable[str], step_id:
 PARTS = {
     Kind.CREATE: [Part(create_object)],
     Kind.REPAIR: [Part(repair_object)],
-    Kind.DELETE: [Part(delete_object)],
+    Kind.DELETE: [Part(delete_planned_object)],
     Kind.PAUSE: [Part(set_or_remove_pause_annotation)],
     Kind.RESUME: [Part(set_or_remove_pause_annotation)],
 }

@@ -15,9 +15,10 @@ from ..._common.errors import InputError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.errors import EngineError
-from ..._kube.errors import fallback_if_forbidden
+from ..._kube.errors import fallback_if_forbidden, suppress_http_status
 from ..._kube.masking import mask_env_secrets
 from ..context.context import Context
+from ..context.deletion import delete_by_name, delete_object
 from ..context.waiting import wait_until_done
 from ..gates import remove as removal
 from ..gates.gate import Gate
@@ -83,7 +84,7 @@ def _delete_cluster_objects_of_kind(ctx: Context, kind: str, kept_name: str = ""
     """Delete the cluster's objects of one kind, except the one with `kept_name`."""
     for name in ctx.observed.objects[kind]:
         if name != kept_name:
-            ctx.client.delete(kind, name, ctx.names.namespace)
+            delete_by_name(ctx, kind, name)
 
 
 def delete_statefulset(ctx: Context, step: Step) -> None:
@@ -98,11 +99,11 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
     journal = ctx.observed.journal.begin_operation("remove", ctx.call.who, format_utc(), options=options)
     ctx.write_journal(replace(journal, recreate={}))
     # With "Orphan" the pods stay at first. From now on, the controller creates no new ones.
-    ctx.client.delete("StatefulSet", ctx.names.name, ctx.names.namespace, propagation="Orphan")
+    delete_by_name(ctx, "StatefulSet", ctx.names.name, propagation="Orphan")
     _delete_database_pods(ctx)
     wait_until_deleted(ctx, "StatefulSet", [ctx.names.name], step.id)
     for revision in ctx.client.list("ControllerRevision", ctx.names.namespace, labels=ctx.names.pod_selector)[0]:
-        ctx.client.delete("ControllerRevision", revision["metadata"]["name"], ctx.names.namespace)
+        delete_object(ctx, revision)
 
 
 def _delete_database_pods(ctx: Context) -> None:
@@ -113,17 +114,18 @@ def _delete_database_pods(ctx: Context) -> None:
     """
     policy = ctx.spec.volumes
     volume_stays_unused = policy in ("archive", "delete") or (policy == "retain" and ctx.spec.storage == "local")
-    for name in ctx.refresh_pods():
+    for name, pod in ctx.refresh_pods().items():
         node_problem = find_kube_node_and_problem(ctx.observed, name)
         by_force = GONE in node_problem or (volume_stays_unused and NOT_READY in node_problem)
-        ctx.client.delete("Pod", name, ctx.names.namespace, grace=0 if by_force else 1)
+        with suppress_http_status(409):  # its successor is deleted by the next step
+            delete_object(ctx, pod, grace=0 if by_force else 1)
 
 
 def _delete_helper_pods(ctx: Context) -> None:
     """Delete the helper pods that an interrupted run has left, and the pods of scheduled backups."""
     for pod in ctx.client.list("Pod", ctx.names.namespace, labels=ctx.names.selector)[0]:
         if is_own_helper_pod(ctx, pod):
-            ctx.client.delete("Pod", pod["metadata"]["name"], ctx.names.namespace, grace=0)
+            delete_object(ctx, pod, grace=0)
 
 
 def delete_pods_and_wait(ctx: Context, step: Step) -> None:
@@ -219,7 +221,7 @@ def delete_journal_and_leftovers(ctx: Context, step: Step) -> None:
         ctx.report_progress(
             f"{pluralize(len(ctx.observed.claims), 'claim')} kept ({user_option_name('volumes')}=retain)"
         )
-    ctx.client.delete("Lease", ctx.names.backup, ctx.names.namespace)
+    delete_by_name(ctx, "Lease", ctx.names.backup)
     _delete_cluster_objects_of_kind(ctx, "ConfigMap")
 
 
@@ -244,7 +246,8 @@ def delete_namespace_if_empty(ctx: Context, step: Step) -> None:
         ctx.report_progress(f"namespace {ctx.names.namespace} kept: {cause}")
         return
     ctx.guard.forget_lock()  # the lock is deleted with the namespace
-    ctx.client.delete("Namespace", ctx.names.namespace, propagation="Background")
+    if not delete_by_name(ctx, "Namespace", ctx.names.namespace, propagation="Background"):
+        return
 
     def check_namespace_gone() -> Verdict:
         live = ctx.client.get("Namespace", ctx.names.namespace)

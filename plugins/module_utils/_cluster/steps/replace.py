@@ -14,6 +14,7 @@ from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._kube.errors import fallback_if_forbidden, suppress_http_status
 from ..context.context import Context
+from ..context.deletion import delete_object
 from ..context.waiting import wait_until_done
 from ..gates import scale
 from ..gates.gate import Gate
@@ -27,11 +28,10 @@ from ..state.lost_node import Loss
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
 from . import decommission, health
-from .objects import delete_object_by_uid
 from .part import Part
 from .rollout import release_gates
 from .volumes import claims
-from .volumes.binding import read_volume
+from .volumes.binding import read_claim, read_volume
 from .volumes.directories import UNTOUCHED, DataDirectory, run_script_in_directories
 from .volumes.identity import record_identities_and_report_join, record_store_identities
 from .wait_for_replicas import wait_for_replicas
@@ -107,8 +107,9 @@ def delete_lost_volume(ctx: Context, step: ReplaceStep) -> None:
         volume = ctx.client.patch("PersistentVolume", volume["metadata"]["name"], None, mark)
     if not step.local and not lost_node.is_old_storage_deleted(ctx.observed, lost):
         _retain_provisioned_volume_by_policy(ctx, step)
-    if lost.claim:
-        _delete_unless_recreated(ctx, old_claim)
+    live_claim = read_claim(ctx, step.ordinal)
+    if live_claim is not None and live_claim["metadata"]["uid"] == lost.claim:
+        _delete_unless_recreated(ctx, live_claim)
     wait_until_done(ctx, lambda: _end_pod_and_check_claim_gone(ctx, step, old_claim), step.id, poll_seconds=1.0)
     ctx.reset_range_health_timers()
     waiting_pod = ctx.observed.pods.get(step.pod)
@@ -151,7 +152,7 @@ def _retain_provisioned_volume_by_policy(ctx: Context, step: ReplaceStep) -> Non
 def _delete_unless_recreated(ctx: Context, obj: Object, grace: int | None = None) -> None:
     """Delete the object. Do nothing if another object has taken its name meanwhile."""
     with suppress_http_status(409):
-        delete_object_by_uid(ctx, obj, grace)
+        delete_object(ctx, obj, grace=grace)
 
 
 def _check_object_gone(ctx: Context, obj: Object) -> Verdict:

@@ -18,12 +18,14 @@ from ..._common.errors import TaskError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
 from ..context.context import Context
+from ..context.deletion import delete_object
 from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..gates.gate import Gate
+from ..plan.deletions import list_security_objects
 from ..plan.step import RestartStep
 from ..plan.step_kinds import Kind
-from ..spec.names import OPTIONS, STOPPED, Manifest, annotations_of, has_cluster_labels
+from ..spec.names import OPTIONS, STOPPED, Manifest, annotations_of
 from ..state import pods, releases, verdict
 from ..state.journal import Outcome
 from ..state.pods import find_database_container
@@ -207,12 +209,10 @@ def _clean_up_after_full_restart(ctx: Context, step: RestartStep, *, is_secure: 
     If a change of security leaves the cluster insecure, also delete its certificates and network policy. Passwords
     stay, because the database keeps them, too. If `outcome` is given, also end the operation in the journal with it.
     """
-    names, journal = ctx.names, ctx.observed.journal
+    journal = ctx.observed.journal
     if step.kind is Kind.SECURITY and not is_secure:
-        for kind, name in (("NetworkPolicy", names.name), ("Secret", names.certificates), ("Secret", names.ca)):
-            live = ctx.client.get(kind, name, names.namespace)
-            if live is not None and has_cluster_labels(live, names):
-                objects.delete_object_by_uid(ctx, live)
+        for obj in list_security_objects(ctx.observed):
+            delete_object(ctx, obj)
         journal = replace(journal, certificates={})
     journal = replace(journal, switching={})
     ctx.write_journal(journal.end_operation(format_utc(), outcome) if outcome else journal)

@@ -9,6 +9,7 @@ import time
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_account
@@ -24,6 +25,7 @@ class Server(Client):
 
     def apply(self, obj, *, dry_run=False):
         meta = {**obj["metadata"], "uid": "u", "creationTimestamp": format_utc(time.time())}
+        meta["managedFields"] = [{"manager": "kaiwudb.kubernetes"}] if obj.keys() & {"rules", "roleRef"} else []
         claims = {"namespace": "orders", "service-account.name": "ann", "service-account.uid": "u"}
         claims["secret.name"] = meta["name"]
         payload = json.dumps({f"kubernetes.io/serviceaccount/{key}": value for key, value in claims.items()})
@@ -130,10 +132,22 @@ def test_permanent_token_is_renewed_when_it_is_old_and_the_old_one_stays_valid(s
     kept = server.run_module(**renewal)
     assert not kept["changed"] and "not replaced" in kept["msg"]
     server.objects["Secret", "ann-token"]["metadata"]["creationTimestamp"] = format_utc(time.time() - 3700)
-    server.apply({"kind": "Secret", "metadata": {"name": "ann-token-2"}})  # of another type, so it is replaced
+    server.apply({"kind": "Secret", "metadata": {"name": "ann-token-2"}})
+    with pytest.raises(TaskError, match="ann-token-2 exists"):
+        server.run_module(**renewal)
+    server.objects["Secret", "ann-token-2"]["metadata"]["annotations"] = {"kubernetes.io/service-account.name": "ann"}
     assert server.run_module(**renewal)["objects"] == ["-Secret/ann-token-2", "Secret/ann-token-2"]
     assert dest.read_text() != old_file and ("Secret", "ann-token") in server.objects
     assert not server.run_module(**renewal)["changed"], "the newer one of the two tokens counts"
     del server.objects["Secret", "ann-token"], server.objects["Secret", "ann-token-2"]
     with refuses_option("dest", "lasting=true"):
         server.run_module(**renewal)
+
+
+def test_objects_of_an_application_with_the_name_of_the_account_stay(server):
+    for kind in ("ServiceAccount", "Role", "RoleBinding"):
+        server.put({"kind": kind, "metadata": {"name": "ann", "namespace": "orders"}})
+    with pytest.raises(TaskError, match="Role/ann exists"):
+        server.run_module()
+    assert len(server.run_module(state="absent")["warnings"]) == 3
+    assert {verb for verb, _kind, _name in server.sent} == {"get", "list"}

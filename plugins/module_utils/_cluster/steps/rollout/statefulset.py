@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from ...._common.types import Object
 from ...context.context import Context
+from ...context.deletion import delete_object
 from ...context.waiting import wait_until_done
 from ...plan.step import RestartStep
 from ...spec import manifests
@@ -141,11 +142,12 @@ def restore_rolling_strategy(ctx: Context) -> None:
         set_rolling_update_partition(ctx, partition)
 
 
-def delete_statefulset_but_keep_pods(ctx: Context, existing_set: Object, step_id: str) -> None:
+def delete_statefulset_but_keep_pods(
+    ctx: Context, existing_set: Object, step_id: str, *, is_adopted: bool = False
+) -> None:
     """Delete the StatefulSet but not its pods. They keep running until it is created again."""
-    name, uid = ctx.names.name, existing_set["metadata"]["uid"]
-    ctx.client.delete("StatefulSet", name, ctx.names.namespace, propagation="Orphan", uid=uid)
-    objects.wait_until_deleted(ctx, "StatefulSet", [name], step_id)
+    delete_object(ctx, existing_set, propagation="Orphan", is_adopted=is_adopted)
+    objects.wait_until_deleted(ctx, "StatefulSet", [ctx.names.name], step_id)
 
 
 def complete_statefulset_recreation(ctx: Context) -> None:
@@ -160,11 +162,10 @@ def complete_statefulset_recreation(ctx: Context) -> None:
     ctx.write_journal(replace(ctx.observed.journal, recreate={}))
 
 
-def delete_pod(ctx: Context, pod: Object, **delete_options: t.Any) -> None:
+def delete_pod(ctx: Context, pod: Object, grace: int | None = None) -> None:
     """Delete a pod of the cluster unless it is being deleted already. The StatefulSet controller then creates it again."""
     if not is_being_deleted(pod):
-        meta = pod["metadata"]
-        ctx.client.delete("Pod", meta["name"], ctx.names.namespace, uid=meta["uid"], **delete_options)
+        delete_object(ctx, pod, grace=grace)
 
 
 def revision_of(pod: Object | None) -> str | None:

@@ -17,10 +17,13 @@ from ...._common.types import Object
 from ...._kube.errors import suppress_http_status
 from ...._kube.resources import KINDS
 from ...context.context import Context
+from ...context.deletion import delete_by_name
 from ...context.waiting import wait_until_done
+from ...plan.deletions import name_volume_snapshots
 from ...plan.step_kinds import VOLUME_SNAPSHOT_PERMISSIONS
 from ...spec import volume_manifests
 from ...spec.names import MANAGER, Manifest, annotations_of
+from ...state.ownership import is_reserved_for_cluster
 from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict, worst_verdict
 from ...state.volumes import requested_size
@@ -52,9 +55,7 @@ def find_snapshot_class(ctx: Context) -> str:
 
 
 def _list_names(ctx: Context) -> list[str]:
-    """Return the names of the VolumeSnapshots, in the order of the ordinals."""
-    snapshot = get_snapshot(ctx)
-    return [f"{ctx.names.claim_name(ordinal)}-{snapshot.id}" for ordinal in range(snapshot.replicas)]
+    return name_volume_snapshots(ctx.names, get_snapshot(ctx))
 
 
 def _read(ctx: Context, name: str) -> Object | None:
@@ -143,8 +144,12 @@ def _build_claim(ctx: Context, ordinal: int, source: str) -> Manifest:
 def delete(ctx: Context, _step_id: str) -> None:
     """Delete the VolumeSnapshots, and leave the replaced volumes to their own reclaim policies."""
     for name in _list_names(ctx):
-        ctx.client.delete(_KIND, name, ctx.names.namespace)
+        delete_by_name(ctx, _KIND, name)
     for name, policy in get_snapshot(ctx).old_volumes.items():
+        volume = ctx.read_object("PersistentVolume", name)
+        if volume is not None and not is_reserved_for_cluster(ctx.names, volume):
+            ctx.warn(f"the replaced PersistentVolume {name} stays, because somebody has given it to another claim.")
+            continue
         with suppress_http_status(404):
             _set_reclaim_policy(ctx, name, policy)
         if policy == "Retain":

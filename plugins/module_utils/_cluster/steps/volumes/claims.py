@@ -12,6 +12,7 @@ from ...._common.errors import Reason
 from ...._common.times import format_utc
 from ...._common.types import Object
 from ...context.context import Context
+from ...context.deletion import delete_by_name, delete_object
 from ...context.waiting import wait_until_done
 from ...gates import disruption
 from ...gates.gate import Gate
@@ -24,7 +25,7 @@ from ...state.not_serving import describe_pods_that_lost_their_data
 from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict
 from .. import health
-from ..objects import delete_object_by_uid, wait_until_deleted
+from ..objects import wait_until_deleted
 from ..part import Part
 from ..rollout import pod_places
 from .binding import read_claim, read_volume
@@ -34,9 +35,8 @@ from .identity import record_store_identities
 def delete_claims(ctx: Context, ordinals: t.Iterable[int], step_id: str) -> None:
     """Delete the claims of these ordinals, and wait until they are gone."""
     names = [ctx.names.claim_name(ordinal) for ordinal in ordinals]
-    for name in names:
-        ctx.client.delete("PersistentVolumeClaim", name, ctx.names.namespace)
-    wait_until_deleted(ctx, "PersistentVolumeClaim", names, step_id)
+    deleted = [name for name in names if delete_by_name(ctx, "PersistentVolumeClaim", name)]
+    wait_until_deleted(ctx, "PersistentVolumeClaim", deleted, step_id)
 
 
 def release_volume_from_old_claim(ctx: Context, ordinal: int) -> None:
@@ -85,7 +85,7 @@ def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
 
     if not check_claim_replaced().done and (live_pod := ctx.observed.pods.get(pod)) is not None:
         refuse_terminating_volume(read_volume(ctx, step.ordinal), pod, f"Pod {pod} was not touched.")
-        delete_object_by_uid(ctx, live_pod)
+        delete_object(ctx, live_pod)
         ctx.reset_range_health_timers()
     wait_until_done(ctx, check_claim_replaced, step.id, poll_seconds=0.5)
     if is_reserved_for_old_claim(read_volume(ctx, step.ordinal), read_claim(ctx, step.ordinal) or {"metadata": {}}):

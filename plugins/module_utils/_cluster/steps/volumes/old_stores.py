@@ -9,6 +9,7 @@ import typing as t
 from ...._common.times import format_utc
 from ...._common.wording import user_option_name
 from ...context.context import Context
+from ...context.deletion import delete_by_name
 from ...gates import scale
 from ...gates.gate import Gate
 from ...plan.step import OldStoreStep
@@ -62,9 +63,8 @@ def delete_local_volumes(
     if policy == "archive":
         run_script_in_directories(ctx, directories, policy, step_id)
     names = [ctx.observed.volume_name(ordinal) for ordinal in ordinals]
-    for name in names:
-        ctx.client.delete("PersistentVolume", name)
-    wait_until_deleted(ctx, "PersistentVolume", names, step_id)  # a new volume may get the same name
+    deleted = [name for name in names if delete_by_name(ctx, "PersistentVolume", name)]
+    wait_until_deleted(ctx, "PersistentVolume", deleted, step_id)  # a new volume may get the same name
 
 
 def _is_claim_bound_to_old_volume(ctx: Context, ordinal: int) -> bool:

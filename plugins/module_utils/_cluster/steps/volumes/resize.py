@@ -10,6 +10,7 @@ from functools import partial
 from ...._common import types
 from ...._common.quantities import parse_quantity
 from ...context.context import Context
+from ...context.deletion import delete_object
 from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
 from ...gates.scale import check_data_fits_volumes
@@ -20,7 +21,6 @@ from ...plan.volumes.claims import refuse_terminating_volume
 from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
 from .. import adopt, decommission, scale
-from ..objects import delete_object_by_uid
 from ..part import Part
 from ..rollout import pod_places, statefulset
 from . import claims, identity
@@ -133,7 +133,7 @@ def _delete_claim_if_outdated(ctx: Context, ordinal: int) -> bool:
         return False
     if ctx.spec.storage == "dynamic" and ctx.spec.volumes == "archive":
         claims.retain_provisioned_volume(ctx, ordinal)
-    delete_object_by_uid(ctx, claim)
+    delete_object(ctx, claim)
     return True
 
 
@@ -174,7 +174,7 @@ def replace_volume(ctx: Context, step: Step) -> None:
         decommission.refuse_pod_with_data_but_no_node(ctx, step)
         live_pod = ctx.observed.pods.get(pod)
         if _delete_claim_if_outdated(ctx, ordinal) and live_pod is not None:
-            delete_object_by_uid(ctx, live_pod)
+            delete_object(ctx, live_pod)
         ctx.reset_range_health_timers()
 
     def check_volume_renewed() -> Verdict:

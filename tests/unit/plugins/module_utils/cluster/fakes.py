@@ -76,6 +76,7 @@ class Client:
     def put(self, item: Object) -> Object:
         self.version += 1
         stored = copied(item)
+        stored["metadata"].setdefault("uid", f"uid-{self.version}")
         stored["metadata"]["resourceVersion"] = str(self.version)
         self.objects[stored["kind"], stored["metadata"]["name"]] = stored
         return copied(stored)

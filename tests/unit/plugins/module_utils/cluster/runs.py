@@ -7,14 +7,14 @@ from __future__ import annotations
 import contextlib
 import itertools
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RemovalStep, Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
@@ -35,6 +35,12 @@ _numbers = itertools.count(1)
 def do_step(ctx: Context, step: Step) -> None:
     """Do one step like a run: check the gates of each of its parts first."""
     run_step_parts(ctx, [step])
+
+
+def removal_step(part: str, objects: Iterable[tuple[str, str]]) -> RemovalStep:
+    """Return a step of a removal that names these objects, and the claims that a wipe may create."""
+    claims = [("PersistentVolumeClaim", f"datadir-kw-{ordinal}") for ordinal in range(5)]
+    return RemovalStep(f"remove/{part}", "", objects=tuple(map("/".join, (*objects, *claims))))
 
 
 def plan_of_steps(*ids: str) -> Plan:
@@ -66,7 +72,10 @@ def context(client: Any, state: Observed | None = None, options: Spec | None = N
     """
     wanted = options or spec()
     observed = live(options=options) if state is None else state
-    return Context(client, wanted, observed, ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
+    ctx = Context(client, wanted, observed, ModuleCall(**{"who": "ann", "run_id": "r1", **call}))
+    existing = [(kind, name) for kind, by_name in observed.objects.items() for name in by_name]
+    ctx.current_steps = [removal_step("all", existing)]  # for tests that call only a part of a step
+    return ctx
 
 
 def lose_lock(ctx: Context, find_taker: Callable[[], str]) -> None:

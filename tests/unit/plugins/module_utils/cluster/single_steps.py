@@ -25,6 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 from .factories import ID, JOURNAL, NAMES, engine_health, journal_during, live, pod, row, spec, spec_for
 from .fakes import Client, Clock
 from .runs import context as run_context
+from .runs import removal_step
 from .world import Killed
 
 
@@ -101,6 +102,7 @@ def context_and_server(
     wanted = spec_for(state, **options) if state.options_in_force else spec(**options)
     ctx = ContextWithFixedEngine(client, wanted, PROFILES["kwdb"], ModuleCall("ann", "r1"))  # type: ignore[arg-type]
     ctx.observed, ctx.rows = state, state.nodes
+    ctx.current_steps = [removal_step("all", client.objects)]  # for tests that call only a part of a step
     return ctx, client
 
 

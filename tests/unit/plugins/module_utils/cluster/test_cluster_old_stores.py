@@ -7,7 +7,7 @@ option volumes keeps, archives or wipes it.
 from unittest.mock import DEFAULT, Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import claim_names_of
@@ -42,7 +42,7 @@ from .factories import (
     volume,
 )
 from .fakes import Clock, finished_status
-from .runs import context, do_step, refused
+from .runs import context, do_step, refused, removal_step
 from .single_steps import THREE_ROWS
 from .volume_factories import DYNAMIC, PV, PVC, bound_claim
 from .world import Killed
@@ -330,7 +330,7 @@ def run_removal_steps(server, *parts, **requested):
     """Do these steps of a removal. Return their progress messages."""
     ctx = context(server, observed(*server.objects.values()), spec(**requested))
     for part in parts:
-        do_step(ctx, Step(f"remove/{part}", ""))
+        do_step(ctx, removal_step(part, server.objects))
     return ctx.handover.lines
 
 

@@ -147,7 +147,7 @@ def test_plan_is_available_as_text_diff_and_data():
         "headline": "kw: upgrade", "steps": [{"id": "upgrade/kw-2", "title": "node 3", "operation": "upgrade", "pod": "kw-2"}], "new_volumes": [],
         "waiting_volumes": [],
         "remaining": [{"id": "initialize", "title": "once", "operation": "initialize", "pod": ""}], "gates": [gate.to_module_result()], "held": False,
-        "placement": [], "decided": [], "kept": [],
+        "deletes": [], "placement": [], "decided": [], "kept": [],
     }  # fmt: skip
     assert Plan("kw: nothing to do", ()).format_plan_lines() == ["kw: nothing to do"]
 

@@ -48,7 +48,7 @@ from .volume_factories import DYNAMIC, PV, bound_claim
 
 
 def named(kind, name):
-    return {"kind": kind, "metadata": {"name": name}}
+    return NAMES.build_manifest(kind, name)
 
 
 def namespace_created_for(cluster):
@@ -330,7 +330,7 @@ def test_removal_deletes_an_empty_namespace(clock):
     ctx, client = context_and_server(live(without=CLAIM_NAMES), clock)
     # The lock is deleted with the namespace, before the namespace itself is gone.
     lose_lock(ctx, lambda: "nobody (it was deleted)")
-    there = [{"kind": "Namespace"}] * 2
+    there = [client.put({"kind": "Namespace", **namespace_created_for("kw")})] * 2
     client.get = lambda *_what: there.pop() if there else None
     remove.delete_namespace_if_empty(ctx, Step("remove/namespace", ""))
     assert client.writes == ["delete Namespace/db"] and there == []
@@ -339,7 +339,10 @@ def test_removal_deletes_an_empty_namespace(clock):
 @pytest.mark.parametrize(("part", "kind"), [("statefulset", "StatefulSet"), ("claims", "PersistentVolumeClaim")])
 def test_removal_step_waits_until_the_deleted_objects_are_gone(clock, part, kind):
     """The StatefulSet controller would create revisions again, and a later deploy would use the old claims."""
-    revision = {"kind": "ControllerRevision", "metadata": {"name": "kw-r1", "labels": NAMES.pod_selector}}
+    revision = {
+        "kind": "ControllerRevision",
+        "metadata": {"name": "kw-r1", "labels": NAMES.labels | NAMES.pod_selector},
+    }
     ctx, client = context_and_server(live(), clock, revision)
     client.deletes_slowly = True
     remove.delete_cluster_part(ctx, Step(f"remove/{part}", ""))
@@ -391,7 +394,7 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
     ctx, client = context_and_server(live(options=spec(storage="dynamic"), kube_nodes=nodes), clock, volumes=policy)
     client.put(helper_pod("kw.volume-0"))
     graces = []
-    client.delete = lambda _kind, name, _namespace, *, grace: graces.append((name, grace))
+    client.delete = lambda _kind, name, _namespace, *, grace, **_options: graces.append((name, grace))
     remove._delete_database_pods(ctx)
     remove._delete_helper_pods(ctx)
     assert graces == [("kw-0", 1), ("kw-1", 0 if forced else 1), ("kw-2", 0), ("kw.volume-0", 0)]
@@ -436,8 +439,10 @@ def test_removal_deletes_claims_with_the_pods_unless_a_later_step_needs_them(clo
 
 @pytest.mark.parametrize("policy", ["retain", "wipe"])
 def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock, policy):
-    more = [named("Secret", "kw-users"), named("ConfigMap", "kw-more"), named("NetworkPolicy", "kw")]
-    ctx, client = context_and_server(live(extra=more), clock, helper_pod("kw.volume-0"), volumes=policy)
+    more = [named("Secret", "kw-users"), named("ConfigMap", "kw-topology"), named("NetworkPolicy", "kw")]
+    ctx, client = context_and_server(
+        live(extra=more), clock, helper_pod("kw.volume-0"), named("Lease", NAMES.backup), volumes=policy
+    )
     remove.delete_cluster_part(ctx, Step("remove/objects", ""))
     kinds = ("PodDisruptionBudget", "Service", "ServiceAccount", "NetworkPolicy", "Secret")
     expected = [f"delete {kind}/{name}" for kind in kinds for name in ctx.observed.objects[kind]]

@@ -44,7 +44,7 @@ def test_pod_that_failed_before_this_run_is_recreated_once(clock, mended, made):
     client.put(old)
     ended = []
 
-    def delete(_kind, _name, _namespace, uid):
+    def delete(_kind, _name, _namespace, uid, **_options):
         ended.append(uid)
         client.put(new)
         return True

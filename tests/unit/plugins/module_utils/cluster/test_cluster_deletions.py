@@ -1,0 +1,108 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A run deletes only the cluster's own objects, and only those that check mode has named."""
+
+import ast
+from pathlib import Path
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.deletion import (
+    delete_by_name,
+    delete_object,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID, Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ownership import is_own
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import deletion
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
+    ClusterTask,
+    RemovalTask,
+)
+
+from .factories import NAMES, volume
+from .fakes import copied
+from .runs import context, refused, run_once
+from .world import World
+
+WIPE = {"deletion_protection": False, "volumes": "wipe"}
+
+
+def foreign(kind, name, **metadata):
+    return {"kind": kind, "metadata": {"name": name, "namespace": "db", **metadata}, "spec": {}}
+
+
+def test_only_one_function_deletes_and_evicts():
+    uses = {
+        (path.name, ast.unparse(node))
+        for path in Path(deletion.__file__).parents[2].rglob("*.py")
+        if "_backup" not in path.parts  # it deletes files, and has no client for Kubernetes
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        if isinstance(node, ast.Attribute) and node.attr in ("delete", "evict")
+    }
+    assert uses == {
+        ("deletion.py", "client.delete"),
+        ("deletion.py", "client.evict"),
+        ("way_back.py", "get_storage(ctx).delete"),
+    }
+
+
+@pytest.mark.parametrize(
+    ("obj", "expected"),
+    [
+        (NAMES.build_manifest("Service", "kw-ui"), True),
+        (Names("kw-ui", "db").build_manifest("Service", "kw-ui"), False),
+        (Names("kw", "other").build_manifest("Service", "kw-ui"), False),
+        (foreign("Service", "kw-ui", labels=NAMES.selector), False),
+        (foreign("PersistentVolumeClaim", "datadir-kw-0"), False),
+        (foreign("PersistentVolumeClaim", "datadir-kw-0", annotations={CLUSTER_ID: "1"}), True),
+        (foreign("PersistentVolumeClaim", "datadir-kw-1-0", annotations={CLUSTER_ID: "1"}), False),
+        (volume(0), True),
+        (volume(0) | {"spec": {"claimRef": {"namespace": "db", "name": "audit"}}, "status": {"phase": "Bound"}}, False),
+    ],
+)
+def test_own_object_has_the_marks_and_a_name_of_the_cluster(obj, expected):
+    assert is_own(NAMES, obj) is expected
+
+
+def test_step_cannot_delete_what_it_has_not_named(world):
+    ctx = context(world)
+    ctx.current_steps = [Step("full_stop/kw", "")]
+    with refused("unplanned_deletion", untouched=world):
+        delete_by_name(ctx, "Service", "kw")
+
+
+def test_successor_of_an_object_is_not_deleted(world):
+    judged = world.objects.pop(("Service", "kw"))
+    world.put(foreign("Service", "kw"))
+    with pytest.raises(KubeError):
+        delete_object(context(world), judged)
+    assert world.has("Service/kw")
+
+
+@pytest.mark.parametrize("policy", ["retain", "delete", "archive", "wipe"])
+@pytest.mark.parametrize(("task", "options"), [(RemovalTask, WIPE), (ClusterTask, {"replicas": 3})])
+def test_check_mode_names_exactly_what_goes(clock, task, options, policy):
+    def list_everything():
+        return {
+            *map("/".join, world.objects),
+            *(f"directory {place}" for place in (*world.stores, *dict(world.archived))),
+        }
+
+    world = World(clock, replicas=4)
+    world.put(NAMES.build_manifest("Lease", NAMES.backup))
+    before = list_everything()
+    checked = run_once(world, task, {**options, "volumes": policy}, check=True)
+    run_once(world, task, {**options, "volumes": policy})
+    assert set(checked["plan"]["deletes"]) == before - list_everything()
+    assert "  may delete  PersistentVolumeClaim/datadir-kw-3" in checked["plan_lines"]
+
+
+def test_removal_keeps_copies_and_namesakes(world):
+    others = [
+        foreign(kind, "kw-copy-0", labels=NAMES.labels)
+        for kind in ("Service", "ConfigMap", "PersistentVolumeClaim", "Pod")
+    ]
+    stored = [copied(world.put(obj)) for obj in (*others, foreign("Lease", NAMES.backup))]
+    assert f"Lease/{NAMES.backup}" not in run_once(world, RemovalTask, WIPE)["plan"]["deletes"]
+    assert [obj for obj in world.objects.values() if obj["kind"] not in ("Node", "Namespace")] == stored
