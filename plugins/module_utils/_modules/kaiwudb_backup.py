@@ -128,9 +128,10 @@ def _record_backup_in_lease(
     names = Names(backup.cluster["name"], backup.cluster["namespace"])
     selection = {name: len(backup.asked[name]) for name in ("databases", "tables") if backup.asked.get(name)}
     with suppress(KubeError):
-        if selection and backups.has_current_full_backup(
-            client.get("Lease", names.backup, names.namespace), time.time()
-        ):
+        lease = client.get("Lease", names.backup, names.namespace)
+        if lease is not None and not has_cluster_labels(lease, names):
+            return
+        if selection and backups.has_current_full_backup(lease, time.time()):
             return  # otherwise nobody would notice when the next backup of everything is overdue
         client.apply(
             manifests.build_backup_lease(

@@ -19,7 +19,7 @@ from .._backup.restoring.restore import RestoreResult, format_not_restored_warni
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers
 from .._cluster.context.guard import Guard
-from .._cluster.spec.names import PROVED, Names
+from .._cluster.spec.names import PROVED, Names, has_cluster_labels
 from .._cluster.state.journal import Journal
 from .._common.errors import Reason, Refusal, TaskError
 from .._common.times import format_duration, format_utc
@@ -190,5 +190,5 @@ def record_verification_in_lease(client: Client, backup: Backup) -> None:
         lease, note = client.get("Lease", names.backup, names.namespace), {PROVED: format_utc()}
         if lease is None:
             client.create(names.build_manifest("Lease", names.backup, annotations=note))
-        else:
+        elif has_cluster_labels(lease, names):
             client.patch("Lease", names.backup, names.namespace, {"metadata": {"annotations": note}})

@@ -49,6 +49,7 @@ from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
 from .deletions import add_deletions_to_plan
 from .differences import list_planned_changes_and_manual_edits
+from .foreign_objects import check_names_of_plan
 from .growth import increase_storage_size_if_nearly_full
 from .planning import is_namespace_usable
 from .result import (
@@ -178,7 +179,7 @@ def _make_first_plan(task: Task, ctx: Context) -> Plan:
     plan = _make_plan(task, ctx, is_first=not handover.first)
     if not handover.first:
         plan = add_warning_of_outdated_snapshot(plan, ctx.observed)
-        plan = add_deletions_to_plan(ctx, plan)
+        plan = add_deletions_to_plan(ctx, check_names_of_plan(ctx, plan))
     handover.first = handover.first or build_plan_result(plan)
     _mark_interrupted_step_done_if_unplanned(ctx, plan)
     return plan

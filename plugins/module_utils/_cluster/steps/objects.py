@@ -42,6 +42,12 @@ def refuse_foreign_object(client: Client, names: Names, obj: Object) -> None:
         raise Refusal(cause, Reason.FOREIGN_OBJECT, remedy, resumable=False)
 
 
+def refuse_foreign_name(ctx: Context, kind: str, name: str) -> None:
+    """Raise Refusal if somebody else's object has this name in the cluster's namespace."""
+    if ctx.observed.namespace is not None:
+        refuse_foreign_object(ctx.client, ctx.names, ctx.names.build_manifest(kind, name))
+
+
 def create_object(ctx: Context, step: Step) -> None:
     """Create the missing object that the step names. For a StatefulSet, also wait until its pods run."""
     if step.creates_object("Namespace"):

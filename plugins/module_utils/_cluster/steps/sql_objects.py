@@ -31,6 +31,7 @@ from ..plan.step_kinds import STEP_KINDS, Kind, Trait, kind_of_step
 from ..spec import manifests
 from ..spec.certificates import APP_USER
 from ..state.login_secrets import LoginSecrets, read_login_secrets
+from .objects import refuse_foreign_name
 from .part import Part
 from .streams import wait_until_tables_are_readable
 
@@ -206,6 +207,8 @@ def _read_or_generate_passwords(
             was_insecure = ctx.observed.stored_options.get("security") == "insecure"
             if user.name not in hashes or ((has_login or was_insecure) and not hashes[user.name]):
                 new_passwords[user.name] = secrets.token_urlsafe(24)
+    if new_passwords and not stored_passwords and not ctx.observed.secret_denied:
+        refuse_foreign_name(ctx, "Secret", ctx.names.users)
     return passwords, new_passwords
 
 

@@ -27,7 +27,10 @@ def test_backup_module_refuses_an_invalid_option_before_it_opens_the_location(mo
 
 @pytest.mark.parametrize(("max_age", "due"), [(3600, "1970-01-01T01:00:01"), (None, "")])
 def test_backup_module_records_in_the_lease_when_the_next_backup_is_due(max_age, due):
-    client, backup = Mock(), replace(build_backup(), cluster={"name": "orders", "namespace": "db"})
+    client, backup = (
+        Mock(get=Mock(return_value=None)),
+        replace(build_backup(), cluster={"name": "orders", "namespace": "db"}),
+    )
     kaiwudb_backup._record_backup_in_lease(client, backup, "/backups", max_age, "")
     assert client.apply.call_args.args[0]["spec"].get("renewTime", "")[:19] == due
 

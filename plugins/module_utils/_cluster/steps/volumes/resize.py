@@ -21,6 +21,7 @@ from ...plan.volumes.claims import refuse_terminating_volume
 from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
 from .. import adopt, decommission, scale
+from ..objects import refuse_foreign_name
 from ..part import Part
 from ..rollout import pod_places, statefulset
 from . import claims, identity
@@ -36,6 +37,7 @@ def resize_claim_template(ctx: Context, step: Step) -> None:
     names, size = ctx.names, ctx.spec.storage_size
     if revisions.revision_of_adopted_pods(ctx.observed.journal):  # a run was killed while it adopted the cluster
         adopt.complete_adoption(ctx, step.id)
+    refuse_foreign_name(ctx, "StatefulSet", names.name)
     live = ctx.client.get("StatefulSet", names.name, names.namespace)
     if live is None:
         live = ctx.client.apply(dict(ctx.observed.journal.recreate))

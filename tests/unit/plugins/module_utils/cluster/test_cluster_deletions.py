@@ -106,3 +106,23 @@ def test_removal_keeps_copies_and_namesakes(world):
     stored = [copied(world.put(obj)) for obj in (*others, foreign("Lease", NAMES.backup))]
     assert f"Lease/{NAMES.backup}" not in run_once(world, RemovalTask, WIPE)["plan"]["deletes"]
     assert [obj for obj in world.objects.values() if obj["kind"] not in ("Node", "Namespace")] == stored
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "task", "options"),
+    [
+        *(("Secret", name, ClusterTask, {"security": "generated"}) for name in ("kw-ca", "kw-certificates", "kw-app")),
+        ("ConfigMap", "kw-journal", ClusterTask, {"ui": "nodeport"}),
+        ("Pod", "kw-3", ClusterTask, {"replicas": 4}),
+        ("Pod", "kw.volume-1", RemovalTask, WIPE),
+    ],
+)
+def test_check_mode_refuses_to_overwrite_a_foreign_object(world, kind, name, task, options):
+    world.put(foreign(kind, name))
+    with refused("foreign_object", f"{kind} {name} "):
+        run_once(world, task, options, check=True)
+
+
+def test_scale_out_warns_of_a_claim_that_somebody_else_has_made(world):
+    world.put(foreign("PersistentVolumeClaim", "datadir-kw-3"))
+    assert "datadir-kw-3 was not made by kw" in str(run_once(world, options={"replicas": 4}, check=True)["warnings"])
