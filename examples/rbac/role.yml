@@ -88,8 +88,8 @@ rules:
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  # Optional, also the list of jobs and cronjobs: before a run deletes a namespace that it created, it checks whether
-  # anything else is in it. Without this right the namespace stays.
+  # Optional, also the list of jobs and cronjobs: before a run deletes a namespace that it created, it lists what else
+  # is in it. The namespace stays unless the account may also list all other kinds.
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list]

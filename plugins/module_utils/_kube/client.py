@@ -98,6 +98,32 @@ class Client:
                 return items, str(meta.get("resourceVersion", ""))
             query["continue"] = meta["continue"]
 
+    def list_namespace_content(self, namespace: str) -> Iterator[tuple[str, Objects | None]]:
+        """Yield each kind that would be deleted with a namespace, and its objects; None if they cannot all be read."""
+
+        def read(path: str) -> Object:
+            with suppress_http_status(403, 404, 503):
+                return dict(json.loads(self._sender.send(path, ("list", path, None, namespace), retry="unsent").data))
+            return {}
+
+        groups = read("/apis").get("groups")
+        if groups is None:
+            yield "API groups", None
+        seen = {("", "Event"), ("events.k8s.io", "Event")}
+        for version in ("v1", *(item["groupVersion"] for group in groups or () for item in group["versions"])):
+            prefix = "/api/v1" if version == "v1" else f"/apis/{version}"
+            discovered = read(prefix)
+            if not discovered:
+                yield version, None
+            for resource in discovered.get("resources") or ():
+                kind = resource["kind"]
+                key = (version.rpartition("/")[0], kind)
+                if resource["namespaced"] and {"list", "delete"} <= set(resource["verbs"] or ()) and key not in seen:
+                    seen.add(key)
+                    page = read(f"{prefix}/namespaces/{namespace}/{resource['name']}?limit={PAGE}")
+                    is_whole = page and not page.get("metadata", {}).get("continue")
+                    yield kind, [{"kind": kind} | item for item in page.get("items") or ()] if is_whole else None
+
     def watch(
         self,
         kind: str,

@@ -86,7 +86,7 @@ IN_NAMESPACE: tuple[RequiredRights, ...] = (
     RequiredRights("Only for the maintenance of a Kubernetes node.", "pods/eviction", "create"),
     RequiredRights(
         "Optional, also the list of jobs and cronjobs: before a run deletes a namespace that it created, "
-        "it checks whether anything else is in it. Without this right the namespace stays.",
+        "it lists what else is in it. The namespace stays unless the account may also list all other kinds.",
         "deployments",
         "list",
     ),

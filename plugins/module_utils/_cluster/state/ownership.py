@@ -9,6 +9,7 @@ others may have taken it first. So an object needs both.
 from __future__ import annotations
 
 import re
+import typing as t
 
 from ..._common.types import Object
 from ..spec.names import (
@@ -32,6 +33,7 @@ _ENDINGS = {
     "ConfigMap": "-(journal|rebuild|topology|dashboard|workers)",
     "ControllerRevision": r"-\w+",
     "CronJob": "-backups",
+    "Endpoints": "(-public|-ui|-outside)?",
     "Issuer": "-ca(-itself)?",
     "Job": "-backups-now",
     "Lease": "-(lock|kaiwudb-backup)",
@@ -85,6 +87,20 @@ def is_reserved_for_cluster(names: Names, volume: Object) -> bool:
     """Return whether a PersistentVolume refers to the claim of one of the cluster's pods."""
     claim = volume["spec"].get("claimRef") or {}
     return claim.get("namespace") == names.namespace and _matches_claim_name(names, claim.get("name", ""))
+
+
+def may_go_with_namespace(names: Names, obj: Object, namespaced_kinds: t.Collection[str]) -> bool:
+    """Return whether nobody loses anything if the object is deleted with the namespace of a removed cluster."""
+    kind = obj["kind"]
+    if kind in ("PersistentVolumeClaim", "VolumeSnapshot"):
+        return kind == "VolumeSnapshot" and "deletionTimestamp" in obj["metadata"]
+    if (kind, obj["metadata"]["name"]) in (("ConfigMap", "kube-root-ca.crt"), ("ServiceAccount", "default")):
+        return True
+    # An owner in the namespace is judged itself. If it is gone, Kubernetes deletes the object anyway.
+    owners = obj["metadata"].get("ownerReferences")
+    if owners and all(owner["kind"] in namespaced_kinds for owner in owners):
+        return True
+    return is_own(names, obj)
 
 
 def was_written_by_collection(obj: Object) -> bool:

@@ -8,7 +8,6 @@ import contextlib
 import time
 import typing as t
 from dataclasses import replace
-from functools import partial
 
 from ..._backup.reconnecting_session import APPLICATION_NAME
 from ..._common.errors import InputError
@@ -25,10 +24,10 @@ from ..gates.gate import Gate
 from ..plan.remove import removal_keeps_claims, removal_keeps_passwords
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
-from ..spec.names import COMPONENT, has_cluster_labels
+from ..spec.names import COMPONENT
 from ..state import backups
-from ..state.look import NAMESPACED_KINDS
 from ..state.not_serving import find_kube_node_and_problem
+from ..state.ownership import may_go_with_namespace
 from ..state.pods import describe_pod_stuck_terminating
 from ..state.scheduling import GONE, NOT_READY, is_kube_node_ready
 from ..state.verdict import DONE, Verdict
@@ -41,10 +40,6 @@ from .volumes import old_stores
 from .volumes.directories import DataDirectory
 
 _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHERE application_name = '{}'"
-
-# Other people's workloads, which may have no pod at this moment. Secrets need not be listed, because whatever uses one
-# is listed here.
-_WORKLOAD_KINDS = ("Deployment", "Job", "CronJob")
 
 
 def refuse_unconfirmed_removal(options: t.Mapping[str, t.Any]) -> None:
@@ -227,19 +222,17 @@ def delete_journal_and_leftovers(ctx: Context, step: Step) -> None:
 
 def delete_namespace_if_empty(ctx: Context, step: Step) -> None:
     """Delete the namespace, unless it contains other objects or this account may not list them."""
-    others, unlisted_kinds = list[str](), list[str]()
-    for kind in (*NAMESPACED_KINDS, *_WORKLOAD_KINDS):
-        listed = fallback_if_forbidden(partial(ctx.client.list, kind, ctx.names.namespace), None)
-        unlisted_kinds += [kind] if listed is None else []
-        others += [
-            f"{kind} {obj['metadata']['name']}"
-            for obj in (listed[0] if listed else ())
-            if (kind == "PersistentVolumeClaim" or not has_cluster_labels(obj, ctx.names))
-            and obj["metadata"]["name"] not in ("kube-root-ca.crt", "default")
-            and all(owner["name"] != ctx.names.workers for owner in obj["metadata"].get("ownerReferences", ()))
-        ]
+    content = list(ctx.client.list_namespace_content(ctx.names.namespace))
+    unlisted_kinds = [kind for kind, objects in content if objects is None]
+    kinds = {kind for kind, _objects in content}
+    others = [
+        f"{kind} {obj['metadata']['name']}"
+        for kind, objects in content
+        for obj in objects or ()
+        if not may_go_with_namespace(ctx.names, obj, kinds)
+    ]
     if others or unlisted_kinds:
-        cause = f"this account may not list {' or '.join(unlisted_kinds)}, so it may not be empty"
+        cause = f"this account cannot list {' or '.join(unlisted_kinds[:3])}, so it may not be empty"
         if others:
             example, more_count = others[0], len(others) - 1
             cause = f"it has {example} and {more_count} more" if more_count else f"it has {example}"

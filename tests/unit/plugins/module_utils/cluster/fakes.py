@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
 
 Object = dict[str, Any]
 NAMESPACE = {"kind": "Namespace", "metadata": {"name": "db"}}
@@ -44,6 +45,16 @@ def use_clock(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
             monkeypatch.setattr(module, "time", clock)
 
 
+def list_namespace_content(client: Any, namespace: str) -> Iterator[tuple[str, Any]]:
+    for kind in (kind for kind, entry in KINDS.items() if entry.namespaced):
+        try:
+            items = client.list(kind, namespace)[0]
+        except KubeError as error:
+            yield kind, None if error.status == 403 else []
+        else:
+            yield kind, [item for item in items if item["metadata"].get("namespace", namespace) == namespace]
+
+
 class Client:
     """A client with objects in memory, which checks the resourceVersion of writes. Its watch only advances the clock.
 
@@ -51,6 +62,7 @@ class Client:
     """
 
     server, context, contexts = "https://fake", None, ()
+    list_namespace_content = list_namespace_content
 
     def __init__(self, clock: Clock, *objects: Object) -> None:
         self.clock = clock

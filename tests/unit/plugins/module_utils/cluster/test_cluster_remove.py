@@ -313,7 +313,10 @@ CLAIM_NAMES = [f"PersistentVolumeClaim/datadir-kw-{ordinal}" for ordinal in rang
         # The cluster's own claims: their volumes of a storage class would be deleted too.
         ([], "", [], "PersistentVolumeClaim datadir-kw-0 and 2 more"),
         # A Deployment with 0 replicas and an idle CronJob have no pods.
-        *((CLAIM_NAMES, kind, [], f"{kind} reports") for kind in ("Deployment", "Job", "CronJob", "ConfigMap")),
+        *(
+            (CLAIM_NAMES, kind, [], f"{kind} reports")
+            for kind in ("Deployment", "Job", "CronJob", "ConfigMap", "Secret", "Role")
+        ),
         (CLAIM_NAMES, "", ["Deployment", "CronJob"], "Deployment or CronJob"),
     ],
 )

@@ -32,7 +32,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 
 from .factories import ID, JOURNAL, NAMES, kube_node, live, store_annotation
-from .fakes import Clock, apply_patch, copied, finished_status, merge, use_clock
+from .fakes import Clock, apply_patch, copied, finished_status, list_namespace_content, merge, use_clock
 
 Object = dict[str, Any]
 STORE_DEAD = "server.time_until_store_dead"
@@ -75,6 +75,7 @@ class World:
     """
 
     server, context, contexts = "https://world", None, ()
+    list_namespace_content = list_namespace_content
 
     def __init__(self, clock: Clock, replicas: int = 3, workers: int = 4, ranges: int = 6) -> None:
         self.clock, self.replicas = clock, replicas
