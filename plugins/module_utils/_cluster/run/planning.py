@@ -42,7 +42,7 @@ from ..state.store_identity import identity_from_annotations
 from ..state.streams import read_streams_if_possible
 from ..steps import objects, sql_objects
 from ..steps.actions import evaluate_step_gates
-from ..steps.remove import check_deletion_protection, check_no_backup_runs
+from ..steps.remove import check_deletion_protection, check_no_backup_runs, refuse_removal_without_helper_image
 from ..steps.rollout import release_gates, upgrade_warnings
 from . import backup_claim, dry_run, missing_rights, snapshots, storage_class
 from .growth import read_database_stores
@@ -299,6 +299,7 @@ def plan_cluster_removal(ctx: Context, *, is_first: bool, volumes_only: bool = F
             Reason.NAMESPACE_MISSING,
             f"Create it, or set {user_option_name('volumes')} to delete, which only deletes the API objects.",
         )
+    refuse_removal_without_helper_image(ctx)
     # Pods that have lost their StatefulSet may still serve. But after an interrupted removal, the gates were checked
     # already.
     if observed.statefulset is not None or (observed.pods and observed.journal.operation.name != "remove"):

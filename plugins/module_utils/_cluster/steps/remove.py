@@ -31,13 +31,13 @@ from ..state.ownership import may_go_with_namespace
 from ..state.pods import describe_pod_stuck_terminating
 from ..state.scheduling import GONE, NOT_READY, is_kube_node_ready
 from ..state.verdict import DONE, Verdict
-from ..state.volumes import ordinals_of
+from ..state.volumes import kube_node_of, ordinals_of
 from . import durability, login_secrets
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
 from .part import Part
 from .volumes import old_stores
-from .volumes.directories import DataDirectory
+from .volumes.directories import DataDirectory, refuse_missing_helper_image
 
 _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHERE application_name = '{}'"
 
@@ -73,6 +73,17 @@ def check_no_backup_runs(ctx: Context) -> Gate:
             rows = ctx.engine.run_query(_BACKUP_SESSIONS.format(ctx.profile.virtual_schema, APPLICATION_NAME))
             running += [f"backup or restore by {row['user_name']} since {row['session_start']} UTC" for row in rows[:1]]
     return removal.check_no_backup_running(running)
+
+
+def refuse_removal_without_helper_image(ctx: Context) -> None:
+    """Raise InputError if helper pods have to erase or archive data, and no image is known for them."""
+    policy = ctx.spec.volumes
+    if ctx.spec.image is not None or policy not in ("wipe", "archive"):
+        return
+    nodes = {kube_node_of(volume) or "" for volume in ctx.observed.volumes.values()}
+    erases_claims = policy == "wipe" and ctx.spec.storage == "dynamic" and ctx.observed.claims
+    if erases_claims or not all(_explain_why_kube_node_is_skipped(ctx, node) for node in nodes):
+        refuse_missing_helper_image(ctx, policy)
 
 
 def _delete_cluster_objects_of_kind(ctx: Context, kind: str, kept_name: str = "") -> None:

@@ -126,3 +126,12 @@ def test_check_mode_refuses_to_overwrite_a_foreign_object(world, kind, name, tas
 def test_scale_out_warns_of_a_claim_that_somebody_else_has_made(world):
     world.put(foreign("PersistentVolumeClaim", "datadir-kw-3"))
     assert "datadir-kw-3 was not made by kw" in str(run_once(world, options={"replicas": 4}, check=True)["warnings"])
+
+
+@pytest.mark.parametrize("policy", ["wipe", "archive"])
+def test_missing_image_is_refused_before_kept_passwords_are_deleted(world, policy):
+    world.put(NAMES.build_manifest("Secret", NAMES.users))
+    run_once(world, RemovalTask, {**WIPE, "volumes": "retain"})
+    world.writes.clear()
+    with refused("invalid_option", untouched=world, option="image"):
+        run_once(world, RemovalTask, {"volumes": policy})
