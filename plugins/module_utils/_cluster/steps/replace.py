@@ -134,7 +134,13 @@ def _refuse_old_data_in_new_directory(ctx: Context, step: ReplaceStep) -> None:
 def _directory_for_new_volume(ctx: Context, step: ReplaceStep) -> DataDirectory:
     # An archive of old data in it is named after the time when the replacement began.
     since = str(ctx.observed.journal.replacing.get(step.pod, {}).get("since") or "")
-    return DataDirectory(step.ordinal, step.kube_node, default_volume_directory(ctx.spec, step.ordinal), since)
+    return DataDirectory(
+        step.ordinal,
+        step.kube_node,
+        default_volume_directory(ctx.spec, step.ordinal),
+        since,
+        ctx.observed.cluster_id or "",
+    )
 
 
 def _retain_provisioned_volume_by_policy(ctx: Context, step: ReplaceStep) -> None:

@@ -34,12 +34,15 @@ class DataDirectory:
     node: str
     path: str
     retired_at: str = ""  # when its node left the cluster; "" if that is not noted
+    cluster_id: str = ""  # of the data that should be in it; "" if that is not known
 
     @classmethod
     def from_volume(cls, ordinal: int, volume: Object) -> DataDirectory:
         """Return the directory of a PersistentVolume. It may differ from the one that the current options give."""
         retired_at = annotations_of(volume).get(RETIRED, "")
-        return cls(ordinal, kube_node_of(volume) or "", volume["spec"]["local"]["path"], retired_at)
+        identity = store_identity.identity_from_annotations(volume)
+        cluster_id = identity.cluster_id if identity else ""
+        return cls(ordinal, kube_node_of(volume) or "", volume["spec"]["local"]["path"], retired_at, cluster_id)
 
 
 def run_script_in_directories(
@@ -92,7 +95,7 @@ def _run_directory_pods(
     for name, directory in pods.items():
         suffix = _archive_suffix(ctx, directory)
         manifests[name] = build_directory_pod(
-            ctx.spec, directory.ordinal, directory.node, directory.path, action, suffix
+            ctx.spec, directory.ordinal, directory.node, directory.path, action, suffix, cluster_id=directory.cluster_id
         )
         manifests[name]["metadata"]["name"] = name
 
@@ -122,9 +125,13 @@ def refuse_missing_helper_image(ctx: Context, action: str) -> None:
 
 
 # Shell scripts of the helper pods. Paths are passed as arguments and never inserted into a script: $1 is the directory,
-# $2 the suffix of its archive or, for wipe and erase, the directory to remove at the end.
+# $2 the suffix of its archive or, for wipe and erase, the directory to remove at the end. $3 is the owner of the data
+# that may be erased: another disk may have been mounted since the volume was made.
 _FOR_EACH_ITEM = 'for item in "$1"/* "$1"/.[!.]* "$1"/..?*; do '
 _WIPE = (
+    f'file="$1/{IDENTITY_FILE}"; '
+    'if [ -n "$3" ] && grep -qs cluster_id "$file" && ! grep -qF -- "\\"$3\\"" "$file"; then '
+    'echo "not erased, because it has data of another cluster. Move it away, or archive it: $(cat "$file")"; exit 4; fi; '
     f'{_FOR_EACH_ITEM}[ "${{item##*/}}" = {ARCHIVE_DIRECTORY} ] || rm -rf -- "$item"; done; '
     f'rest=$(ls -A -- "$1") || exit 4; rest=$(printf "%s\\n" "$rest" | grep -vxF {ARCHIVE_DIRECTORY}); '
     'if [ -n "$rest" ]; then echo "not erased: $rest"; exit 4; fi; '
@@ -200,7 +207,9 @@ SCRIPTS = {
 }
 
 
-def build_directory_pod(spec: Spec, ordinal: int, node: str, path: str, action: str, suffix: str = "") -> Manifest:
+def build_directory_pod(
+    spec: Spec, ordinal: int, node: str, path: str, action: str, suffix: str = "", *, cluster_id: str = ""
+) -> Manifest:
     """Return the pod that creates, inspects, archives or erases the directory of one volume on one Kubernetes node.
 
     To create the directory, the pod mounts it. Otherwise it mounts the parent directory, where other volumes may be,
@@ -210,16 +219,21 @@ def build_directory_pod(spec: Spec, ordinal: int, node: str, path: str, action: 
     is_made_by_pod = spec.local_pv_prepare == "pod"  # otherwise an administrator made it, and it stays
     script = "archive_content" if action == "archive" and not is_made_by_pod else action
     directory_to_remove = path if is_made_by_pod else ""
-    last_argument = directory_to_remove if action == "erase" else suffix
+    arguments = [directory_to_remove, _name_owner(spec, cluster_id)] if action == "erase" else [suffix]
     container = {
         "name": VOLUME_CONTAINER,
-        "command": ["/bin/sh", "-c", SCRIPTS[script], "sh", path, last_argument],
+        "command": ["/bin/sh", "-c", SCRIPTS[script], "sh", path, *arguments],
         "volumeMounts": [{"name": "host", "mountPath": mounted, **({"readOnly": True} if action == "look" else {})}],
     }
     host = {"name": "host", "hostPath": {"path": mounted, "type": "DirectoryOrCreate"}}
     return build_helper_pod(
         spec, spec.names.volume_preparer_pod_name(ordinal), node, container, volumes=[host], as_root=True
     )
+
+
+def _name_owner(spec: Spec, cluster_id: str) -> str:
+    """Return a value that the identity file of the cluster's own store has."""
+    return cluster_id or f"{spec.namespace}/{spec.name}"
 
 
 def build_wipe_pod(spec: Spec, ordinal: int, directory: DataDirectory | None) -> Manifest:
@@ -237,6 +251,8 @@ def build_wipe_pod(spec: Spec, ordinal: int, directory: DataDirectory | None) ->
         mounts.append({"name": "host", "mountPath": parent})
         volumes.append({"name": "host", "hostPath": {"path": parent, "type": "Directory"}})
     command = ["/bin/sh", "-c", SCRIPTS["wipe"], "sh", "/claim", path]
+    if directory:
+        command.append(_name_owner(spec, directory.cluster_id))
     container = {"name": VOLUME_CONTAINER, "command": command, "volumeMounts": mounts}
     name, node = spec.names.volume_preparer_pod_name(ordinal), directory.node if directory else None
     return build_helper_pod(spec, name, node, container, volumes=volumes, as_root=bool(path))

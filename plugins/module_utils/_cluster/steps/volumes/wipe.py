@@ -15,6 +15,7 @@ from ...context.waiting import wait_until_done
 from ...spec import volume_manifests
 from ...spec.names import RETIRED, WIPING
 from ...state import pods
+from ...state.ownership import is_own
 from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict
 from ...state.volumes import is_being_wiped, is_retired
@@ -88,6 +89,10 @@ def _prepare_claims_for_wiping(
             _refuse_claim_mismatch(ctx, ordinal, claim, volume)
         elif local:
             continue
+        if claim is not None and not is_own(ctx.names, claim):
+            cause = f"claim {claim['metadata']['name']} does not belong to KaiwuDB cluster {ctx.names.name}"
+            remedy = f"{UNTOUCHED} Delete it, or choose another value of {user_option_name('volumes')}."
+            raise TaskError(cause, Reason.FOREIGN_OBJECT, remedy, resumable=False)
         if claim is not None and (is_being_deleted(claim) or not claim["spec"].get("volumeName")):
             # This claim is being deleted or was never bound, so a pod could not reach the data through it.
             delete_claims(ctx, [ordinal], step_id)

@@ -3,6 +3,7 @@
 """A run deletes only the cluster's own objects, and only those that check mode has named."""
 
 import ast
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID, Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ownership import is_own
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.directories import (
+    DataDirectory,
+    build_wipe_pod,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_files import IDENTITY_FILE
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import deletion
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
@@ -20,7 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     RemovalTask,
 )
 
-from .factories import NAMES, volume
+from .factories import NAMES, spec, volume
 from .fakes import copied
 from .runs import context, refused, run_once
 from .world import World
@@ -135,3 +142,17 @@ def test_missing_image_is_refused_before_kept_passwords_are_deleted(world, polic
     world.writes.clear()
     with refused("invalid_option", untouched=world, option="image"):
         run_once(world, RemovalTask, {"volumes": policy})
+
+
+@pytest.mark.parametrize(
+    ("recorded", "place", "stays"),
+    [("id-1", "old/kw", False), ("id-2", "db/kw", True), ("", "db/kw", False), ("", "db/kw-2", True)],
+)
+def test_wipe_keeps_the_store_of_another_cluster(tmp_path, recorded, place, stays):
+    store = tmp_path / "store"
+    store.mkdir()
+    (store / IDENTITY_FILE).write_text(StoreIdentity("id-1", cluster=place).to_json())
+    pod = build_wipe_pod(spec(), 0, DataDirectory(0, "w1", str(store), cluster_id=recorded))
+    command = [str(store) if word == "/claim" else word for word in pod["spec"]["containers"][0]["command"]]
+    assert subprocess.run(command, check=False, capture_output=True).returncode == (4 if stays else 0)
+    assert (store / IDENTITY_FILE).exists() is stays

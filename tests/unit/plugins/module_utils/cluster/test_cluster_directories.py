@@ -110,11 +110,11 @@ def test_wipe_pod_mounts_a_host_path_only_if_the_collection_created_the_director
     made = directories.build_wipe_pod(spec(local_pv_prepare="ssh"), 2, directory)["spec"]
     claim = {"name": "claim", "persistentVolumeClaim": {"claimName": "datadir-kw-2"}}
     assert made["nodeName"] == "w3" and made["volumes"] == [claim]
-    assert made["containers"][0]["command"][-2:] == ["/claim", ""]
+    assert made["containers"][0]["command"][4:6] == ["/claim", ""]
     own = directories.build_wipe_pod(spec(), 2, directory)["spec"]
     assert own["volumes"][1] == {"name": "host", "hostPath": {"path": "/data", "type": "Directory"}}
     assert own["containers"][0]["volumeMounts"][1] == {"name": "host", "mountPath": "/data"}
-    assert own["containers"][0]["command"][-1] == "/data/db.kw-2"
+    assert own["containers"][0]["command"][5] == "/data/db.kw-2"
     assert "nodeName" not in directories.build_wipe_pod(spec(storage="dynamic"), 2, None)["spec"]
 
 

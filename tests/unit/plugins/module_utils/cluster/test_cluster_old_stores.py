@@ -146,7 +146,7 @@ def test_volumes_wipe_removes_the_directory_only_if_the_collection_created_it(pr
     server = Server(*CLAIMED)
     apply_policy(server, "wipe", local_pv_prepare=prepare)
     (eraser,) = server.helper_pods
-    assert eraser["containers"][0]["command"][-2:] == ["/claim", "/var/lib/kaiwudb/db.kw-3" if own else ""]
+    assert eraser["containers"][0]["command"][4:6] == ["/claim", "/var/lib/kaiwudb/db.kw-3" if own else ""]
     assert [item["name"] for item in eraser["volumes"]] == ["claim"] + ["host"] * own
     assert remaining_volumes(server) == [] and server.wiped == ["datadir-kw-3"]
     assert ("Pod", "kw.volume-3") not in server.objects
