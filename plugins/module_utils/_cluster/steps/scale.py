@@ -58,6 +58,12 @@ def set_replicas(ctx: Context, replicas: int) -> None:
         {"op": "test", "path": "/spec/replicas", "value": ctx.observed.replicas},
         {"op": "replace", "path": "/spec/replicas", "value": replicas},
     ]
+    retention = ctx.observed.statefulset_or_raise["spec"].get("persistentVolumeClaimRetentionPolicy") or {}
+    if replicas < ctx.observed.replicas and retention.get("whenScaled") == "Delete":
+        # Otherwise Kubernetes would delete the claim, whatever option `volumes` says.
+        change.append(
+            {"op": "replace", "path": "/spec/persistentVolumeClaimRetentionPolicy/whenScaled", "value": "Retain"}
+        )
     statefulset.patch_statefulset(ctx, change, type="json")
     ctx.refresh_observed_state()
 

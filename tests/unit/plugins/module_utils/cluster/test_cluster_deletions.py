@@ -156,3 +156,10 @@ def test_wipe_keeps_the_store_of_another_cluster(tmp_path, recorded, place, stay
     command = [str(store) if word == "/claim" else word for word in pod["spec"]["containers"][0]["command"]]
     assert subprocess.run(command, check=False, capture_output=True).returncode == (4 if stays else 0)
     assert (store / IDENTITY_FILE).exists() is stays
+
+
+def test_scale_in_does_not_let_kubernetes_delete_the_claim(clock):
+    world = World(clock, replicas=4)
+    world["StatefulSet/kw"]["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
+    run_once(world, options={"replicas": 3})
+    assert world["StatefulSet/kw"]["spec"]["persistentVolumeClaimRetentionPolicy"] == {"whenScaled": "Retain"}
