@@ -17,6 +17,7 @@ from .._cluster.plan.adopt import (
     predict_state_after_adoption,
     refuse_unadoptable_cluster,
     refuse_unready_cluster,
+    warn_of_shared_budgets,
 )
 from .._cluster.plan.adopted_options import Adoption, build_inventory_variables, derive_options_from_cluster
 from .._cluster.plan.plan import Plan
@@ -72,6 +73,7 @@ class AdoptTask(Task):
         if steps:
             headline = f"{ctx.spec.name}: adopt {ctx.observed.replicas} pods of {ctx.spec.image} as they run"
             plan = replace(plan, headline=headline)
+            plan = plan.with_early_warnings(warn_of_shared_budgets(self._read_cluster_and_options()[0]))
         other_steps = [replace(step, operation=OPERATION) if step.operation and steps else step for step in plan.steps]
         plan = replace(plan, steps=(*steps, *other_steps), changes={**changes, **plan.changes}, kept=())
         if plan.steps and is_first:

@@ -25,7 +25,12 @@ from ..state.look import index_volumes_by_generated_name
 from ..state.observed import Observed
 from ..state.pods import is_pod_ready
 from ..state.volumes import claim_template_size
-from .adopted_options import Adoption, build_collection_pod_labels, find_services_that_would_lose_pods
+from .adopted_options import (
+    Adoption,
+    build_collection_pod_labels,
+    find_services_that_would_lose_pods,
+    find_user_annotations,
+)
 from .step import AdoptionPatch, AdoptStep, Changes, LabelStep, ObjectStep, Step
 from .volumes import resize
 
@@ -37,6 +42,7 @@ def build_adopted_statefulset(spec: Spec, found_cluster: ForeignCluster) -> dict
     existing, names = found_cluster.statefulset, found_cluster.names
     manifest = resize.build_recreated_statefulset(existing, str(claim_template_size(existing)), "")
     annotations = {
+        **find_user_annotations(existing),
         OPTIONS: manifests.format_options_annotation(spec),
         FORMER: str(existing["status"].get("updateRevision")),
     }
@@ -71,13 +77,14 @@ def _build_adoption_patches(spec: Spec, found_cluster: ForeignCluster) -> list[t
             "spec": {"persistentVolumeReclaimPolicy": "Retain"},
         }
         patches += [(volume, volume_patch) for volume in (found_cluster.volumes or {}).values()]
-    services = found_cluster.objects["Service"]
+    services = found_cluster.find_objects_selecting_pods("Service")
     own_objects = [
         *map(services.get, (names.name, names.public, names.ui, names.outside)),
         found_cluster.objects["ServiceAccount"].get(names.name),
     ]
     patches += [(item, label_patch) for item in own_objects if item is not None]
-    if (budget := found_cluster.objects["PodDisruptionBudget"].get(names.budget)) is not None:
+    budget = found_cluster.objects["PodDisruptionBudget"].get(names.budget)
+    if budget and not found_cluster.protects_other_pods(budget):
         # The API server only allows one of these two fields.
         patches.append((budget, {**label_patch, "spec": {"minAvailable": None, "maxUnavailable": 1}}))
     if affected_services := find_services_that_would_lose_pods(found_cluster):
@@ -119,7 +126,7 @@ def plan_adoption(spec: Spec, found_cluster: ForeignCluster, changes: Changes) -
         title = f"the collection finds them by their labels: {summary}"
         steps.append(LabelStep(f"label/{name}", title, OPERATION, patches=tuple(patches)))
     for budget, item in found_cluster.find_objects_selecting_pods("PodDisruptionBudget").items():
-        if budget != found_cluster.names.budget:
+        if budget != found_cluster.names.budget and not found_cluster.protects_other_pods(item):
             title = f"{found_cluster.names.budget} replaces it, because a pod with two budgets cannot be evicted"
             uid = item["metadata"]["uid"]
             steps.append(ObjectStep(f"delete/PodDisruptionBudget/{budget}", title, OPERATION, uid=uid))
@@ -129,6 +136,15 @@ def plan_adoption(spec: Spec, found_cluster: ForeignCluster, changes: Changes) -
     former_selector = found_cluster.statefulset["spec"]["selector"].get("matchLabels")
     changes[f"StatefulSet/{name} selector"] = (former_selector, found_cluster.names.pod_selector)
     return [*steps, AdoptStep(f"adopt/{name}", title, OPERATION, statefulset=statefulset)]
+
+
+def warn_of_shared_budgets(found_cluster: ForeignCluster) -> list[str]:
+    return [
+        f"PodDisruptionBudget {name} stays, because it also protects other pods. Take the database's pods out of its "
+        "selector: a pod with two budgets cannot be evicted."
+        for name, budget in found_cluster.find_objects_selecting_pods("PodDisruptionBudget").items()
+        if found_cluster.protects_other_pods(budget)
+    ]
 
 
 def describe_found_cluster(found_cluster: ForeignCluster) -> list[str]:

@@ -190,7 +190,7 @@ def _derive_pod_options(found_cluster: ForeignCluster, container: Object) -> Opt
         "node_selector": pod.get("nodeSelector"),
         "tolerations": pod.get("tolerations"),
         "pod_labels": kept_labels,
-        "pod_annotations": _find_user_annotations(found_cluster.pod_template),
+        "pod_annotations": find_user_annotations(found_cluster.pod_template),
         "run_as": "image",
         "pod_security_context": pod.get("securityContext"),
         "container_security_context": container.get("securityContext"),
@@ -200,7 +200,7 @@ def _derive_pod_options(found_cluster: ForeignCluster, container: Object) -> Opt
     }
 
 
-def _find_user_annotations(item: Object) -> dict[str, str]:
+def find_user_annotations(item: Object) -> dict[str, str]:
     """Return the annotations of an object, except those that kubectl and Helm set for themselves."""
     return {key: value for key, value in annotations_of(item).items() if not key.startswith(_TOOL_PREFIXES)}
 
@@ -261,7 +261,7 @@ def _derive_service_options(found_cluster: ForeignCluster, port: int) -> Options
     node_ports = [item.get("nodePort") for item in public["spec"].get("ports") or () if item["port"] == port]
     return {
         "service_type": kind,
-        "service_annotations": _find_user_annotations(public),
+        "service_annotations": find_user_annotations(public),
         "sql_node_port": next(iter(node_ports), None) if kind == "NodePort" else None,
     }
 

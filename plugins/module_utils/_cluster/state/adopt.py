@@ -16,6 +16,7 @@ from ..._kube.errors import fallback_if_forbidden
 from ..._kube.secrets import decode_secret
 from ..spec.names import ADOPTED, Names
 from .pods import find_database_container
+from .scheduling import matches_selector
 
 # Kinds that are listed completely, because their objects can have any name.
 LISTED_KINDS = ("Service", "PodDisruptionBudget", "ServiceAccount")
@@ -34,6 +35,7 @@ class ForeignCluster:
     volumes: t.Mapping[str, Object] | None
     objects: t.Mapping[str, t.Mapping[str, Object]]
     secrets: t.Mapping[str, t.Mapping[str, str]]
+    neighbours: t.Sequence[Object] = ()  # the other running pods of the namespace
 
     @property
     def pod_template(self) -> Object:
@@ -47,6 +49,10 @@ class ForeignCluster:
     @property
     def pod_labels(self) -> dict[str, str]:
         return dict(self.pod_template["metadata"].get("labels") or {})
+
+    def protects_other_pods(self, budget: Object) -> bool:
+        selector = budget["spec"].get("selector")
+        return any(matches_selector(selector, pod["metadata"].get("labels") or {}) for pod in self.neighbours)
 
     def find_objects_selecting_pods(self, kind: str) -> dict[str, Object]:
         """Return the objects of this kind whose selector matches the cluster's pods, by name."""
@@ -113,7 +119,11 @@ def read_foreign_cluster(client: Client, names: Names, certificates_secret: str 
     claims = _index_by_name(client.get("PersistentVolumeClaim", names.claim_name(each), namespace) for each in ordinals)
     objects = {kind: _index_by_name(client.list(kind, namespace)[0]) for kind in LISTED_KINDS}
     secrets = _read_certificate_secrets(client, names, statefulset, certificates_secret)
-    return ForeignCluster(names, statefulset, pods, claims, _read_volumes_of_claims(client, claims), objects, secrets)
+    running = (pod for pod in client.list("Pod", namespace)[0] if pod.get("status", {}).get("phase") == "Running")
+    neighbours = [pod for pod in running if pod["metadata"]["name"] not in pods]
+    return ForeignCluster(
+        names, statefulset, pods, claims, _read_volumes_of_claims(client, claims), objects, secrets, neighbours
+    )
 
 
 def _index_by_name(objects: t.Iterable[Object | None]) -> dict[str, Object]:

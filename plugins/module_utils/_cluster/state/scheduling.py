@@ -222,7 +222,7 @@ def _format_selector_terms(terms: t.Iterable[Object]) -> str:
     return " or ".join(" and ".join(map(format_expression, rules)) for rules in rules_by_term)
 
 
-def _matches_selector(selector: Object | None, labels: t.Mapping[str, str]) -> bool:
+def matches_selector(selector: Object | None, labels: t.Mapping[str, str]) -> bool:
     """Return whether the labels match the selector. An empty selector matches all labels, None matches none."""
     if selector is None:
         return False
@@ -249,7 +249,7 @@ class SpreadRules:
         strict = [item for item in constraints if item.get("whenUnsatisfiable", "DoNotSchedule") == "DoNotSchedule"]
 
         def selects_own_pods(rule: Object) -> bool:
-            return _matches_selector(rule.get("labelSelector"), labels)
+            return matches_selector(rule.get("labelSelector"), labels)
 
         return cls(
             tuple(item["topologyKey"] for item in filter(selects_own_pods, terms)),

@@ -452,3 +452,21 @@ def test_adopted_pods_count_as_created_from_the_newest_template():
     for recreate, is_newest in ((former, True), ({}, False)):
         observed = live(sts=newer, journal=replace(JOURNAL, recreate=recreate))
         assert revisions.has_newest_template(observed, observed.pods["kw-0"]) is is_newest
+
+
+def test_adoption_leaves_the_budget_and_service_of_other_pods_alone(world):
+    del world.objects["PodDisruptionBudget", "kw-budget"]
+    world["StatefulSet/kw"]["metadata"]["annotations"] = {"team": "plant"}
+    world.put({"kind": "Pod", "metadata": {"name": "web", "labels": {"app": "kw"}}, "status": {"phase": "Running"}})
+    world.put(
+        {
+            "kind": "PodDisruptionBudget",
+            "metadata": {"name": "all"},
+            "spec": {"selector": {"matchLabels": {"app": "kw"}}},
+        }
+    )
+    world.put({"kind": "Service", "metadata": {"name": "kw-ui"}, "spec": {"selector": {"app": "web"}}})
+    assert "PodDisruptionBudget all stays" in str(adopt(world)["warnings"])
+    assert world.has("PodDisruptionBudget/all")
+    assert "labels" not in world["Service/kw-ui"]["metadata"]
+    assert world["StatefulSet/kw"]["metadata"]["annotations"]["team"] == "plant"
