@@ -328,6 +328,6 @@ def _find_adoption_obstacles(
         extra_ports = sorted(item["port"] for item in service["spec"].get("ports") or () if item["port"] not in ports)
         if extra_ports:
             yield (
-                f"Service {name} has port {', '.join(map(str, extra_ports))}, which the collection would remove. Create "
+                f"Service {name} has port {', '.join(map(str, extra_ports))}, which the database does not use. Create "
                 "another Service for this port"
             )

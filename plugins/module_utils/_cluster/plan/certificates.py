@@ -20,6 +20,7 @@ from ..spec.connection_secret import parse_password_from_uri
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from . import cert_manager
+from .additions import with_additions
 from .step import CertificateStep, Changes, ObjectStep, Step
 
 
@@ -243,7 +244,7 @@ def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> l
         title = f"user {APP_USER} gets the new password in Secret {name}, and the old one stops working"
         return [Step(f"account/{name}", title, "reconfigure")]
     live, ca = observed.objects["Secret"][name], observed.decoded_secret_data(observed.names.certificates).get(CA, "")
-    desired = manifests.build_connection_secret(spec, password, ca)
+    desired = with_additions(manifests.build_connection_secret(spec, password, ca), live)
     if not diff.find_differences({"data": desired["data"]}, live):
         return []
     changes[f"Secret/{name} data"] = ("(not shown)", "(hidden, changed)")

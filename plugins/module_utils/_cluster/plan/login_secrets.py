@@ -21,6 +21,7 @@ from ..spec.login_secrets import build_login_secret, split_address
 from ..spec.spec import Spec
 from ..state.login_secrets import LoginSecrets
 from ..state.observed import Observed
+from .additions import with_additions
 from .step import CertificateStep, LoginStep, Step
 
 GRANT_RIGHTS = "An administrator can grant the right with playbook kaiwudb.kubernetes.account."
@@ -43,7 +44,7 @@ def plan_login_secrets(spec: Spec, observed: Observed, found: LoginSecrets, user
         if user is None:
             steps.append(_build_step(observed, address, "its user is dropped, or has another Secret", live, None))
             continue
-        desired = build_login_secret(spec, address, user, ca)
+        desired = with_additions(build_login_secret(spec, address, user, ca), live)
         is_unknown = observed.is_silent and address in declared
         if is_unknown or diff.find_differences({"data": desired["data"]}, live):
             steps.append(_build_step(observed, address, f"the login data of user {user.name}", live, desired))

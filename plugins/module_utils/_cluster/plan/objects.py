@@ -25,6 +25,7 @@ from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pods import claim_names_of, find_database_container
 from . import backup_schedule, cert_manager, monitoring, rollout
+from .additions import with_additions
 from .step import Changes, ObjectStep, Step, plan_deletions
 from .volumes import migration, resize
 
@@ -147,7 +148,7 @@ def _plan_creation_or_repair(
         return [ObjectStep(f"create/{kind}/{name}", "it does not exist", operation, desired=desired)]
     if kind == "Service":
         desired = _keep_existing_port_names(desired, existing, observed)
-    desired = without_argo_annotations(diff.mark_removed_fields(desired, earlier))
+    desired = with_additions(without_argo_annotations(diff.mark_removed_fields(desired, earlier)), existing, earlier)
     compared_fields = {key: value for key, value in desired.items() if key not in ("apiVersion", "kind")}
     differences = diff.find_differences(compared_fields, existing)
     if not differences:

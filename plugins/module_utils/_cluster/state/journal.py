@@ -185,6 +185,8 @@ class Journal:
     snapshot: t.Mapping[str, t.Any] = field(default_factory=dict)
     # The login Secrets of declared users, as NAMESPACE/NAME, and their users.
     logins: t.Mapping[str, str] = field(default_factory=dict)
+    # While a claim or volume is replaced: its uid, and the metadata of others for its successor, by KIND/NAME.
+    additions: t.Mapping[str, t.Mapping[str, t.Any]] = field(default_factory=dict)
 
     @classmethod
     def from_configmap(cls, configmap: t.Mapping[str, t.Any] | None) -> Journal:
@@ -197,7 +199,7 @@ class Journal:
         valid = stored_format.select_fields_of_right_type(cls, stored)
         if not all(isinstance(valid.get("recreate", {}).get(part), dict) for part in ("metadata", "spec")):
             valid.pop("recreate", None)
-        for name, value_type in (("replacing", dict), ("rewritten", str), ("hardened", str)):
+        for name, value_type in (("replacing", dict), ("additions", dict), ("rewritten", str), ("hardened", str)):
             valid[name] = {key: value for key, value in valid.get(name, {}).items() if isinstance(value, value_type)}
         history = filter(None, map(Operation.from_dict, _list_or_empty(stored.get("history"))))
         return cls(**valid, operation=Operation.from_dict(stored.get("operation")), history=tuple(history))

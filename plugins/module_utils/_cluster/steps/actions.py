@@ -37,6 +37,7 @@ from . import (
     streams,
     sync_settings,
 )
+from .additions import restore_additions
 from .rollout import cluster_version, pre_pull, restart
 from .snapshots import rollback, upgrade
 from .volumes import claims, identity, lost_volumes, make, old_stores, resize
@@ -104,3 +105,5 @@ def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
             raise
         finally:
             handover.changed = handover.changed or changes
+    if not step.has(Trait.ONLY_WAITS) and step.operation != "remove":
+        restore_additions(ctx)

@@ -28,6 +28,7 @@ from ..state.lost_node import Loss
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
 from . import decommission, health
+from .additions import remember_additions
 from .part import Part
 from .rollout import release_gates
 from .volumes import claims
@@ -109,6 +110,7 @@ def delete_lost_volume(ctx: Context, step: ReplaceStep) -> None:
         _retain_provisioned_volume_by_policy(ctx, step)
     live_claim = read_claim(ctx, step.ordinal)
     if live_claim is not None and live_claim["metadata"]["uid"] == lost.claim:
+        remember_additions(ctx, live_claim)
         _delete_unless_recreated(ctx, live_claim)
     wait_until_done(ctx, lambda: _end_pod_and_check_claim_gone(ctx, step, old_claim), step.id, poll_seconds=1.0)
     ctx.reset_range_health_timers()
@@ -119,6 +121,7 @@ def delete_lost_volume(ctx: Context, step: ReplaceStep) -> None:
     message = f"pod {step.pod} and claim {claim['name']} deleted"
     if volume is not None:
         message += "   " + _archive_or_erase_directory(ctx, step, volume)
+        remember_additions(ctx, volume, ctx.names.volume_name(step.ordinal))
         _delete_unless_recreated(ctx, volume)
         wait_until_done(ctx, partial(_check_object_gone, ctx, volume), step.id, poll_seconds=0.5)
     ctx.report_progress(message)

@@ -21,12 +21,13 @@ import typing as t
 from ...._common import quantities
 from ...._common.errors import Reason
 from ...._common.types import Object
-from ...spec.names import OPTIONS, annotations_of
+from ...spec.names import OPTIONS, annotations_of, drop_empty_fields
 from ...spec.spec import Spec
 from ...state.observed import Observed
 from ...state.pods import find_condition, is_being_deleted
 from ...state.verdict import DONE, Verdict
 from ...state.volumes import actual_size, claim_template_size, is_smaller, requested_size, storage_class_of
+from ..additions import find_added_metadata
 from ..step import Changes, Step
 from . import migration
 
@@ -175,6 +176,10 @@ def build_recreated_statefulset(
         "labels": dict(existing["metadata"].get("labels") or {}),
         "annotations": {**annotations_of(existing), OPTIONS: options_annotation},
     }
+    metadata |= drop_empty_fields(
+        finalizers=find_added_metadata(existing).get("finalizers"),
+        ownerReferences=existing["metadata"].get("ownerReferences"),
+    )
     return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata, "spec": spec}
 
 

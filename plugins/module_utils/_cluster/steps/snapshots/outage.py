@@ -7,6 +7,7 @@ from __future__ import annotations
 from copy import deepcopy
 from dataclasses import replace
 
+from ...._common.types import Object
 from ...._engine.profiles import READ_ONLY_SETTING
 from ...context.context import Context
 from ...context.waiting import wait_until_done
@@ -73,11 +74,16 @@ def are_pods_held(ctx: Context) -> bool:
     return _GATE in (ctx.observed.statefulset_or_raise["spec"]["template"]["spec"].get("schedulingGates") or ())
 
 
+def _list_other_gates(live: Object) -> list[Object]:
+    return [gate for gate in live["spec"]["template"]["spec"].get("schedulingGates") or () if gate != _GATE]
+
+
 def stop_and_hold_pods(ctx: Context, step_id: str) -> None:
     """Stop all pods, and keep new ones from being scheduled. The gate comes first, so that none can slip through."""
     if not are_pods_held(ctx):
         held = {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}
-        statefulset.patch_statefulset(ctx, {"spec": {**held, "template": {"spec": {"schedulingGates": [_GATE]}}}})
+        gates = [*_list_other_gates(ctx.observed.statefulset_or_raise), _GATE]
+        statefulset.patch_statefulset(ctx, {"spec": {**held, "template": {"spec": {"schedulingGates": gates}}}})
     sleep.scale_to_zero_and_wait(ctx, step_id)
     ctx.refresh_objects()
 
@@ -94,12 +100,12 @@ def start_all_pods(ctx: Context, step_id: str, desired: Manifest | None) -> None
         if desired:
             desired = deepcopy(desired)  # its template may be the journal's
             desired["spec"].update(replicas=0, updateStrategy={"type": "OnDelete"})
-            desired["spec"]["template"]["spec"]["schedulingGates"] = [_GATE]
-            written = statefulset.apply_template(ctx, desired)
+            desired["spec"]["template"]["spec"]["schedulingGates"] = [*_list_other_gates(desired), _GATE]
+            live = statefulset.apply_template(ctx, desired)
             if image == ctx.spec.image:
-                objects.record_image_if_webhook_rewrote_it(ctx, written)
+                objects.record_image_if_webhook_rewrote_it(ctx, live)
         ctx.report_progress(f"all nodes start with {image}")
-        released = {"replicas": replicas, "template": {"spec": {"schedulingGates": None}}}
+        released = {"replicas": replicas, "template": {"spec": {"schedulingGates": _list_other_gates(live) or None}}}
         statefulset.patch_statefulset(ctx, {"metadata": {"annotations": {STOPPED: None}}, "spec": released})
     security.wait_until_all_pods_serve(ctx, step_id)
 

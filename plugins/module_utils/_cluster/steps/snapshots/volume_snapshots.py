@@ -27,6 +27,7 @@ from ...state.ownership import is_reserved_for_cluster
 from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict, worst_verdict
 from ...state.volumes import requested_size
+from ..additions import remember_additions, restore_additions
 from ..volumes.binding import read_claim
 from ..volumes.claims import delete_claims
 from . import file_copies
@@ -113,8 +114,10 @@ def put_back(ctx: Context, step_id: str) -> None:
         replacement = _build_claim(ctx, ordinal, name)
         if claim:
             _retain_volume(ctx, claim["spec"].get("volumeName"))
+            remember_additions(ctx, claim)
             delete_claims(ctx, [ordinal], step_id)
         ctx.client.create(replacement)
+    restore_additions(ctx)  # the step of a failed upgrade ends with an error
 
 
 def _retain_volume(ctx: Context, name: str | None) -> None:

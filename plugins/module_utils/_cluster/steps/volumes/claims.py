@@ -25,6 +25,7 @@ from ...state.not_serving import describe_pods_that_lost_their_data
 from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict
 from .. import health
+from ..additions import remember_additions
 from ..objects import wait_until_deleted
 from ..part import Part
 from ..rollout import pod_places
@@ -85,6 +86,7 @@ def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
 
     if not check_claim_replaced().done and (live_pod := ctx.observed.pods.get(pod)) is not None:
         refuse_terminating_volume(read_volume(ctx, step.ordinal), pod, f"Pod {pod} was not touched.")
+        remember_additions(ctx, read_claim(ctx, step.ordinal))
         delete_object(ctx, live_pod)
         ctx.reset_range_health_timers()
     wait_until_done(ctx, check_claim_replaced, step.id, poll_seconds=0.5)

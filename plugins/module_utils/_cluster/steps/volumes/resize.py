@@ -18,9 +18,11 @@ from ...plan.step import Step
 from ...plan.step_kinds import Kind
 from ...plan.volumes import migration, resize
 from ...plan.volumes.claims import refuse_terminating_volume
+from ...spec.names import drop_empty_fields
 from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
 from .. import adopt, decommission, scale
+from ..additions import remember_additions
 from ..objects import refuse_foreign_name
 from ..part import Part
 from ..rollout import pod_places, statefulset
@@ -39,23 +41,36 @@ def resize_claim_template(ctx: Context, step: Step) -> None:
         adopt.complete_adoption(ctx, step.id)
     refuse_foreign_name(ctx, "StatefulSet", names.name)
     live = ctx.client.get("StatefulSet", names.name, names.namespace)
-    if live is None:
-        live = ctx.client.apply(dict(ctx.observed.journal.recreate))
+    if live is None or ctx.observed.journal.recreate:
+        live = _recreate_statefulset(ctx, live)
     current = ctx.observed.with_replaced_objects(StatefulSet={names.name: live})
     new_class = migration.find_requested_other_class(ctx.spec, current)
     if new_class or resize.needs_other_claim_template(ctx.spec, live):
         annotation = resize.build_options_annotation_with_size(ctx.observed, size, new_class)
         desired = resize.build_recreated_statefulset(live, size, annotation, new_class)
+        desired["metadata"] |= drop_empty_fields(managedFields=live["metadata"].get("managedFields"))
         entry = migration.build_journal_entry(ctx.spec) if _has_claims_to_migrate(ctx) else {}
         ctx.write_journal(replace(ctx.observed.journal, recreate=desired, migration=entry))
         statefulset.delete_statefulset_but_keep_pods(ctx, live, step.id)
-        ctx.client.apply(desired)
+        _recreate_statefulset(ctx, None)
     statefulset.wait_until_template_processed(ctx, step.id)
     _end_migration_if_complete(ctx)
     statefulset.complete_statefulset_recreation(ctx)
     ctx.report_progress(
         f"new claims request {size}{f' of class {new_class}' if new_class else ''}; no pod was restarted"
     )
+
+
+def _recreate_statefulset(ctx: Context, live: types.Object | None) -> types.Object:
+    """Create the StatefulSet of the journal unless it exists, and give its fields back to their former managers.
+
+    Otherwise the collection would own what others have added, and its next apply would remove that.
+    """
+    desired = ctx.observed.journal.recreate
+    metadata = dict(desired["metadata"])
+    managers = metadata.pop("managedFields", None)
+    live = live or ctx.client.apply({**desired, "metadata": metadata})
+    return statefulset.patch_statefulset(ctx, {"metadata": {"managedFields": managers}}) if managers else live
 
 
 def _has_claims_to_migrate(ctx: Context) -> bool:
@@ -135,6 +150,7 @@ def _delete_claim_if_outdated(ctx: Context, ordinal: int) -> bool:
         return False
     if ctx.spec.storage == "dynamic" and ctx.spec.volumes == "archive":
         claims.retain_provisioned_volume(ctx, ordinal)
+    remember_additions(ctx, claim)
     delete_object(ctx, claim)
     return True
 
