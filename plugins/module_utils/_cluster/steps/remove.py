@@ -197,7 +197,8 @@ def _apply_policy_and_delete_volumes(ctx: Context, ordinals: t.Iterable[int], st
         ctx.report_progress(f"{directory.path} on {directory.node} is left as it is: that Kubernetes node {problem}")
     if directories:
         policy = f"{user_option_name('volumes')}={ctx.spec.volumes}"
-        ctx.report_progress(f"{pluralize(len(reachable), 'volume')} deleted ({policy})")
+        fate = "archived" if ctx.spec.volumes == "archive" else "deleted"
+        ctx.report_progress(f"{pluralize(len(reachable), 'volume')} {fate} ({policy})")
         ctx.refresh_objects()
 
 
