@@ -2,16 +2,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What others have added to the cluster's objects stays."""
 
+from dataclasses import replace
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.additions import with_additions
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.backup_schedule import (
     build_backup_objects,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.snapshot import Method, Snapshot, Stage
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.snapshots import volume_snapshots
 
-from .factories import spec
+from .factories import JOURNAL, NAMES, live, spec
 from .fakes import copied
 from .living_world import LivingWorld
 from .runs import killed, run_once
+from .single_steps import context_and_server
 
 
 def test_repair_keeps_added_keys_and_ports(world):
@@ -29,11 +35,11 @@ def test_repair_keeps_added_keys_and_ports(world):
 
 def test_backup_schedule_keeps_a_sidecar_with_its_volume():
     desired = build_backup_objects(spec(backup_schedule="0 3 * * *"))[-1]
-    live = copied(desired)
-    pod = live["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    edited = copied(desired)
+    pod = edited["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     pod["containers"].append({"name": "proxy", "volumeMounts": [{"name": "socket"}]})
     pod["volumes"].append({"name": "socket"})
-    assert with_additions(desired, live) == live
+    assert with_additions(desired, edited) == edited
 
 
 @pytest.mark.parametrize("last_write", ["delete StatefulSet", "apply StatefulSet", "delete Pod/kw-2"])
@@ -52,3 +58,23 @@ def test_interrupted_resize_keeps_the_metadata_of_others(clock, last_write):
     assert world[claim]["metadata"]["labels"]["backup"] == "daily"
     assert "pv.kubernetes.io/bind-completed" not in world[claim]["metadata"]["annotations"]
     assert world.journal.additions == {}
+
+
+def test_rollback_to_volume_snapshots_keeps_added_labels_and_a_volume_that_others_use(clock):
+    snapshot = Snapshot(stage=Stage.RETURNING, method=Method.VOLUME_SNAPSHOTS, id="1", replicas=3)
+    copies = [NAMES.build_manifest("VolumeSnapshot", f"datadir-kw-{ordinal}-1") for ordinal in range(3)]
+    ctx, server = context_and_server(live(journal=replace(JOURNAL, snapshot=snapshot.to_journal())), clock, *copies)
+    server.objects["PersistentVolumeClaim", "datadir-kw-0"]["metadata"]["labels"]["backup"] = "daily"
+    for pod in ("kw-0", "kw-1"):
+        server.objects["PersistentVolumeClaim", f"datadir-{pod}"]["spec"]["volumeName"] = f"db.{pod}"
+        server.objects["PersistentVolume", f"db.{pod}"]["spec"]["persistentVolumeReclaimPolicy"] = "Delete"
+    ctx.current_steps = [Step("rollback/kw", "")]
+    volume_snapshots.put_back(ctx, "rollback/kw")
+    claim = server.objects["PersistentVolumeClaim", "datadir-kw-0"]
+    assert (claim["spec"]["dataSource"]["name"], claim["metadata"]["labels"]["backup"]) == ("datadir-kw-0-1", "daily")
+    server.objects["PersistentVolume", "db.kw-1"]["spec"]["claimRef"]["name"] = "audit"
+    ctx.current_steps = [Step("discard", "")]
+    volume_snapshots.delete(ctx, "discard")
+    assert server.list("VolumeSnapshot")[0] == []
+    policies = [each["spec"]["persistentVolumeReclaimPolicy"] for each in server.list("PersistentVolume")[0]]
+    assert policies == ["Delete", "Retain", "Retain"]
