@@ -2,3 +2,56 @@
 ---
 release_summary: >-
   Earlier releases could delete rows, backups and Kubernetes objects without being asked to. ``docs/en/update.md`` says what to check.
+bugfixes:
+  - >-
+    kaiwudb_sql - in all releases up to 1.4.0, check mode and ``unless`` really ran ``INSERT``, ``UPDATE`` and ``DELETE`` on time series. If you have tried
+    such a statement that way, compare the table with a backup. Now only statements that are known to read are run. Check mode parses the others, also
+    changes of a time series' schema, and lists them in ``unjudged``. ``unless`` refuses them.
+  - >-
+    kaiwudb_cluster - in 1.2.0 to 1.4.0, an offline upgrade or another full restart of an insecure cluster deleted the NetworkPolicy ``NAME`` and the Secrets
+    ``NAME-ca`` and ``NAME-certificates``, whoever owned them. 1.0.0 and 1.1.0 did so after a change of security. If you had such objects, check that they exist.
+  - >-
+    kaiwudb_backup - in ``keep_for``, ``M`` is a month. Up to 1.4.0, ``1M`` and ``1m`` deleted the backups that were older than a minute. An ambiguous ``m``,
+    ``0d`` and ``keep=yes`` now warn and delete nothing. Check your backups, and run ``deploy`` to update scheduled ones.
+  - >-
+    deploy - the daily job of the manual and of the examples no longer replaces a lost cluster by an empty one. In AWX, 1.4.0 added that job as "renew
+    certificates". Give daily jobs of your own ``kaiwudb_operations=reconfigure,scale_out``.
+  - >-
+    migrate - in 1.4.0, a failed file could be applied twice if it had written inside ``WITH``, square brackets, ``EXPLAIN ANALYZE`` or a procedure.
+  - >-
+    kaiwudb_sql - such writes count as a change, as do ``EXECUTE`` and ``nextval``. A failed ``CALL`` or ``IMPORT`` is not repeated. ``SELECT … INTO @name``
+    works again, and a word in a string no longer makes an export hold all rows in memory.
+  - >-
+    kaiwudb_stream - further statements after a semicolon in ``query`` are refused instead of run.
+  - >-
+    kaiwudb_backup - the deletion of old backups spares the files of others, renamed copies, the backups of a copy of the cluster in another namespace,
+    and for a week the backup of a rollback. A clock that runs ahead on the controller deletes nothing.
+  - >-
+    verify_backup - it no longer uses and wipes the kept volumes of another cluster called ``NAME-verify``, and works in namespaces of more than 56 characters.
+  - >-
+    remove - it no longer deletes a namespace with Secrets or other objects of others. If the account cannot list every kind, as with ``examples/rbac``,
+    the namespace stays. Copies of the cluster's objects stay, and so does a directory with the store of another cluster.
+  - >-
+    kaiwudb_cluster and kaiwudb_account - an object of others that has a needed name is refused with ``foreign_object`` instead of being overwritten or deleted.
+  - >-
+    kaiwudb_cluster - what others have added to the cluster's objects survives repairs, snapshots, and the resizing or replacement of volumes. A scale in
+    keeps the claim despite ``whenScaled=Delete``.
+  - >-
+    adopt - it leaves disruption budgets and Services of other pods alone, and keeps annotations.
+  - >-
+    pause - ``restore``, ``recover_table``, ``rebuild`` and ``adopt`` refuse a paused cluster. A pause or a lost lock also stops a run that has begun.
+    The pause of a stopped cluster can be ended, and a run that ends a pause starts the streams that it has stopped.
+  - >-
+    rollout - it asks the Prometheus of every cluster in a wave. ``drift``, ``ui``, ``kaiwudb_max_fail_percentage`` and the table of results no longer
+    follow the variables of the first cluster alone.
+  - >-
+    drift - the defaults of Kubernetes are no drift in a StatefulSet that was created from an export, and ``deploy`` removes dropped options from it.
+minor_changes:
+  - >-
+    kaiwudb_cluster and kaiwudb_backup - check mode names each object, directory and backup that the run may delete, in ``plan.deletes`` and ``removed``.
+  - >-
+    deploy - it warns before it creates a cluster beside backups of that name. ``status`` and ``backups`` alert while an empty cluster hides them,
+    and ``rebuild`` prints the way on. For that, ``kaiwudb_cluster_info`` takes ``backup_options``.
+  - >-
+    kaiwudb_sql and the modules for SQL objects - they warn when they change a paused cluster. ``retentions`` and ``gc_ttlseconds`` warn that ``12M`` and
+    ``12m`` mean minutes.
