@@ -30,6 +30,7 @@ def lose_cluster(place, commit, folder):
         ("911faa0", "plant.meters", 482),
         ("9149474", "plant.meters", 480),
         ("3316a73", "plant.meters", 480),
+        ("fba328b", "plant.meters", 480),
     ],
 )
 def test_released_backup_is_rebuilt_and_the_new_logins_are_named(place, tmp_path, commit, table, rows):

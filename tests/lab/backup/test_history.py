@@ -88,6 +88,7 @@ def test_backups_are_refused_until_the_history_is_back(other, place, name, plan)
         ("911faa0", "plant", "meters"),
         ("9149474", "plant", "meters"),
         ("3316a73", "plant", "meters"),
+        ("fba328b", "plant", "meters"),
     ],
 )
 def test_backup_of_an_earlier_release_gives_the_same_rows_as_a_restore(other, tmp_path, name, release, database, table):

@@ -9,6 +9,8 @@ The folder `released` has these archives:
 - 9149474.zip has two backups in format 3 from KWDB 3.2.1. The second has a changed row and a further hour of values.
 - 3316a73.zip has two such backups from the stand-in, each with an encrypted identity.
 - 3316a73-altered.zip is from KWDB 3.2.2. One table got its primary key later, and one a column with DEFAULT now().
+- fba328b.zip has two backups like those of 9149474, in format 4 from KWDB 3.2.2. The database `store` also has the
+  records of the migrations in the archive.
 - kwdb-3.1.0.zip has two backups of time series from KWDB 3.1.0, whose tables have names that 3.2 refuses without
   quotes. Its expected.json has the rows that the database returned for the newest one.
 """
@@ -19,6 +21,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, history, plan
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
 
 
@@ -60,8 +63,8 @@ def test_time_series_of_an_earlier_release_is_restored_with_its_newest_tags(othe
         assert [device["place"] for device in devices][:2] == [hall, "hall-2"]
 
 
-@pytest.mark.parametrize("release", ["9149474", "3316a73"])
-def test_both_backups_in_format_3_are_restored(other, tmp_path, release):
+@pytest.mark.parametrize("release", ["9149474", "3316a73", "fba328b"])
+def test_full_and_incremental_backup_are_restored(other, tmp_path, release):
     place = unpack_backups(release, tmp_path)
     newest, first = read_all_backups(place, "orders")
     for backup, hours, text in ((newest, 2, "changed"), (first, 1, "row 7")):
@@ -72,6 +75,16 @@ def test_both_backups_in_format_3_are_restored(other, tmp_path, release):
         assert other.value(f"SELECT text FROM store_{release}_{hours}h.items WHERE id = 7") == text
         watts = sorted(row["watt"] for row in other.run(f"SELECT watt FROM plant_{release}_{hours}h.meters"))
         assert watts == [minute + 0.5 for minute in range(60) for _device in range(4 * hours)]
+
+
+def test_migrations_that_an_earlier_release_has_applied_are_not_pending(other, tmp_path, name):
+    place = unpack_backups("fba328b", tmp_path)
+    other.restore(place, read_all_backups(place, "orders")[0], databases={"store": name})
+    (tmp_path / "migrations" / "V2__new.sql").write_text("SELECT 1")
+    with other.session(0) as session:
+        records = history.History(name).read(session)
+    pending = plan.list_pending(files.read_migrations(str(tmp_path / "migrations")), records, history.TABLE)
+    assert [migration.name for migration in pending] == ["V2__new.sql"]
 
 
 def test_altered_tables_of_an_earlier_release_are_restored(other, tmp_path):
