@@ -22,7 +22,6 @@ from .statements import Statement
 
 SERIALIZATION_RETRIES = 3
 PODS_TO_TRY = 3
-_NEVER_BEGUN = ("42601", "42883")  # the SQLSTATEs of a syntax error and of an unknown procedure
 
 
 @dataclass(frozen=True)
@@ -109,7 +108,7 @@ def _run_one_by_one(session: Session, request: StatementRequest, report: Stateme
                 _retry_after_serialization_failures(run)
         except SqlError as error:
             error.kept_statements = kept
-            error.is_partly_applied = statement.commits_in_parts and error.sqlstate not in _NEVER_BEGUN
+            error.is_partly_applied = statement.commits_in_parts and _may_have_begun(error)
             error.is_rolled_back = is_in_transaction and has_written and not error.may_have_run
             raise
         has_written |= statement.may_write
@@ -118,6 +117,11 @@ def _run_one_by_one(session: Session, request: StatementRequest, report: Stateme
             has_written, kept = False, statement.number
             if request.on_commit:
                 request.on_commit(kept)
+
+
+def _may_have_begun(error: SqlError) -> bool:
+    is_unknown_procedure = error.reason == Reason.NOT_FOUND and error.message.startswith("procedure ")
+    return error.reason != Reason.SYNTAX and not is_unknown_procedure
 
 
 def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from kindlab import STANDIN, until
+from kindlab import SQL, STANDIN, until
 
 pytestmark = [pytest.mark.thorough, pytest.mark.skipif(STANDIN, reason="needs the product")]
 
@@ -143,6 +143,26 @@ def test_running_file_is_locked_and_killed_one_is_half_applied(fleet):
     assert "V50__slow.sql is half applied: up to statement" in output
     fleet.follow_advice("eu", output, "UPDATE")
     assert re.search(r"nothing to do +50", fleet.play("migrate", "--limit", "eu"))
+
+
+@pytest.mark.parametrize(("version", "text"), [
+    (60, "WITH new AS (INSERT INTO runs VALUES (60) RETURNING id) SELECT * FROM new; DROP TABLE nowhere"),
+    (61, "CALL commit_and_fail_61()"),
+])  # fmt: skip
+def test_hidden_write_of_a_failed_file_is_not_repeated(fleet, version, text):
+    body = "START TRANSACTION; INSERT INTO runs VALUES (61); COMMIT; INSERT INTO shop.orders VALUES (1, 'a'), (1, 'b');"
+    fleet.place.sql("eu", f"CREATE PROCEDURE commit_and_fail_{version}() BEGIN {body} END")
+    fleet.write(f"V{version}__fails.sql", text)
+    fleet.play("migrate", "--limit", "eu", fails=True)
+    fleet.follow_advice("eu", fleet.play("migrate", "--limit", "eu,us", "--check", fails=True), "UPDATE")
+    fleet.play("migrate", "--limit", "eu")
+    assert fleet.count("eu", f"runs WHERE id = {version}") == 1
+
+
+def test_query_can_set_a_variable(fleet):
+    result = fleet.place.good("eu", module=SQL, query="SELECT max(id) INTO @last FROM runs; SELECT @last AS id")
+    assert result.data["rows"] == [{"id": 61}]
+    assert not result.data["changed"]
 
 
 def test_paused_cluster_gets_no_migration(fleet):

@@ -223,6 +223,11 @@ def test_failed_procedure_is_not_repeated_because_it_may_have_committed(reason):
     assert server.log == ["kw-0", "CALL p()", "closed"]
 
 
+def test_call_of_an_unknown_procedure_has_committed_nothing():
+    with fails_with("not_found", is_partly_applied=False):
+        run_script(Server(CALL=SqlError("not_found", 'procedure "p" does not exist', sqlstate="42704")), "CALL p()")
+
+
 @pytest.mark.parametrize(("text", "ending"), [
     ("SELECT 1; DROP TABLE t", "no such table"),
     (f"{INSERT}; DROP TABLE t", "no such table. Statement 1 stays applied"),
