@@ -32,6 +32,7 @@ FILES = {
     "security": ("secure", "no_secret", "switch_security", "backup", "backup_schedule"),
     "rebuild-logins": ("rebuild", "rebuild_released", "rebuild_damaged"),
     "workers": ("workers",),
+    "no-harm": ("no_harm",),
     "long-names": ("long_names", "lost_cluster"),
 }
 ELSEWHERE = (

@@ -33,7 +33,7 @@ FILE_BY_FILE = ("--dist", "loadfile", "--no-loadscope-reorder")
 # Long test files begin first, so that none of them runs alone at the end.
 LONG_MODULES = ("both_ways", "cluster_modules", "inventory", "fleet", "rollout")
 LONG_BEHAVIOUR = (
-    "docs", "rollout", "secure", "replace_node", "check_mode", "upgrades", "no_secret", "backup", "awx", "volumes",
+    "no_harm", "docs", "rollout", "secure", "replace_node", "check_mode", "upgrades", "no_secret", "backup", "awx", "volumes",
     "highest_pod", "two_runs", "failing_pair", "snapshots",
 )  # fmt: skip
 ALONE = ("zones", "maintain_node", "lost_worker")  # they label Kubernetes nodes or remove them, which disturbs others
