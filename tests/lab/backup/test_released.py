@@ -20,6 +20,7 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import is_file_of_backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, history, plan
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import read_all_backups
@@ -30,6 +31,12 @@ def unpack_backups(made_by, folder):
     with zipfile.ZipFile(Path(__file__).parent / "released" / f"{made_by}.zip") as kept:
         kept.extractall(folder)
     return Directory(str(folder))
+
+
+@pytest.mark.parametrize("release", sorted(path.stem for path in Path(__file__).parent.glob("released/*.zip")))
+def test_retention_knows_every_file_of_an_earlier_release(release, tmp_path):
+    paths = [path for path in unpack_backups(release, tmp_path).list_files() if path.startswith("orders-")]
+    assert list(filter(is_file_of_backup, paths)) == paths != []
 
 
 def test_backup_of_an_earlier_release_is_restored(other, tmp_path):

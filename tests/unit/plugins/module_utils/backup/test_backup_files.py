@@ -91,6 +91,7 @@ def test_backups_of_the_same_moment_have_different_folders(directory):
 
 def test_finished_backup_is_read_as_it_was_written_until_it_is_removed(directory):
     backup = build_backup(build_table(), parts_of={54: (Part("data/54/000001.csv.gz", 2, 3, 4, "ab", ("9",)),)})
+    backup = replace(backup, folder="orders-1/19700101T000001Z-abcd")
     backup_files.mark_as_begun(directory, backup)
     assert backup_files.finish_backup(directory, backup, backup.parts) == read_all_backups(directory, "orders")[0]
     assert read_all_backups(directory, "order") == []

@@ -55,9 +55,9 @@ def test_edited_connection_secret_is_repaired_and_its_values_stay_hidden():
     found = plan(live(extra=[edited]))
     assert ids(found) == ["repair/Secret/kw-app"]
     good = manifests.build_connection_secret(spec())["data"]
-    assert found.steps[0].patch == {"data": {"uri": good["uri"], "port": good["port"], "more": None}}
+    assert found.steps[0].patch == {"data": {"uri": good["uri"], "port": good["port"]}}
     assert found.build_ansible_diff() == {
-        "before": "Secret/kw-app data.more: (not shown)\nSecret/kw-app data.uri: (not shown)\n",
+        "before": "Secret/kw-app data.uri: (not shown)\n",
         "after": "Secret/kw-app data.port: (hidden, changed)\nSecret/kw-app data.uri: (hidden, changed)\n",
     }
     output = json.dumps([found.to_module_result(), found.format_plan_lines(), found.build_ansible_diff()])
