@@ -16,7 +16,7 @@ from ..state.observed import Observed
 from ..state.snapshot import Method, Snapshot, Stage
 from . import rollout
 from .headline import format_headline
-from .plan import Plan, exclude_disallowed_steps
+from .plan import Plan, exclude_disallowed_steps, stays_paused
 from .step import Changes, RestartStep, SnapshotStep, Step
 from .step_kinds import Kind, Trait
 
@@ -74,7 +74,7 @@ def add_snapshot_steps(spec: Spec, observed: Observed, plan: Plan, snapshot: Sna
         replaced = [plan_deletion(earlier, "upgrade")] if earlier and not earlier.is_upgrading else []
         steps[position : position + 1] = [*replaced, *_plan_snapshot_and_trial(spec, upgrade, snapshot)]
     last = snapshot or earlier
-    if last and not (plan.paused or plan.held or observed.paused_by):
+    if last and not (plan.paused or plan.held or stays_paused(observed, plan.steps)):
         is_over = not snapshot and (last.stage is Stage.SPENT or spec.image != last.target)
         if is_over and "upgrade" in spec.operations:
             if observed.journal.operation.name == "upgrade":  # it ends with the deletion
