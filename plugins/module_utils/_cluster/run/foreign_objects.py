@@ -53,6 +53,8 @@ def _list_needed_names(ctx: Context, step: Step) -> t.Iterator[tuple[str, str]]:
             yield "Job", f"{names.scheduled_backups}-now"
     if step.has(Trait.ADDS_NODE):
         yield "Pod", step.pod
+    if step.creates_object("StatefulSet") and not ctx.observed.pods:
+        yield from (("Pod", names.pod_name(ordinal)) for ordinal in range(ctx.spec.replicas))
     ordinals = sorted({*range(ctx.observed.replicas), *ordinals_of({**ctx.observed.claims, **ctx.observed.volumes})})
     if step.kind is Kind.PREPULL:
         yield from (("Pod", names.image_puller_pod_name(ordinal)) for ordinal in ordinals)
