@@ -90,10 +90,10 @@ VALUES_BY_OPTION = {
 NOT_CHANGED = {
     "they choose another cluster": "name namespace",
     "they count only for a new cluster": "create_namespace profile ca_certificate ca_key",
-    "moves give them": "volumes backup_options operations confirm forget",
+    "moves give them": "volumes backup_options operations confirm forget upgrade_offline upgrade_snapshot on_failure paused",
     "only the real database has them": "streams",
     "they say how a run works, not what it makes": "defer strict waive max_runtime wait_timeout stall_timeout soak "
-    "pause_after restart_together pre_pull upgrade_offline upgrade_snapshot on_failure paused",
+    "pause_after restart_together pre_pull",
 }
 
 

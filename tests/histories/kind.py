@@ -6,20 +6,34 @@ import os
 import secrets
 import subprocess
 import time
+from contextlib import suppress
 from datetime import datetime, timezone
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import BY_NAME
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import is_pod_ready
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.login import open_admin_session
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.pods import list_database_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Login
+from database import ROLLING_STAND_IN, STAND_IN
 
 from local.cluster import until
 
 from .changes import FREE_NODE_PORTS, VALUES
 from .database import SETTING_TYPES
 from .site import Site
+
+TIME_SERIES = (
+    "CREATE TS DATABASE plant",
+    "CREATE TABLE plant.meters (ts TIMESTAMPTZ NOT NULL, reading FLOAT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device)",
+)
+CATALOGUE = (
+    "SELECT name, value FROM system.settings ORDER BY name",
+    "SELECT target, raw_config_yaml FROM kwdb_internal.zones",
+    "SELECT * FROM system.users ORDER BY username",
+    "SHOW DATABASES",
+)
 
 
 class KindSite(Site):
@@ -29,8 +43,10 @@ class KindSite(Site):
 
     def __init__(self, client):
         namespace = f"history-{secrets.token_hex(3)}-".ljust(63 - len("-apps"), "x")
-        images = [os.environ["KAIWUDB_IMAGE"], os.environ["KAIWUDB_UPGRADE_IMAGE"]]
-        super().__init__(client, namespace, f"{namespace}-apps", images)
+        images = (os.environ["KAIWUDB_IMAGE"], os.environ["KAIWUDB_UPGRADE_IMAGE"])
+        if images == ROLLING_STAND_IN:  # these would need no snapshot to go back
+            images = STAND_IN
+        super().__init__(client, namespace, f"{namespace}-apps", [*images, "kwdb-standin:3.2.92-crash"])
         self._port_offset = os.getpid() % 800 * 2  # so that several processes can run at once
         self._has_promised_directories = False
         for name in (self.namespace, self.apps):
@@ -55,7 +71,7 @@ class KindSite(Site):
 
     def _run_on_directories(self, *command):
         """Run a command on every machine, with all directories that a volume of this history could have."""
-        volumes = list(map(Names(self.name, self.namespace).volume_name, range(max(VALUES["replicas"]))))
+        volumes = list(map(self.names.volume_name, range(max(VALUES["replicas"]))))
         parents = [BY_NAME["local_path"].default, *VALUES["local_path"]]
         paths = [f"{parent}/{volume}" for parent in parents for volume in volumes]
         for node in self.client.list("Node")[0]:
@@ -76,14 +92,30 @@ class KindSite(Site):
         until("the quota is in force", is_in_force, 60, 0.2)
 
     def _open_session(self, **login):
-        names = Names(self.name, self.namespace)
-        pods = list_database_pods(self.client.list("Pod", self.namespace, labels=names.pod_selector)[0])
-        return open_admin_session(self.client, names, pods, Login(**login))
+        pods = list_database_pods(self.client.list("Pod", self.namespace, labels=self.names.pod_selector)[0])
+        return open_admin_session(self.client, self.names, pods, Login(**login))
 
     def create_tables(self):
         with self._open_session() as session:
             for table in ("orders", "salaries"):
                 session.run_internal_sql(f"CREATE TABLE IF NOT EXISTS {table} (id INT PRIMARY KEY)")
+
+    def set_time_series(self, *, exists):
+        with self._open_session() as session:
+            for statement in TIME_SERIES if exists else ["DROP DATABASE plant CASCADE"]:
+                session.run_internal_sql(statement)
+
+    def read_data(self):
+        pods = self.client.list("Pod", self.namespace, labels=self.names.pod_selector)[0]
+        if not pods or not all(map(is_pod_ready, pods)):
+            return None
+        with suppress(TaskError), self._open_session() as session:  # a killed run may have left no way to log in
+            return [session.read_text_rows(query) for query in CATALOGUE]
+        return None
+
+    def delete_and_wait(self, kind, name):
+        self.client.delete(kind, name, self.namespace, propagation="Orphan")
+        until(f"{kind} {name} is gone", lambda: not self.client.get(kind, name, self.namespace), 60, 0.2)
 
     def read_sql_objects(self):
         with self._open_session() as session:

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""A state machine that makes moves on a cluster, and checks the six laws of docs/en/how-it-works.md after each."""
+"""A state machine that makes moves on a cluster, and checks the seven laws of docs/en/how-it-works.md after each."""
 
+from pathlib import Path
+
+import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import (
     BY_NAME,
     FORGETTABLE,
@@ -9,11 +12,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.o
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.volumes import is_smaller
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
-from hypothesis import assume, currently_in_test_context, note, strategies
+from hypothesis import assume, strategies
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule
 
 from . import changes
-from .site import Outcome
+from .harm import run_without_harm
+from .neighbours import LABELS, Neighbours
+from .site import WAIVED, Outcome
 
 ALL_BUT_FINALIZE = [name for name in OPERATIONS if name not in ("finalize", "remove")]
 OTHER_MOVES = [  # {} is the cluster's name
@@ -26,16 +31,32 @@ OTHER_MOVES = [  # {} is the cluster's name
     ("edit_by_hand", "delete", "Secret", "writer"),
     ("edit_by_hand", "annotate", "Service", "{}-public"),
     ("edit_by_hand", "recreate", "Service", "{}-public"),
-    ("edit_by_hand", "recreate", "ServiceAccount", "{}"),
+    ("import_by_hand",),
     ("scale_by_hand",),
     ("add_ports_by_hand",),
     ("remove_and_deploy", "retain"),
     ("remove_and_deploy", "wipe"),
 ]
+UPGRADES = {
+    "offline": {"upgrade_offline": True},
+    "with a snapshot": {"upgrade_snapshot": True},
+    "rolling, or back": {"on_failure": "rollback"},
+    "rolling, or stop": {"on_failure": "stop"},
+}
+WRITES_OF_UPGRADE = strategies.just(0) | strategies.integers(1, 35)  # at which it is killed; 0 for never
+WITHOUT_BACKUP = {"waive": [*WAIVED, "rollback_backup"]}
 SQL_OBJECTS = ("users", "databases", "grants", "settings", "zones")
 SCHEDULE = {"backup_schedule", "backup_options"}
 FLEETING = ("resources", "sql_node_port", "outside_port")  # other options can take their meaning away
 while_running = precondition(lambda machine: not machine.is_stopped)
+
+
+def read_daily_job():
+    """Return the module's arguments that the daily job of examples/awx adds to an inventory."""
+    examples = yaml.safe_load((Path(__file__).parents[2] / "examples/awx/job-templates.yml").read_text("utf-8"))
+    [job] = [job for job in examples["kaiwudb_awx_job_templates"] if "renew certificates" in job["name"]]
+    variables = {name.removeprefix("kaiwudb_"): value for name, value in job["extra_vars"].items()}
+    return {name: value for name, value in variables.items() if name in BY_NAME}
 
 
 def list_addresses(info):
@@ -53,6 +74,7 @@ class History(RuleBasedStateMachine):
     def __init__(self, open_site):
         super().__init__()
         self.site = open_site()
+        self.neighbours = Neighbours(self.site)
         self.subjects, self.inventory, self.options = [], {}, {}
         self.is_stopped = self.has_quota = self.has_two_cas = self.has_failed = False
         self.dropped_passwords = set()
@@ -69,17 +91,24 @@ class History(RuleBasedStateMachine):
         storage=strategies.sampled_from(["local", "dynamic", "fixed"]),
         users=strategies.sampled_from([None, changes.VALUES["users"][0]]),
         quota=strategies.sampled_from([{}, {"requests.storage": "10Gi"}]),
+        neighbours=strategies.sampled_from([*LABELS, None]),
+        with_pods=strategies.booleans(),
     )
-    def create(self, number, subjects, security, storage, users, quota):
+    def create(self, number, subjects, security, storage, users, quota, neighbours, with_pods):
         assume(number)  # whatever the seed, Hypothesis begins with the same history, in which every choice is 0
         self.subjects = subjects
         self.set_quota(quota)
         inventory = {**self.site.defaults(storage), "security": security, **({"users": users} if users else {})}
         self.begin(inventory)
+        self.admit_neighbours(neighbours, with_pods=with_pods)
 
     def begin(self, inventory):
         assert self.deploy(inventory)
         self.site.create_tables()
+
+    def admit_neighbours(self, labels, *, with_pods=True):
+        self.neighbours = Neighbours(self.site, labels, with_pods=with_pods)
+        self.neighbours.spread()
 
     @rule(data=strategies.data())
     def change(self, data):
@@ -101,12 +130,42 @@ class History(RuleBasedStateMachine):
         self.deploy({other: value for other, value in inventory.items() if other != name}, forget)
 
     @while_running
-    @rule(data=strategies.data(), write=strategies.integers(1, 25))
-    def kill(self, data, write):
-        inventory = self.draw_inventory(data)
-        if not self.site.run(self.with_permissions(inventory), check=True).is_doubtful:
-            self.site.run(self.with_permissions(inventory), kill_at=write)
-            assert self.deploy(inventory), "a killed run cannot be completed"
+    @rule(data=strategies.data(), write=strategies.integers(1, 25), pauses=strategies.booleans())
+    def kill(self, data, write, pauses):
+        self.kill_and_complete(self.draw_inventory(data), write, pauses=pauses)
+
+    @while_running
+    @rule(way=strategies.sampled_from(list(UPGRADES)), write=WRITES_OF_UPGRADE, pauses=strategies.booleans())
+    def upgrade(self, way, write, pauses):
+        self.kill_and_complete(self.with_other_image(), write, pauses=pauses, **UPGRADES[way])
+
+    @while_running
+    @rule(way=strategies.sampled_from(list(UPGRADES)), write=WRITES_OF_UPGRADE)
+    def fail_to_upgrade(self, way, write):
+        crashing = self.with_permissions({**self.inventory, "image": self.site.images[2], **UPGRADES[way]})
+        _check, outcome = run_without_harm(self.site, self.neighbours, crashing, kill_at=write)
+        assert not outcome, "law 6: an upgrade to a release that crashes is green"
+        self.has_failed |= bool(outcome.writes)
+        if crashing.get("on_failure") != "stop" and not outcome.is_killed:
+            assert self.site.options_in_force()["image"] == self.options["image"], f"law 5: no return: {outcome}"
+        assert self.deploy(self.inventory), "law 5: the last inventory does not work after a failed upgrade"
+
+    @while_running
+    @rule(write=strategies.integers(0, 60), pauses=strategies.booleans())
+    def return_to_snapshot(self, write, pauses):
+        """Only time series need the snapshot. They go afterwards, because they forbid other changes of the image."""
+        self.set_quota({})
+        older, newer = ({**self.inventory, "image": image} for image in self.site.images[:2])
+        assert self.run(self.with_permissions(older))
+        self.site.set_time_series(exists=True)
+        assert self.deploy(newer, upgrade_snapshot=True)
+        check = self.kill_and_complete(older, write, pauses=pauses, **WITHOUT_BACKUP)
+        assert f"rollback/{self.site.name}" in check.result.get("steps", ()), f"law 5: no way back: {check}"
+        self.site.set_time_series(exists=False)
+
+    @rule(data=strategies.data())
+    def change_during_pause(self, data):
+        self.pause(self.draw_inventory(data))
 
     @while_running
     @rule(data=strategies.data(), move=strategies.sampled_from(OTHER_MOVES))
@@ -126,6 +185,42 @@ class History(RuleBasedStateMachine):
         self.is_stopped = False
         self.check_derived_objects()
 
+    def kill_and_complete(self, inventory, write, *, pauses, **how):
+        """Kill a run, perhaps pause the cluster by hand, and run again. Return what check mode has said before."""
+        arguments = self.with_permissions(inventory | how)
+        check, outcome = run_without_harm(self.site, self.neighbours, arguments, kill_at=write)
+        assert outcome or outcome.is_killed or check.is_doubtful, f"law 2: check mode accepts what fails: {outcome}"
+        if check.is_doubtful:
+            self.has_failed |= bool(outcome.writes)
+        elif pauses and self.site.client.get("StatefulSet", self.site.name, self.site.namespace):
+            self.site.edit("pause", "StatefulSet", self.site.name)
+            self.try_all_operations(inventory | how)
+            how["paused"] = False
+        outcome = self.deploy(inventory, **how)
+        assert outcome or check.is_doubtful, f"a killed run cannot be completed: {outcome}"
+        return check
+
+    def pause(self, changed):
+        """Pause the cluster, ask for a change and a repair, and end the pause."""
+        if self.is_stopped:
+            self.site.edit("pause", "StatefulSet", self.site.name)
+        else:
+            assert self.play({"paused": True, "operations": ["reconfigure"]}), "the cluster cannot be paused"
+            self.site.edit("delete", "Service", self.site.names.public)
+        self.try_all_operations(self.inventory | changed)
+        assert self.play({"paused": False, "operations": ["reconfigure"]}), "law 5: the pause does not end"
+        self.deploy(self.inventory | changed)
+
+    def try_all_operations(self, inventory):
+        for arguments in (
+            self.with_permissions(inventory),
+            self.with_permissions(self.with_other_image() | WITHOUT_BACKUP),
+            {"operations": ["finalize"]},
+            {"state": "started" if self.is_stopped else "stopped"},
+            self.build_removal("wipe"),
+        ):
+            self.run(arguments)
+
     def stop(self, hard):
         self.is_stopped = bool(self.play({"state": "stopped"}))
         self.set_quota(hard)
@@ -141,12 +236,21 @@ class History(RuleBasedStateMachine):
 
     def edit_by_hand(self, verb, kind, name):
         if kind != "Secret" or "users" in self.inventory:
+            self.neighbours.give_up([(kind, name)])
             self.site.edit(verb, kind, name.format(self.site.name))
             assert self.deploy(self.inventory), "an edit is not repaired"
+
+    def import_by_hand(self):
+        self.site.import_objects()
+        assert self.deploy(self.inventory), "an imported cluster is not accepted"
 
     def scale_by_hand(self):
         replicas = self.site.options_in_force()["replicas"]
         if not self.has_quota:
+            names = self.site.names
+            self.neighbours.give_up(
+                [("Pod", names.pod_name(replicas)), ("PersistentVolumeClaim", names.claim_name(replicas))]
+            )
             self.site.edit("scale", "StatefulSet", self.site.name)
             assert self.deploy({**self.inventory, "replicas": replicas}), (
                 "a StatefulSet that was scaled is not repaired"
@@ -161,11 +265,14 @@ class History(RuleBasedStateMachine):
     def remove_and_deploy(self, volumes):
         self.set_quota({})
         before = self.site.snapshot()
-        removal = {"state": "absent", "confirm": self.site.name, "volumes": volumes, "deletion_protection": False}
-        assert self.play({**removal, "image": self.options["image"]})
+        assert self.play(self.build_removal(volumes))
         kept = {f"Secret/{self.site.name}-users"} if volumes == "retain" else set()
         assert self.site.snapshot().keys() <= kept, "law 4: objects outlive their cluster"
-        self.site.deploy_anew(self.with_permissions(self.options))
+        daily = self.run(self.options | read_daily_job())
+        assert not daily.writes, f"law 7: the daily job creates a cluster: {daily}"
+        assert not daily, f"law 6: the daily job is green without a cluster: {daily}"
+        self.neighbours.spread()
+        self.site.deploy_anew(self.with_permissions(self.options), self.run)
         assert self.has_two_cas or self.site.snapshot() == before, "law 4: the cluster differs from a new one"
         self.has_two_cas = False
         assert self.deploy(self.options)
@@ -184,13 +291,21 @@ class History(RuleBasedStateMachine):
     def with_permissions(self, inventory):
         return {**inventory, "operations": ALL_BUT_FINALIZE, "confirm": self.site.name, "volumes": "wipe"}
 
+    def with_other_image(self):
+        old, new = self.site.images[:2]
+        return {**self.inventory, "image": new if self.options["image"] == old else old}
+
+    def build_removal(self, volumes):
+        removal = {"state": "absent", "confirm": self.site.name, "volumes": volumes, "deletion_protection": False}
+        return {**removal, "image": self.options["image"]}
+
+    def run(self, arguments) -> Outcome:
+        """Run in check mode, then really. Check law 7."""
+        return run_without_harm(self.site, self.neighbours, arguments)[1]
+
     def play(self, arguments) -> Outcome:
-        """Run in check mode, then really, then again. Check laws 2 and 3."""
-        check = self.site.run(arguments, check=True)
-        assert not check.writes, "check mode writes"
-        outcome = self.site.run(arguments)
-        if currently_in_test_context():
-            note(f"    {outcome}")
+        """Run in check mode, then really, then again. Check laws 2, 3 and 7."""
+        check, outcome = run_without_harm(self.site, self.neighbours, arguments)
         if not outcome:
             self.has_failed |= bool(outcome.writes)
             assert check.is_doubtful, f"law 2: check mode accepts what fails: {outcome}"
@@ -203,12 +318,12 @@ class History(RuleBasedStateMachine):
             assert not again.result["changed"], f"law 3: the same run reports a change: {again}"
         return outcome
 
-    def deploy(self, inventory, forget=()):
-        """Deploy an inventory, and check all laws. Return whether it was accepted."""
-        outcome = self.play(self.with_permissions({**inventory, "forget": list(forget)}))
+    def deploy(self, inventory, forget=(), **how) -> Outcome:
+        """Deploy an inventory, and check all laws. `how` are options of this run alone."""
+        outcome = self.play(self.with_permissions({**inventory, **how, "forget": list(forget)}))
         if self.is_stopped:
             self.accept_what_a_stopped_cluster_has_taken(inventory, forget if outcome else ())
-            return bool(outcome)
+            return outcome
         if not outcome:
             assert self.inventory, f"the first inventory fails: {outcome}"
             back = self.play(self.with_permissions(self.options))
@@ -217,11 +332,14 @@ class History(RuleBasedStateMachine):
             self.accept(inventory, forget)
             if self.options.get("backup_schedule") and inventory.keys() & SCHEDULE == {"backup_options"}:
                 assert "keep their earlier" in str(outcome.result["warnings"]), "law 1: backup_options is ignored"
-            self.has_two_cas = any(step.startswith("certificates/") for step in outcome.result["remaining"])
+            is_rollback = any(step.startswith(("rollback/", "reload")) for step in outcome.result["steps"])
+            if not is_rollback:  # its plan has no other subject
+                self.has_two_cas = any(step.startswith("certificates/") for step in outcome.result["remaining"])
         self.check_derived_objects()
         self.compare_with_inventory_and_new_cluster()
         self.check_health()
-        return bool(outcome)
+        self.neighbours.spread()
+        return outcome
 
     def check_health(self):
         """Law 6: after a run that has succeeded, the pods are as wished, and status and report find no fault."""

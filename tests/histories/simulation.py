@@ -8,17 +8,19 @@ from contextlib import nullcontext
 from datetime import datetime, timezone
 from decimal import Decimal
 from functools import cache
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.quantities import parse_quantity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.store_files import SNAPSHOT_DIRECTORY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups, kaiwudb_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates, served_certificate
@@ -26,24 +28,23 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import (
     Clock,
     copied,
-    finished_status,
     use_clock,
 )
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import LivingWorld
+from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.living_world import BROKEN
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import NAMES, csv_of
 
 from .database import SETTING_TYPES, Database
-from .site import Site
+from .site import ADDED, Site, is_foreign
+from .stores import WorldWithStores
 
 NODE_PORTS = range(30000, 32768)
 
 
-class Sandbox(LivingWorld):
+class Sandbox(WorldWithStores):
     """A Kubernetes without a cluster. Pods and claims follow their templates, and the API server admits them."""
 
     def __init__(self, clock):
-        super().__init__(clock, empty=True)
-        self.database = Database(self.settings)
+        super().__init__(clock)
         self.put({"kind": "Namespace", "metadata": {"name": "apps"}})
         default = {"storageclass.kubernetes.io/is-default-class": "true"}
         metadata = {"name": "standard", "annotations": default}
@@ -101,9 +102,18 @@ class Sandbox(LivingWorld):
         return item
 
     def apply(self, obj, *, dry_run=False):
-        return super().apply(obj if dry_run else self._admit_write(copied(obj)), dry_run=dry_run)
+        obj = copied(obj)
+        live = self.objects.get((obj["kind"], obj["metadata"]["name"]), obj)
+        for field in ("labels", "annotations"):  # server-side apply keeps the keys of other managers
+            if ADDED in live["metadata"].get(field, ()):
+                obj["metadata"].setdefault(field, {})[ADDED] = live["metadata"][field][ADDED]
+        if ADDED in live.get("data", ()):
+            obj["data"][ADDED] = live["data"][ADDED]
+        return super().apply(obj if dry_run else self._admit_write(obj), dry_run=dry_run)
 
     def create(self, obj, *, dry_run=False):
+        if is_foreign(obj):  # no controller reacts
+            return copied(self.put(obj))
         return super().create(obj if dry_run else self._admit_write(copied(obj)), dry_run=dry_run)
 
     def patch(self, kind, name, namespace, body, *, dry_run=False, **options):
@@ -114,6 +124,12 @@ class Sandbox(LivingWorld):
             patched = self._admit_write(super().patch(kind, name, namespace, body, dry_run=True))
             body = {**body, "spec": body["spec"] | ({"ports": patched["spec"]["ports"]} if kind == "Service" else {})}
         return super().patch(kind, name, namespace, body, dry_run=dry_run, **options)
+
+    def delete(self, kind, name, namespace=None, **options):
+        if is_foreign(self.objects.get((kind, name))):
+            self._remove(kind, name)
+            return True
+        return super().delete(kind, name, namespace, **options)
 
     # ---- reading
 
@@ -171,7 +187,7 @@ class Sandbox(LivingWorld):
         if command[4:] == ["/claim", ""] and "nodeName" in pod["spec"]:  # the directory stays, but is emptied
             ordinal = int(pod["metadata"]["name"].rpartition("-")[2])
             command[5] = self._volume(ordinal)["spec"]["local"]["path"]
-        return super()._run_helper_pod(pod) if "nodeName" in pod["spec"] else finished_status()  # it mounts a claim
+        return super()._run_helper_pod(pod)
 
     def _run_finalizers(self):
         super()._run_finalizers()
@@ -186,6 +202,7 @@ class Sandbox(LivingWorld):
             self.initialized, self.next_id, self.engine, self.ranges = False, 1, {}, {}
             self.settings = {name: value for name, value in self.settings.items() if name not in SETTING_TYPES}
             self.database = Database(self.settings)
+            self.copies = {}
 
     def _answer_sql(self, statement, number):
         answer = self.database.answer(statement.removesuffix(" LIMIT ALL"))
@@ -247,6 +264,7 @@ def simulate_clock_and_connections(patch):
     patch.setattr(served_certificate, "read_served_fingerprint", read_served_fingerprint)
     patch.setattr(certificates, "_build_certificate_facts", cache(certificates._build_certificate_facts))
     patch.setattr(backups, "open_destination", lambda _options: None)
+    patch.setattr(kaiwudb_cluster, "open_newer_rows", lambda *_arguments: SimpleNamespace(location=None))
     patch.setattr(packing, "build_archive", lambda name, max_pieces: [name.encode()])
     patch.setattr(packing, "hash_collection_code", lambda: "version")
     return clock
@@ -259,7 +277,7 @@ class SimulatedSite(Site):
         self._snapshots = {}
         self._patch = pytest.MonkeyPatch()
         self.clock = clock or simulate_clock_and_connections(self._patch)
-        super().__init__(self.create_client(), "db", "apps", ["kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2"])
+        super().__init__(self.create_client(), "db", "apps", ["kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2", BROKEN])
 
     def create_client(self):
         return Sandbox(self.clock)
@@ -276,6 +294,24 @@ class SimulatedSite(Site):
     def create_tables(self):
         self.client.database.tables = ["orders", "salaries"]
 
+    def set_time_series(self, *, exists):
+        self.client.series = ["meters"] if exists else []
+
+    def read_data(self):
+        world = self.client
+        return copied([vars(world.database), world.stores, world.beside, sorted(world.copies)])
+
+    def list_stores(self):
+        world, stores = self.client, {}
+        for directory, node in world.stores.items():
+            ordinal = world.engine[node]["ordinal"]
+            claim = NAMES.claim_name(ordinal)
+            local_names = [f"directory {directory}", f"directory {claim}:/"]
+            stores[node] = [f"PersistentVolumeClaim/{claim}"] if world.provisions else local_names
+            if ordinal in world.copies:
+                stores[node, "snapshot"] = [f"directory {claim}:/{SNAPSHOT_DIRECTORY}", *stores[node]]
+        return stores
+
     def read_sql_objects(self):
         database = self.client.database
         settings = {name: value for name, value in database.settings.items() if name in SETTING_TYPES}
@@ -289,7 +325,7 @@ class SimulatedSite(Site):
         if key not in self._snapshots:
             other = SimulatedSite(self.clock)
             other.client.provisions = self.client.provisions
-            other.deploy_anew(arguments)
+            other.deploy_anew(arguments, other.run)
             self._snapshots[key] = other.snapshot()
         return self._snapshots[key]
 

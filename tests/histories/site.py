@@ -7,6 +7,7 @@ import threading
 from contextlib import contextmanager
 from dataclasses import dataclass
 from types import SimpleNamespace
+from unittest import mock
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
@@ -14,7 +15,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.a
     parse_option,
     parse_requested_options,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import IDENTITY, OPTIONS, Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import (
+    IDENTITY,
+    OPTIONS,
+    PAUSED,
+    Names,
+    annotations_of,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import (
     BY_NAME,
     DESCRIBING,
@@ -23,6 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.o
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import client as kube_client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import create_task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.report import build_report
@@ -40,8 +48,19 @@ INCIDENTAL_FIELDS = ("clusterIP", "clusterIPs", "updateStrategy", "persistentVol
 # The first gate takes 15 s before each restart, and the stand-in's releases are proven nowhere.
 WAIVED = ["ranges_steady", "rolling_proven", "series_readable"]
 BY_HAND = "example.com/by-hand"
+ADDED = "added.example.com"  # a label, annotation or key of a Secret that others add to the cluster's objects
+FOREIGN = "example.com/foreign"  # an annotation on the objects of others
 COPIED_METADATA = ("name", "namespace", "labels", "annotations")
 FOREIGN_PORT = {"name": "mesh", "port": 15020, "targetPort": 15020, "protocol": "TCP"}
+
+
+def as_somebody_else():
+    """Return a decorator or context in which the API server takes writes for those of another program."""
+    return mock.patch.object(kube_client, "FIELD_MANAGER", "somebody-else")
+
+
+def is_foreign(item):
+    return FOREIGN in annotations_of(item)
 
 
 @dataclass(frozen=True)
@@ -50,12 +69,17 @@ class Outcome:
 
     result: dict
     writes: list
+    deleted: list  # the objects, as they were before
 
     def __bool__(self):
         return "reason" not in self.result
 
     def __str__(self):
         return f"{self.result['msg']} ({len(self.writes)} writes)"
+
+    @property
+    def is_killed(self):
+        return self.result.get("reason") == "killed"
 
     @property
     def is_doubtful(self):
@@ -68,6 +92,7 @@ class MortalClient:
 
     def __init__(self, client, kill_at):
         self._client, self._kill_at, self.writes = client, kill_at, []
+        self.deleted = []
 
     def __getattr__(self, name):
         request = getattr(self._client, name)
@@ -75,22 +100,30 @@ class MortalClient:
             return request
 
         def send(*arguments, **options):
-            if name in ("apply", "create", "patch", "delete") and not options.get("dry_run"):
+            if name in ("apply", "create", "replace", "patch", "delete", "evict") and not options.get("dry_run"):
                 self.writes.append(name)
             if 0 < self._kill_at <= len(self.writes):
                 raise Killed
-            return request(*arguments, **options)
+            target = self._client.get(*arguments) if name == "delete" else None
+            answer = request(*arguments, **options)
+            if target:
+                self.deleted.append(target)
+            return answer
 
         return send
 
 
 class Site:
-    """A cluster in `namespace`, with programs that log in from the namespace `apps`."""
+    """A cluster in `namespace`, with programs that log in from the namespace `apps`.
+
+    `images` are a release, its successor, and one that crashes.
+    """
 
     name = "kw"
 
     def __init__(self, client, namespace, apps, images):
         self.client, self.namespace, self.apps, self.images = client, namespace, apps, images
+        self.names = Names(self.name, namespace)
         self.passwords_seen = set()
 
     # ---- what differs between sites
@@ -108,6 +141,22 @@ class Site:
     def create_tables(self):
         """Create the tables orders and salaries, if they are missing."""
         raise NotImplementedError
+
+    def set_time_series(self, *, exists):
+        """Create or drop a table of time series."""
+        raise NotImplementedError
+
+    def read_data(self):
+        """Return what the site can tell of the database and its stores, even if the cluster does not run."""
+        raise NotImplementedError
+
+    def list_stores(self):
+        """Return for each store and snapshot the texts by which a plan can name it; {} if the site cannot see them."""
+        return {}
+
+    def delete_and_wait(self, kind, name):
+        """Delete an object, but not its dependents."""
+        self.client.delete(kind, name, self.namespace)
 
     def read_sql_objects(self):
         """Return the stored values of the settings, and of the zone of defaultdb."""
@@ -148,43 +197,54 @@ class Site:
             result = error.result()
         except Killed:
             result = {"msg": "killed", "reason": "killed"}
-            self.client.delete("Lease", f"{self.name}-lock", self.namespace)  # instead of waiting until it expires
-        return Outcome(result, client.writes)
+            if not is_foreign(self.client.get("Lease", self.names.lock, self.namespace)):
+                self.client.delete("Lease", self.names.lock, self.namespace)  # instead of waiting until it expires
+        return Outcome(result, client.writes, client.deleted)
 
     def _build_params(self, arguments):
         arguments = json.loads(json.dumps(arguments).replace(f'"{APPS}/', f'"{self.apps}/'))
         return {"name": self.name, "namespace": self.namespace, **arguments}
 
-    def deploy_anew(self, arguments):
-        """Create the cluster. Its tables have to exist before grants can name them."""
-        outcome = self.run({**arguments, "grants": None})
+    def deploy_anew(self, arguments, run):
+        """Create the cluster with the function `run`. Its tables have to exist before grants can name them."""
+        outcome = run({**arguments, "grants": None})
         assert outcome, f"law 4: the inventory works only after this history: {outcome}"
         self.create_tables()
-        assert not arguments.get("grants") or self.run(arguments)
+        assert not arguments.get("grants") or run(arguments)
 
     def set_quota(self, hard):
         metadata = {"name": "team", "namespace": self.namespace}
         self.client.apply({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": metadata, "spec": {"hard": hard}})
 
+    @as_somebody_else()
     def edit(self, verb, kind, name):
         if verb == "delete":
             self.client.delete(kind, name, self.namespace)
         elif verb == "recreate":  # as a tool for backups of Kubernetes does
             item = self.client.get(kind, name, self.namespace)
-            self.client.delete(kind, name, self.namespace)
+            self.delete_and_wait(kind, name)
             metadata = {key: value for key, value in item["metadata"].items() if key in COPIED_METADATA}
             self.client.create({**_without_addresses(item), "metadata": metadata})
+        elif verb == "pause":
+            self.client.patch(kind, name, self.namespace, {"metadata": {"annotations": {PAUSED: "by hand"}}})
         elif verb == "scale":
             replicas = self.client.get(kind, name, self.namespace)["spec"]["replicas"]
             self.client.patch(kind, name, self.namespace, {"spec": {"replicas": replicas + 1}})
         else:
             self.client.patch(kind, name, self.namespace, {"metadata": {"annotations": {BY_HAND: "yes"}}})
 
+    def import_objects(self):
+        """Create the cluster's objects again from their export. All their fields then belong to somebody else."""
+        for kind in (*COMPARED_KINDS, "Secret"):
+            for item in self.client.list(kind, self.namespace, labels=self.names.labels)[0]:
+                if item["metadata"]["namespace"] == self.namespace:
+                    self.edit("recreate", kind, item["metadata"]["name"])
+
     @contextmanager
     def with_foreign_ports(self):
         """Put another port before the first of each Service, until the end of the block."""
         services = self.client.list("Service", self.namespace, labels={"app.kubernetes.io/instance": self.name})[0]
-        ports = {item["metadata"]["name"]: item["spec"]["ports"] for item in services}
+        ports = {item["metadata"]["name"]: item["spec"]["ports"] for item in services if not is_foreign(item)}
         for name, own in ports.items():
             self.client.patch("Service", name, self.namespace, {"spec": {"ports": [dict(FOREIGN_PORT), *own]}})
         yield
@@ -201,8 +261,7 @@ class Site:
             {name: value for name, value in self._build_params(inventory).items() if name in known}
         )
         info = read_cluster_info(client, requested, ModuleCall(who="ann", run_id="status"))
-        names = Names(self.name, self.namespace)
-        return info, build_report(info, {}, {}, created_at=format_utc(), names=names, server=""), client.writes
+        return info, build_report(info, {}, {}, created_at=format_utc(), names=self.names, server=""), client.writes
 
     def options_in_force(self):
         statefulset = self.client.get("StatefulSet", self.name, self.namespace)
@@ -221,7 +280,11 @@ class Site:
         places = [(self.namespace, name, name) for name in (*own, *LOGIN_SECRETS)]
         places += [(self.apps, name, f"{APPS}/{name}") for name in SECRETS_OF_APPS]
         found = {shown: self.client.get("Secret", name, namespace) for namespace, name, shown in places}
-        return {name: decode_secret(secret) for name, secret in found.items() if secret}
+        return {
+            name: _without_addition(decode_secret(secret))
+            for name, secret in found.items()
+            if secret and not is_foreign(secret)
+        }
 
     def read_passwords(self):
         secrets = self.read_secrets()
@@ -246,7 +309,8 @@ class Site:
         found = {f"Secret/{name}": _describe_secret(name, texts) for name, texts in self.read_secrets().items()}
         for kind in COMPARED_KINDS:
             for item in self.client.list(kind, self.namespace, labels={"app.kubernetes.io/instance": self.name})[0]:
-                found[f"{kind}/{item['metadata']['name']}"] = _describe_object(item)
+                if not is_foreign(item):
+                    found[f"{kind}/{item['metadata']['name']}"] = _describe_object(item)
         if found.get(f"Secret/{self.name}-app", {}).get("user") == "root":
             found.pop(
                 f"Secret/{self.name}-users", None
@@ -256,8 +320,13 @@ class Site:
         return found
 
 
+def _without_addition(mapping):
+    return {key: value for key, value in mapping.items() if key != ADDED}
+
+
 def _without_addresses(item):
-    spec = {key: value for key, value in item.get("spec", {}).items() if not key.startswith("clusterIP")}
+    is_headless = item.get("spec", {}).get("clusterIP") == "None"
+    spec = {key: value for key, value in item.get("spec", {}).items() if is_headless or not key.startswith("clusterIP")}
     return {**{key: value for key, value in item.items() if key != "status"}, **({"spec": spec} if spec else {})}
 
 
@@ -269,7 +338,7 @@ def _describe_secret(name, texts):
 
 
 def _describe_object(item):
-    annotations = dict(item["metadata"].get("annotations") or {})
+    annotations = _without_addition(annotations_of(item))
     annotations.pop(BY_HAND, None)
     annotations[IDENTITY] = IDENTITY in annotations  # each cluster has its own certificates
     annotations.pop(OPTIONS, None)  # law 1 checks them
@@ -278,4 +347,4 @@ def _describe_object(item):
         spec["ports"] = [{**port, "nodePort": "nodePort" in port} for port in spec["ports"]]
     if item["kind"] == "StatefulSet":
         spec["volumeClaimTemplates"] = [claim["spec"] for claim in spec["volumeClaimTemplates"]]
-    return {"labels": item["metadata"].get("labels"), "annotations": annotations, "spec": spec}
+    return {"labels": _without_addition(item["metadata"]["labels"]), "annotations": annotations, "spec": spec}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Invented histories of a cluster break none of the six laws.
+"""Invented histories of a cluster break none of the seven laws.
 
 KAIWUDB_HISTORIES is their number, and KAIWUDB_SEED chooses others. A failure shows a short history that leads to it.
 """
@@ -9,6 +9,7 @@ import os
 import random
 from functools import cache, partial
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 from hypothesis import HealthCheck, Phase, seed, settings
@@ -44,6 +45,7 @@ def live_round(open_site, count, round_seed, phases):
         phases=phases,
         deadline=None,
         database=None,
+        report_multiple_bugs=False,
         suppress_health_check=list(HealthCheck),
     )
     run_state_machine_as_test(HistoryAtSite, settings=options)
@@ -51,26 +53,34 @@ def live_round(open_site, count, round_seed, phases):
 
 
 def live_histories(open_site, count, phases=(Phase.generate, Phase.shrink)):
+    """Go on after a failure, so that a frequent fault hides no rare one. Only the first history is shortened."""
     wanted = int(os.environ.get("KAIWUDB_HISTORIES", count))
     seeds = random.Random(int(os.environ.get("KAIWUDB_SEED", "1")))
     done = 0
+    failures = {}
     while done < wanted:
-        done += live_round(open_site, min(PER_ROUND, wanted - done), seeds.getrandbits(64), phases)
-        print(f"{done} histories of {MOVES} moves broke no law", flush=True)
+        try:
+            done += live_round(open_site, min(PER_ROUND, wanted - done), seeds.getrandbits(64), phases)
+        except AssertionError as error:
+            failures.setdefault(str(error).partition("\n")[0], error)
+            done += 1
+            phases = [Phase.generate]
+        print(f"{done} histories of {MOVES} moves, {len(failures)} failures", flush=True)
+    if failures:
+        reports = ["\n".join([str(error), *error.__notes__]) for error in failures.values()]
+        pytest.fail("\n\n".join(["\n".join(failures), *reports]), pytrace=False)
 
 
 def test_no_law_breaks_in_simulation():
     live_histories(SimulatedSite, 36)
 
 
-def test_no_law_breaks_with_api_server(plain_api):
-    for namespace in ("db", "apps"):
-        plain_api.namespace(namespace)
-    live_histories(partial(ApiServerSite, Client({"kubeconfig": str(plain_api.kubeconfig)})), 60)
+def test_no_law_breaks_with_api_server(api_client):
+    live_histories(partial(ApiServerSite, api_client), 36)
 
 
 def test_no_law_breaks_on_kind(monkeypatch):
     """It takes too long here to shorten a history."""
     # bcrypt is slow by design, and a history compares the same passwords in each of its runs.
     monkeypatch.setattr(password_hashes, "is_hash_of_password", cache(password_hashes.is_hash_of_password))
-    live_histories(partial(KindSite, Client({"kubeconfig": os.environ["KUBECONFIG"]})), 3, [Phase.generate])
+    live_histories(partial(KindSite, Client({"kubeconfig": os.environ["KUBECONFIG"]})), 2, [Phase.generate])

@@ -6,6 +6,7 @@ import itertools
 
 import pytest
 
+from .api_server import ApiServerSite
 from .changes import APPS, NOW, ONLY_APPS, READ_ALL, logins
 from .machine import History
 from .simulation import SimulatedSite
@@ -13,6 +14,15 @@ from .simulation import SimulatedSite
 USERS = {"users": logins(f"{APPS}/reader", "writer")}
 SCHEDULE = {"backup_schedule": "daily 02:30"}
 SECURE = {"security": "generated"}
+INSECURE = {"security": "insecure"}
+NEIGHBOURS = ("admit_neighbours", "no labels")
+PROXY = {
+    "name": "proxy",
+    "image": "proxy:1",
+    "ports": [{"containerPort": 80}],
+    "livenessProbe": {"httpGet": {"port": 80}},
+}
+SIDECAR = {"spec": {"containers": [PROXY]}}
 SMALL = {"requests": {"memory": "32Mi"}}
 ON_SSD = [{"database": "defaultdb", "constraints": ["+zone=a", "+ssd"]}]
 QUOTA = {"requests.memory": "100Mi"}
@@ -33,6 +43,24 @@ HISTORIES = {
         ("edit_by_hand", "recreate", "Service", "kw-public"),
         ("edit_by_hand", "recreate", "ServiceAccount", "kw"),
     ],
+    "an offline upgrade beside the policy and Secrets of others": [
+        INSECURE,
+        NEIGHBOURS,
+        ("upgrade", "offline", 0, False),
+    ],
+    "others have the names that later changes need": [INSECURE, NEIGHBOURS, SECURE, USERS | SCHEDULE | {"replicas": 4}],
+    "others have the names of a new cluster": [NEIGHBOURS, ("remove_and_deploy", "wipe")],
+    "an upgrade is given up when only the template has its image": [("fail_to_upgrade", "rolling, or stop", 12)],
+    "a rollback is killed while it deletes the snapshot": [("return_to_snapshot", 50, False)],
+    "a rollback is paused while it deletes the snapshot": [("return_to_snapshot", 50, True)],
+    "a rollback is paused during its outage": [("return_to_snapshot", 30, True)],
+    "a snapshot returns while a new CA waits": [
+        {"ca_since": NOW},
+        ("fail_to_upgrade", "with a snapshot", 35),
+        ("finalize",),
+        {},
+    ],
+    "a stopped cluster is paused": [("stop", {}), ("pause", {"cache": "64MiB"}), ("start",)],
     "others scale the StatefulSet": [("scale_by_hand",)],
     "a new cluster has a schedule": [SCHEDULE, ("remove_and_deploy", "wipe")],
     "logins follow a new CA": [USERS, {"ca_since": NOW}, ("finalize",)],
@@ -133,6 +161,21 @@ HISTORIES = {
     "a user with grants is dropped": [USERS, {"grants": [READ_ALL]}, refused(users=logins(None, "writer"))],
 }
 
+IMPORT = ("import_by_hand",)
+# In these, it matters who owns a field, and which defaults it gets.
+HISTORIES_WITH_API_SERVER = {
+    "an import is no drift": [{"pod_overrides": SIDECAR}, IMPORT],
+    "options leave an imported template": [
+        {"env": {"A": "one"}, "node_selector": {"kubernetes.io/os": "linux"}, "pod_overrides": SIDECAR},
+        IMPORT,
+        {"env": {}, "node_selector": {}, "pod_overrides": {}, "locality": "none"},
+    ],
+    "TLS leaves an imported cluster": [USERS, IMPORT, INSECURE],
+    "a user leaves an imported cluster": [USERS, IMPORT, {"users": logins(None, "writer")}],
+    "the old CA leaves an imported cluster": [{"ca_since": NOW}, IMPORT, ("finalize",), {}],
+    "additions outlive larger volumes": [NEIGHBOURS, {"storage_size": "2Gi"}, {"cache": "64MiB"}],
+}
+
 
 class KnownHistory(History):
     def make_move(self, move):
@@ -166,6 +209,15 @@ def history(request):
 @pytest.mark.parametrize("moves", HISTORIES.values(), ids=HISTORIES)
 def test_history_breaks_no_law(history, moves):
     for move in moves:
+        history.make_move(move)
+
+
+@pytest.mark.parametrize("moves", HISTORIES_WITH_API_SERVER.values(), ids=HISTORIES_WITH_API_SERVER)
+def test_history_breaks_no_law_with_api_server(api_client, request, moves):
+    history = KnownHistory(lambda: ApiServerSite(api_client))
+    request.addfinalizer(history.teardown)
+    history.begin({**history.site.defaults("dynamic"), **SECURE})
+    for move in [*moves, ("remove_and_deploy", "wipe")]:  # which compares the cluster with a new one
         history.make_move(move)
 
 

@@ -96,7 +96,7 @@ def units(job: Job, marker: str = "not thorough") -> None:
 
 
 def histories(job: Job, site: str = "not (api_server or kind)") -> None:
-    """Let Hypothesis invent histories of a cluster, and check the six laws after each move."""
+    """Let Hypothesis invent histories of a cluster, and check the seven laws after each move."""
     env = ws.cluster_env() if site == "kind" else {}
     options = ["-k", site, "-p", "plain_api", "-rP"]
     job.pytest("tests/histories", *options, from_source=True, env=env, seconds=PART_SECONDS)
