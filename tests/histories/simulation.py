@@ -3,6 +3,7 @@
 """The simulated Kubernetes of the unit tests, with what histories need besides: quotas, TLS and SQL objects."""
 
 import json
+import threading
 from collections import defaultdict
 from contextlib import nullcontext
 from datetime import datetime, timezone
@@ -45,6 +46,7 @@ class Sandbox(WorldWithStores):
 
     def __init__(self, clock):
         super().__init__(clock)
+        self.mutex = threading.Lock()  # the simulation answers one request at a time
         self.put({"kind": "Namespace", "metadata": {"name": "apps"}})
         default = {"storageclass.kubernetes.io/is-default-class": "true"}
         metadata = {"name": "standard", "annotations": default}

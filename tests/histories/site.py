@@ -4,7 +4,7 @@
 
 import json
 import threading
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass
 from types import SimpleNamespace
 from unittest import mock
@@ -94,9 +94,17 @@ class MortalClient:
         self._client, self._kill_at, self.writes = client, kill_at, []
         self.deleted = []
 
+    @contextmanager
+    def _take_turn(self):
+        with getattr(self._client, "mutex", nullcontext()):
+            yield
+
     def __getattr__(self, name):
         request = getattr(self._client, name)
-        if not callable(request) or threading.current_thread() is not threading.main_thread():  # it renews the lock
+        if not callable(request):
+            return request
+        request = self._take_turn()(request)
+        if threading.current_thread() is not threading.main_thread():  # it renews the lock
             return request
 
         def send(*arguments, **options):
@@ -104,7 +112,7 @@ class MortalClient:
                 self.writes.append(name)
             if 0 < self._kill_at <= len(self.writes):
                 raise Killed
-            target = self._client.get(*arguments) if name == "delete" else None
+            target = self.get(*arguments) if name == "delete" else None
             answer = request(*arguments, **options)
             if target:
                 self.deleted.append(target)
