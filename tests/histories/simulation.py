@@ -186,7 +186,7 @@ class Sandbox(WorldWithStores):
 
     def _run_helper_pod(self, pod):
         command = pod["spec"]["containers"][0]["command"]
-        if command[4:] == ["/claim", ""] and "nodeName" in pod["spec"]:  # the directory stays, but is emptied
+        if command[4:6] == ["/claim", ""] and "nodeName" in pod["spec"]:  # the directory stays, but is emptied
             ordinal = int(pod["metadata"]["name"].rpartition("-")[2])
             command[5] = self._volume(ordinal)["spec"]["local"]["path"]
         return super()._run_helper_pod(pod)
