@@ -92,22 +92,22 @@ class History(RuleBasedStateMachine):
         users=strategies.sampled_from([None, changes.VALUES["users"][0]]),
         quota=strategies.sampled_from([{}, {"requests.storage": "10Gi"}]),
         neighbours=strategies.sampled_from([*LABELS, None]),
-        with_pods=strategies.booleans(),
+        are_intrusive=strategies.booleans(),
     )
-    def create(self, number, subjects, security, storage, users, quota, neighbours, with_pods):
+    def create(self, number, subjects, security, storage, users, quota, neighbours, are_intrusive):
         assume(number)  # whatever the seed, Hypothesis begins with the same history, in which every choice is 0
         self.subjects = subjects
         self.set_quota(quota)
         inventory = {**self.site.defaults(storage), "security": security, **({"users": users} if users else {})}
         self.begin(inventory)
-        self.admit_neighbours(neighbours, with_pods=with_pods)
+        self.admit_neighbours(neighbours, are_intrusive=are_intrusive)
 
     def begin(self, inventory):
         assert self.deploy(inventory)
         self.site.create_tables()
 
-    def admit_neighbours(self, labels, *, with_pods=True):
-        self.neighbours = Neighbours(self.site, labels, with_pods=with_pods)
+    def admit_neighbours(self, labels, *, are_intrusive=True):
+        self.neighbours = Neighbours(self.site, labels, are_intrusive=are_intrusive)
         self.neighbours.spread()
 
     @rule(data=strategies.data())

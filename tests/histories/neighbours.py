@@ -75,16 +75,19 @@ class Neighbours:
 
     Attributes:
         labels: a key of LABELS; None while the cluster has its namespace to itself.
+        are_intrusive: whether they also take the names of pods, and add keys to Secrets. Nearly every run meets these,
+            so a fault with them would hide all others.
         objects: the content of their objects, by kind and name.
         marked: the uids of the cluster's objects to which they have added something.
     """
 
-    def __init__(self, site, labels=None, *, with_pods=True):
+    def __init__(self, site, labels=None, *, are_intrusive=True):
         self.site = site
         self.labels = labels
+        self.are_intrusive = are_intrusive
         self.objects = {}
         self.marked = {}
-        self._possible = {key for key in list_possible_objects(site.names) if with_pods or key[0] != "Pod"}
+        self._possible = {key for key in list_possible_objects(site.names) if are_intrusive or key[0] != "Pod"}
         self._given_up = set()
 
     def _read_objects(self):
@@ -109,8 +112,16 @@ class Neighbours:
             with suppress_http_status(403):  # a quota
                 self._create(kind, name)
         for kind, name in sorted(lasting - self.marked.keys()):
-            self.site.client.patch(kind, name, self.site.namespace, _build_addition(kind))
+            self.site.client.patch(kind, name, self.site.namespace, self._build_addition(kind))
             self.marked[kind, name] = live[kind, name]["metadata"]["uid"]
+
+    def _build_addition(self, kind):
+        data = {"data": {ADDED: "eWVz"}} if kind == "Secret" and self.are_intrusive else {}
+        return {"metadata": {"labels": {ADDED: "yes"}, "annotations": {ADDED: "yes"}}, **data}
+
+    def _has_addition(self, item):
+        has_key = "data" not in self._build_addition(item["kind"]) or ADDED in item.get("data", ())
+        return has_key and all(ADDED in item["metadata"].get(field, ()) for field in ("labels", "annotations"))
 
     def _create(self, kind, name):
         labels = LABELS[self.labels](self.site.names)
@@ -153,20 +164,10 @@ class Neighbours:
             # A StatefulSet that is created again for larger volumes is still the same to its users.
             if key not in live or (live[key]["metadata"]["uid"] != uid and key[0] != "StatefulSet"):
                 del self.marked[key]
-            elif not _has_addition(live[key]):
+            elif not self._has_addition(live[key]):
                 harm.append(f"{'/'.join(key)} has lost what others have added")
                 del self.marked[key]
         return harm
-
-
-def _build_addition(kind):
-    metadata = {"labels": {ADDED: "yes"}, "annotations": {ADDED: "yes"}}
-    return {"metadata": metadata, **({"data": {ADDED: "eWVz"}} if kind == "Secret" else {})}
-
-
-def _has_addition(item):
-    has_key = item["kind"] != "Secret" or ADDED in item.get("data", ())
-    return has_key and all(ADDED in item["metadata"].get(field, ()) for field in ("labels", "annotations"))
 
 
 def _describe(item):
