@@ -229,7 +229,7 @@ sections:
         en: Path of the Python that runs the modules. By default Ansible's own.
         zh: 运行模块的 Python 的路径，默认与 Ansible 相同。
       kaiwudb_serial:
-        en: Number or percentage of clusters in a batch. Give it with `-e`, because Ansible forms batches without the variables of the inventory. Not for `drift`.
+        en: Number or percentage of clusters in a batch. Give it with `-e`, because Ansible forms batches without the inventory's variables. Not for `drift`.
         zh: 每批处理的集群数或百分比。请用 `-e` 给出，因为 Ansible 分批时不读取清单中的变量。不适用于 `drift`。
         default: 100%
       kaiwudb_max_fail_percentage:

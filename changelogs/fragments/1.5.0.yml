@@ -46,6 +46,9 @@ bugfixes:
     follow the variables of the first cluster alone.
   - >-
     drift - the defaults of Kubernetes are no drift in a StatefulSet that was created from an export, and ``deploy`` removes dropped options from it.
+  - >-
+    upgrade - after a run that was killed before its first restart, a run with the old image takes the new one out of the StatefulSet. An offline upgrade
+    leaves no annotation ``stopped``, and a killed rollback is not recorded as a second upgrade.
 minor_changes:
   - >-
     kaiwudb_cluster and kaiwudb_backup - check mode names each object, directory and backup that the run may delete, in ``plan.deletes`` and ``removed``.
