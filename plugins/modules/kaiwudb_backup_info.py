@@ -14,7 +14,7 @@ author:
 description:
   - Lists the backups of M(kaiwudb.kubernetes.kaiwudb_backup), the newest first. The cluster itself is not needed for this.
   - With O(max_age) or O(max_verified_age) the module fails if the newest backup is too old. So you notice when scheduled backups have stopped.
-  - With O(namespace) it warns if the cluster has no backup with rows, and has taken the place of one that has. With a greatest age it then fails.
+  - With O(namespace) it warns if the cluster is empty or nearly so, and has taken the place of one with backups. With a greatest age it then fails.
 options:
   cluster:
     description:

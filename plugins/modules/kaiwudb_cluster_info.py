@@ -22,7 +22,7 @@ options:
   backup_options:
     description:
       - C(location) and the options for a bucket, as for M(kaiwudb.kubernetes.kaiwudb_backup).
-      - With them, it is one of the RV(problems) if the cluster has no backup with rows, and has taken the place of one that has.
+      - With them, it is one of the RV(problems) if the cluster is empty or nearly so, and has taken the place of one with backups.
     type: raw
     version_added: 1.5.0
   healthy_for:

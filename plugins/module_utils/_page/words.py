@@ -98,8 +98,8 @@ WORDS: dict[str, tuple[str, str]] = {
     "history_reaches": ("time series have all values back to {reaches}", "时序数据已完整回溯到 {reaches}"),
     "backup_overdue": ("a new backup is {late:span} overdue", "新的备份已逾期 {late:span}"),
     "hides_backups": (
-        "this cluster has no backup with rows, and has taken the place of {earlier}; if that one was lost, run playbook rebuild",
-        "此集群没有包含数据的备份，并且取代了 {earlier}；如果原集群已丢失，请执行 playbook rebuild",
+        "this cluster is empty or nearly so, and has taken the place of {earlier}; if that one was lost, run playbook rebuild",
+        "此集群为空或几乎为空，并且取代了 {earlier}；如果原集群已丢失，请执行 playbook rebuild",
     ),
     "backup_failed": ("the last backup failed {since:ago}: {why}", "最近一次备份于 {since:ago}失败：{why}"),
     "planned_stop": ("All nodes start again, as planned", "所有节点正按计划重新启动"),

@@ -44,7 +44,7 @@ def refuse_existing_cluster(observed: Observed, location: Destination) -> None:
     rebuild = partial(format_playbook_command, "rebuild")
     if hidden := find_hidden_backup(backups, names, observed.objects["ConfigMap"].get):
         earlier = predecessors.describe_cluster_of(hidden)
-        problem += f", but it has no backup with rows, and has taken the place of {earlier}"
+        problem += f", but it is empty or nearly so, and has taken the place of {earlier}"
         way = _WAY_ON.format(remove(deletion_protection="false"), rebuild(restore_cluster=hidden.cluster_folder))
         remedy = f"To bring that one back, without what clients have written since, {way}"
     elif newest := predecessors.find_newest_of_each_cluster(backups):

@@ -13,6 +13,8 @@ from . import backup_files
 from .backup_files import Backup
 from .summary import Summary
 
+FEW_ROWS = 1000  # migrations and their records put some rows into a cluster that has no data yet
+
 
 def find_newest_of_each_cluster(backups: t.Iterable[Summary]) -> list[Summary]:
     """Return each cluster's newest finished backup, if possible a full one. Those without rows come last."""
@@ -29,7 +31,7 @@ def describe_cluster_of(backup: Summary) -> str:
 
 
 def find_hidden_backup(backups: t.Sequence[Summary], cluster: t.Mapping[str, str], created: float) -> Summary | None:
-    """Return the last backup of the cluster's predecessor, unless the cluster has saved or restored rows.
+    """Return the last backup of the cluster's predecessor, while the cluster is nearly empty and was not restored.
 
     A namesake in another namespace is no predecessor. Nor is one that has made backups since the Unix time `created`:
     it lives in another Kubernetes.
@@ -38,12 +40,13 @@ def find_hidden_backup(backups: t.Sequence[Summary], cluster: t.Mapping[str, str
         restore = backup.verified or {}
         is_restored_here = restore.get("cluster") == f"{cluster['name']} in {cluster['namespace']}"
         is_restored_since = (to_unix_time(restore.get("at")) or 0) >= created
-        if backup.rows and (backup.cluster["id"] == cluster["id"] or (is_restored_here and is_restored_since)):
+        if backup.rows and is_restored_here and is_restored_since:
             return None
+    own_rows = max((each.rows for each in backups if each.cluster["id"] == cluster["id"]), default=0)
     namesakes = find_newest_of_each_cluster(
         each for each in backups if each.cluster.get("namespace") == cluster["namespace"]
     )
-    return next((each for each in namesakes if each.rows and each.seconds < created), None)
+    return next((each for each in namesakes if own_rows < min(each.rows, FEW_ROWS) and each.seconds < created), None)
 
 
 def describe_cluster_hidden_by(destination: Destination, new: Backup) -> str:
@@ -58,6 +61,7 @@ def describe_cluster_hidden_by(destination: Destination, new: Backup) -> str:
 
 def explain_hidden_cluster(description: str) -> str:
     return (
-        f"this cluster has no backup with rows, and has taken the place of {description}. If that one was lost, run "
-        "playbook rebuild, which prints the way on. If the new start is intended, make a backup once it has rows."
+        f"this cluster is empty or nearly so, and has taken the place of {description}. If that one was lost, run "
+        "playbook rebuild, which prints the way on. If the new start is intended, move that folder of backups away, or "
+        f"make a backup once the cluster has {FEW_ROWS:,} rows."
     )
