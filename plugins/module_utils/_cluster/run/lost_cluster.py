@@ -69,7 +69,7 @@ def find_hidden_backup(
 
 def add_hidden_backups(state: BackupState, observed: Observed, options: Options) -> tuple[BackupState, list[str]]:
     """Return the state with the backups that the cluster hides, and a status line if that cannot be checked."""
-    if not options.get("location") or (state.last and state.last.rows >= predecessors.FEW_ROWS):
+    if not options.get("location") or (state.last and (state.last.rows or 0) >= predecessors.FEW_ROWS):
         return state, []
     try:
         backups = list_backups_of_name(options, observed.names.name)
