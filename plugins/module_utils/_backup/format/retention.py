@@ -118,6 +118,7 @@ def _is_comparable(backup: Summary, new: Summary) -> bool:
         backup.is_of_cluster(new.cluster)
         and backup_files.is_file_of_backup(f"{backup.folder}/begun.json")
         and backup.selected_databases_or_tables == new.selected_databases_or_tables
+        and backup.lacks_time_series == new.lacks_time_series
     )
 
 

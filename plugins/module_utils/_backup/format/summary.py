@@ -13,6 +13,7 @@ import typing as t
 from dataclasses import dataclass
 
 from ..._common.times import format_utc
+from ..schema.catalogue import NO_PAST
 
 
 class AnyBackup:
@@ -80,6 +81,15 @@ class Summary(AnyBackup):
     parts: int = 0  # number of parts of time series; earlier releases did not count them
     reaches: str = ""  # see `Backup`, also for the next one
     reread: bool = False
+
+    @property
+    def lacks_time_series(self) -> bool:
+        """Whether it is of a moment in the past, for which it had to leave out the time series."""
+        return NO_PAST in self.left_out.values()
+
+    @property
+    def is_partial(self) -> bool:
+        return bool(self.selected_databases_or_tables) or self.lacks_time_series
 
 
 def backup_to_dict(backup: Summary) -> dict[str, t.Any]:

@@ -103,10 +103,11 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
             f"backup {finished[0].name} is newer than {latest.name}, but has only the values since {finished[0].reaches}. "
             f"To restore it instead, set {user_option_name('backup')} to its name."
         )
-    full_backup = next((each for each in finished if not each.selected_databases_or_tables and not each.reaches), None)
-    if latest.selected_databases_or_tables and full_backup:
+    full_backup = next((each for each in finished if not each.is_partial and not each.reaches), None)
+    if latest.is_partial and full_backup:
+        content = ", ".join(latest.selected_databases_or_tables) or "relational tables"
         warn(
-            f"the latest backup has only {', '.join(latest.selected_databases_or_tables)}. To restore the latest full "
+            f"the latest backup has only {content}. To restore the latest full "
             f"backup ({full_backup.formatted_time}), run again with {user_option_name('backup')}={full_backup.name}."
         )
     return latest

@@ -37,6 +37,7 @@ _SETTINGS_OF_ONE_CLUSTER = (
     "diagnostics.reporting.enabled",
     READ_ONLY_SETTING,
 )
+NO_PAST = "time series can only be read as they are now"  # stored in `left_out`, and compared
 
 
 @dataclass(frozen=True)
@@ -163,7 +164,7 @@ def read_catalogue(
             if selected_names is not None:
                 problem = f"database {name} has time series, which cannot be read as of the past"
                 raise InputError("as_of", f"{problem}. Leave this option out, or choose other databases.")
-            left_out[name] = "time series can only be read as they are now"
+            left_out[name] = NO_PAST
             continue
         if name in unchanged_databases:
             database_items = [

@@ -64,6 +64,13 @@ def test_cleanup_keeps_the_newest_verified_backup(directory):
     assert retention.remove_old_backups(directory, four, 1, None) == [three.name, one.name]
 
 
+def test_backup_without_time_series_replaces_none_that_has_them(directory):
+    whole = create_backup(directory, 1, build_part(None))
+    catalogue = replace(whole.catalogue, left_out={"plant": "time series can only be read as they are now"})
+    assert retention.remove_old_backups(directory, create_backup(directory, 2, catalogue=catalogue), 1, 1) == []
+    assert retention.remove_old_backups(directory, create_backup(directory, 3), 2, None) == []
+
+
 def test_unfinished_backup_is_removed_after_a_week(directory):
     now = time.time() / HOUR
     too_old, recent = (build_unfinished_backup(directory, now - hours) for hours in (7 * 24 + 1, 7 * 24 - 1))
