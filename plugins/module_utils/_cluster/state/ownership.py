@@ -96,6 +96,8 @@ def may_go_with_namespace(names: Names, obj: Object, namespaced_kinds: t.Collect
         return kind == "VolumeSnapshot" and "deletionTimestamp" in obj["metadata"]
     if (kind, obj["metadata"]["name"]) in (("ConfigMap", "kube-root-ca.crt"), ("ServiceAccount", "default")):
         return True
+    if OPENS in annotations_of(obj):  # the cluster's login Secrets are gone by now, so this is a copy
+        return False
     # An owner in the namespace is judged itself. If it is gone, Kubernetes deletes the object anyway.
     owners = obj["metadata"].get("ownerReferences")
     if owners and all(owner["kind"] in namespaced_kinds for owner in owners):

@@ -12,8 +12,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
     delete_object,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID, Names
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ownership import is_own
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID, OPENS, Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ownership import (
+    is_own,
+    may_go_with_namespace,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.directories import (
     DataDirectory,
@@ -163,3 +166,8 @@ def test_scale_in_does_not_let_kubernetes_delete_the_claim(clock):
     world["StatefulSet/kw"]["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
     run_once(world, options={"replicas": 3})
     assert world["StatefulSet/kw"]["spec"]["persistentVolumeClaimRetentionPolicy"] == {"whenScaled": "Retain"}
+
+
+def test_copy_of_a_login_secret_keeps_the_namespace():
+    copy = {"kind": "Secret", "metadata": {"name": "copy", "namespace": "db", "annotations": {OPENS: "db/kw"}}}
+    assert not may_go_with_namespace(Names("kw", "db"), copy, ["Secret"])
