@@ -102,7 +102,7 @@ def _check_files_and_restore(task: BackupTask, guard: Guard, open_session: OpenS
     }
     if task.call.check:
         msg = f"{task.names.name}: would restore {description}; all its files are correct"
-        return result | {"status": [msg], "did": "", "msg": msg}
+        return result | {"status": [msg], "did": "would restore", "msg": msg}
     rows = pluralize(sum(table.rows for table in restored.tables), "row")
     outcome = f"rows and checksums are as of {backup.formatted_time}"
     if differences:

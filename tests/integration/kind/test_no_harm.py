@@ -133,9 +133,9 @@ def list_wishes(site, subject):
 
 def run_playbook(site, playbook, wish, *words, fails=False):
     options = {**site.defaults, "backup_location": str(site.home / "files" / "backups"), **wish}
-    variables = {f"kaiwudb_{name}": value for name, value in options.items()}
-    inventory = site.inventory({"kw": {"ansible_become": False}}, kaiwudb_nodes_python=site.python(), **variables)
-    return site.playbook("-i", inventory, f"kaiwudb.kubernetes.{playbook}", *words, fails=fails)
+    variables = json.dumps({f"kaiwudb_{name}": value for name, value in options.items()})
+    inventory = site.inventory({"kw": {"ansible_become": False}}, kaiwudb_nodes_python=site.python())
+    return site.playbook("-i", inventory, f"kaiwudb.kubernetes.{playbook}", "-e", variables, *words, fails=fails)
 
 
 def assert_check_mode_is_harmless(site, subject):
@@ -146,6 +146,7 @@ def assert_check_mode_is_harmless(site, subject):
             else:
                 output = run_playbook(site, subject, wish, "--check", "--diff")
             assert subject in ONLY_READ or re.search(r"\| CHANGED|changed=[1-9]", output), f"no real wish: {output}"
+            assert not re.search(r"(?m)^kw  .*  nothing to do", output), output
 
 
 def assert_pause_holds(site, subject):
