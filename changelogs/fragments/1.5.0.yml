@@ -25,7 +25,10 @@ bugfixes:
     kaiwudb_stream - further statements after a semicolon in ``query`` are refused instead of run.
   - >-
     kaiwudb_backup - the deletion of old backups spares the files of others, renamed copies, the backups of a copy of the cluster in another namespace,
-    and for a week the backup of a rollback. A clock that runs ahead on the controller deletes nothing.
+    and for a week the backup of a rollback. A clock that runs ahead on the controller deletes nothing. A backup with ``as_of``, which has no
+    time series, no longer replaces those that have them.
+  - >-
+    rebuild - after a finished rebuild, a run that names another backup is refused instead of having "nothing to do".
   - >-
     verify_backup - it no longer uses and wipes the kept volumes of another cluster called ``NAME-verify``, and works in namespaces of more than 56 characters.
   - >-

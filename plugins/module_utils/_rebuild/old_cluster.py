@@ -49,6 +49,8 @@ def refuse_existing_cluster(observed: Observed, location: Destination) -> None:
         remedy = f"To bring that one back, without what clients have written since, {way}"
     elif newest := predecessors.find_newest_of_each_cluster(backups):
         choices = " or ".join(map(predecessors.describe_cluster_of, newest))
+        if len(newest) > 1:
+            rebuild = partial(rebuild, restore_cluster="ONE_OF_THESE")
         remedy = f"{advice} To replace it by a backup of {choices}, {_WAY_ON.format(remove(), rebuild())}"
     else:
         remedy = f"{advice} {location.url} has no backup of it."

@@ -39,6 +39,8 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
     params, names, client, call, location = task.params, task.names, task.client, task.call, task.location
     observed = look.read_cluster_objects(client, names, requested, needs_volumes=None)
     state = _find_rebuild_to_continue(observed, location)
+    if state:
+        _refuse_other_backup(state, params)
     if state and state.phase is Phase.DONE:
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
     guard = Guard(client, names, call)
@@ -157,16 +159,26 @@ def _find_rebuild_to_continue(observed: Observed, location: Destination) -> Rebu
     return None
 
 
+def _refuse_other_backup(state: Rebuild, params: t.Mapping[str, t.Any]) -> None:
+    _cluster, name = choice.choose_cluster_and_backup(params)
+    used = state.backup.partition("/")[2]
+    if name != choice.LATEST and not used.startswith(name.rstrip("/").rpartition("/")[2]):
+        subject = "the cluster was rebuilt from" if state.phase is Phase.DONE else "the unfinished rebuild uses"
+        remedy = "Leave it out to continue, or remove the cluster to begin again."
+        raise InputError("backup", f"{subject} backup {used}, not {name}. {remedy}")
+
+
 def _choose_backup(task: BackupTask, state: Rebuild | None) -> Backup:
     """Return the backup that the user has chosen. An interrupted rebuild keeps its own."""
+
+    def warn_at_once(text: str) -> None:  # Ansible prints warnings only at the end, which may be days away
+        task.call.show(text)
+        task.warn(text)
+
     cluster, name = choice.choose_cluster_and_backup(task.params)
     if state:
-        cluster, _slash, begun = state.backup.partition("/")
-        if name != choice.LATEST and not begun.startswith(name.rstrip("/").rpartition("/")[2]):
-            problem = f"the unfinished rebuild uses backup {begun}, not {name}"
-            raise InputError("backup", f"{problem}. Leave it out to continue, or remove the cluster to begin again.")
-        name = begun
-    return choice.read_chosen_backup(task.location, cluster, name, task.warn, "")
+        cluster, _slash, name = state.backup.partition("/")
+    return choice.read_chosen_backup(task.location, cluster, name, warn_at_once, "")
 
 
 def _open_identity(location: Destination, backup: Backup, params: t.Mapping[str, t.Any]) -> Identity | None:

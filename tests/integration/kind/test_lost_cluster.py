@@ -85,3 +85,7 @@ def test_commands_that_rebuild_prints_bring_back_rows_and_logins(plant):
     plant.play(*shlex.split(rebuild))
     assert plant.query("SELECT temperature FROM measurements") == [(7,)]
     assert LOST not in play(plant, "status", alert=True)
+
+
+def test_finished_rebuild_does_not_pass_for_that_of_another_backup(plant):
+    assert "remove the cluster to begin again" in play(plant, "rebuild", restore_backup="19990101", fails=True)
