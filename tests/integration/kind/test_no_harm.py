@@ -26,6 +26,7 @@ IGNORE_PAUSE = {
     "kaiwudb_rebuild", "kaiwudb_setting", "kaiwudb_sql", "kaiwudb_stream", "kaiwudb_user", "kaiwudb_zone",
     "account", "backup", "pause", "prepare_nodes", "rebuild", "sql", "verify_backup",
 }  # fmt: skip
+WAIT_DURING_PAUSE = ("finalize", "ui")
 NEED_LOST_NODE = ("kaiwudb_node_replace", "replace_node")
 SUBJECTS = [name for name in (*MODULES, *PLAYBOOKS) if name not in NEED_LOST_NODE]
 
@@ -153,10 +154,10 @@ def assert_pause_holds(site, subject):
     with paused(site), unchanged(site):
         for wish in list_wishes(site, subject):
             if subject in MODULES:
-                result = site.run(module=f"kaiwudb.kubernetes.{subject}", **wish)
-                assert result.data.get("reason") == "paused" or result.data.get("remaining"), result.msg
+                output = site.run(module=f"kaiwudb.kubernetes.{subject}", **wish).output
             else:
-                assert "is paused" in run_playbook(site, subject, wish, fails=True)
+                output = run_playbook(site, subject, wish, fails=subject not in WAIT_DURING_PAUSE)
+            assert "is paused" in output
 
 
 @pytest.mark.parametrize("subject", SUBJECTS)

@@ -136,6 +136,14 @@ def refuse_steps_during_pause(observed: Observed, steps: t.Sequence[Step]) -> No
         raise build_pause_refusal(observed.names.name, observed.paused_by, *(step.id for step in steps))
 
 
+def add_warning_of_pause(spec: Spec, observed: Observed, plan: Plan) -> Plan:
+    """Return the plan with a warning if the cluster is paused, because "nothing to do" may then hide waiting work."""
+    if not observed.paused_by or "paused" in spec.requested:
+        return plan
+    warning = f"{spec.name} is paused ({observed.paused_by}), so any change waits until the pause has ended."
+    return replace(plan, warnings=(*plan.warnings, warning))
+
+
 # The playbook that allows an operation. All other operations are allowed by playbook deploy.
 _PLAYBOOKS = {"scale_in": "scale", "upgrade": "upgrade", "finalize": "finalize", "remove": "remove"}
 

@@ -29,7 +29,7 @@ from ..context.deletion import delete_by_name
 from ..context.guard import Guard
 from ..plan import kept_options
 from ..plan.deferred import build_result_without_cluster
-from ..plan.plan import Plan, refuse_steps_during_pause
+from ..plan.plan import Plan, add_warning_of_pause, refuse_steps_during_pause
 from ..plan.rollout import list_outdated_pods, restart_id_to_continue
 from ..plan.snapshot import add_warning_of_outdated_snapshot
 from ..plan.step import PullImageStep, RestartStep, Step
@@ -170,7 +170,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
 def _make_plan(task: Task, ctx: Context, *, is_first: bool) -> Plan:
     plan = task.plan(ctx, is_first=is_first)
     refuse_steps_during_pause(ctx.observed, plan.steps)
-    return plan
+    return add_warning_of_pause(ctx.spec, ctx.observed, plan)
 
 
 def _make_first_plan(task: Task, ctx: Context) -> Plan:
