@@ -127,7 +127,7 @@ def paused(site):
 
 
 def list_wishes(site, subject):
-    values = {"HOME": site.home / "files", "NAMESPACE": site.namespace, "WORKER": site.kube_node_of_volume("kw", 1)}
+    values = {"HOME": site.home / "files", "NAMESPACE": site.namespace, "WORKER": site.kube_node_of_volume("kw", 3)}
     text = re.sub("|".join(values), lambda match: str(values[match[0]]), json.dumps(WISHES[subject]))
     return [{"name": "kw", **wish} for wish in json.loads(text)]
 

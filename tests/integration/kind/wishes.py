@@ -3,7 +3,7 @@
 """For each module and playbook, options with which it would change the clusters of test_no_harm.py.
 
 The cluster is `kw`, unless `name` says otherwise. `HOME` stands for the folder of the test, `NAMESPACE` for its
-namespace, and `WORKER` for the Kubernetes node of kw-1.
+namespace, and `WORKER` for the Kubernetes node of kw-3.
 """
 
 from kindlab import IMAGE, KUBECONFIG, STANDIN, UPGRADE_IMAGE
@@ -73,7 +73,7 @@ MODULES = {
     "local_volume": [{"replicas": 5, "anti_affinity": "preferred"}],
     "node_decommission": [{"node": "kw-3"}],
     "node_maintenance": [{"kubernetes_node": "WORKER", "state": "drained"}],
-    "node_replace": [{"node": "kw-3", "volumes": "wipe"}],
+    "node_replace": [{"node": "kw-3", "kubernetes_node": "WORKER", "volumes": "wipe"}],
     "port_forward": [{"local_port": 0}],
     "privs": [{"roles": "ann", "database": "shop", "privs": "SELECT"}],
     "rebuild": [{"name": "lost", "image": IMAGE, "security": "insecure", "resources": {}, **SINGLE, **BACKUPS}],
@@ -109,7 +109,7 @@ PLAYBOOKS = {
     "rebuild": [{"name": "lost", **SINGLE}],
     "recover_table": [{"table": "shop.orders", "as_of": "-1s"}],
     "remove": [REMOVAL],
-    "replace_node": [{"node": "kw-3", "volumes": "wipe"}],
+    "replace_node": [{"node": "kw-3", "kubernetes_node": "WORKER", "volumes": "wipe"}],
     "report": [{"report_dest": "HOME/"}],
     "restart": [{}],
     "restore": [{"restore_databases": "plant=plant_before"}],
