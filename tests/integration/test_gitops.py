@@ -144,7 +144,9 @@ def test_job_manifest_for_argocd_and_flux_changes_only_when_the_inventory_change
     first = kustomize()
     mounted = first["Job"]["spec"]["template"]["spec"]["volumes"][0]["configMap"]["name"]
     assert mounted == first["ConfigMap"]["metadata"]["name"] and kustomize() == first
-    assert first["CronJob"]["spec"]["jobTemplate"]["spec"] == first["Job"]["spec"], "the same run every day"
+    daily = json.dumps(first["CronJob"]["spec"]["jobTemplate"]["spec"])
+    before, after = daily.split("-e kaiwudb_operations=reconfigure,scale_out")
+    assert json.loads(before + after) == first["Job"]["spec"], "the same run every day, but it creates no cluster"
     inventory = here / "inventory.yml"
     assert first["ConfigMap"]["data"]["inventory.yml"] == inventory.read_text()
     inventory.write_text(inventory.read_text() + "    kaiwudb_restart_id: another\n")
