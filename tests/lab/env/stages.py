@@ -92,7 +92,7 @@ def units(job: Job, marker: str = "not thorough") -> None:
     """Run the unit tests, on the newer Python if there is one."""
     options = ["-n", "auto", "--maxprocesses=8", "--dist=worksteal", "-m", marker]
     env = {"ANSIBLE_REMOTE_TMP": str(ws.LAB / "ansible" / "tmp")}
-    job.pytest("tests/unit", *options, python=ws.python("newer"), from_source=True, env=env)
+    job.pytest("tests/unit", *options, python=ws.python("newer"), from_source=True, env=env, seconds=PART_SECONDS)
 
 
 def histories(job: Job, site: str = "not (api_server or kind)") -> None:
