@@ -24,6 +24,7 @@ def prepare_missing_namespace(home):
         for file in ("role.yml", "clusterrole.yml")
         for rule in yaml.safe_load((REPO / "examples" / "rbac" / file).read_text(encoding="utf-8"))["rules"]
     ]
+    rules.append({"apiGroups": ["*"], "resources": ["*"], "verbs": ["list"]})  # to see that it is empty
     name, api = f"{home.namespace}-{ACCOUNT}", "rbac.authorization.k8s.io"
     role = {"apiVersion": f"{api}/v1", "kind": "ClusterRole", "metadata": {"name": name}, "rules": rules}
     kubectl("apply", "--filename=-", stdin=yaml.safe_dump(role))  # gives the existing account these permissions
