@@ -5,6 +5,7 @@
 import json
 import re
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -92,6 +93,7 @@ def site(place):
         place.kubectl("delete", "persistentvolumes", f"--selector=made-by={place.namespace}", "--wait=false")
 
 
+@cache  # one test begins with the state in which the last one has ended
 def read_everything(site):
     """Return rows, catalogue, settings, objects, the files of the test, and the directories of the volumes."""
     found = {"database": sorted(site.sql("kw", "; ".join(QUESTIONS)).splitlines())}
@@ -111,6 +113,7 @@ def read_everything(site):
 @contextmanager
 def unchanged(site):
     before = read_everything(site)
+    read_everything.cache_clear()
     mark = site.audit.mark()
     yield
     assert read_everything(site) == before
@@ -120,10 +123,12 @@ def unchanged(site):
 @contextmanager
 def paused(site):
     site.kubectl("annotate", "statefulsets", "--all", "kaiwudb.kubernetes/paused=ann")
+    read_everything.cache_clear()
     try:
         yield
     finally:
         site.kubectl("annotate", "statefulsets", "--all", "kaiwudb.kubernetes/paused-")
+        read_everything.cache_clear()
 
 
 def list_wishes(site, subject):
@@ -187,6 +192,7 @@ def test_paused_cluster_is_not_changed(site, subject):
 
 def test_lost_node_is_not_replaced_in_check_mode_or_during_a_pause(site):
     site.lose_disk("kw", 3)
+    read_everything.cache_clear()
     for subject in NEED_LOST_NODE:
         assert_check_mode_is_harmless(site, subject)
         assert_pause_holds(site, subject)
