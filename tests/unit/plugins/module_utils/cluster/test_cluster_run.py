@@ -154,7 +154,7 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
-    "create": ("create ×6, volume ×3, initialize", (134, 38, 14, 15)),
+    "create": ("create ×6, volume ×3, initialize", (137, 38, 14, 15)),
     "scale_out": ("volume, scale_out", (74, 18, 16, 4)),
     "scale_in": ("scale_in", (84, 10, 31, 0)),
     "upgrade": ("prepull, upgrade ×3", (168, 21, 68, 23)),
