@@ -9,7 +9,8 @@ bugfixes:
     changes of a time series' schema, and lists them in ``unjudged``. ``unless`` refuses them.
   - >-
     kaiwudb_cluster - in 1.2.0 to 1.4.0, an offline upgrade or another full restart of an insecure cluster deleted the NetworkPolicy ``NAME`` and the Secrets
-    ``NAME-ca`` and ``NAME-certificates``, whoever owned them. 1.0.0 and 1.1.0 did so after a change of security. If you had such objects, check that they exist.
+    ``NAME-ca`` and ``NAME-certificates``, whoever owned them. 1.0.0 and 1.1.0 did so after a change of security.
+    If you had such objects, check that they exist.
   - >-
     kaiwudb_backup - in ``keep_for``, ``M`` is a month. Up to 1.4.0, ``1M`` and ``1m`` deleted the backups that were older than a minute. An ambiguous ``m``,
     ``0d`` and ``keep=yes`` now warn and delete nothing. Check your backups, and run ``deploy`` to update scheduled ones.
