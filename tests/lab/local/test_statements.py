@@ -9,10 +9,11 @@ import json
 import random
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import split_statements
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.tokens import tokenize
 
 ROOT = Path(__file__).resolve().parents[3]
 # Complete tokens, and some that have no end.
@@ -33,9 +34,6 @@ def generate_scripts(seed, count):
 
 @pytest.mark.parametrize(("seed", "count"), [(1, 5_000), pytest.param(2, 200_000, marks=pytest.mark.thorough)])
 def test_sql_scripts_are_split_into_the_same_statements_as_by_the_database(seed, count):
-    sys.path.insert(0, str(ROOT / "plugins/module_utils/_sql"))
-    import statements as reader  # this works because the file does not import others of the collection
-
     given = generate_scripts(seed, count)
     done = subprocess.run(
         ["go", "run", "./statements"], cwd=ROOT / "tests/lab/engine", input=json.dumps(given), capture_output=True, text=True, check=True,
@@ -45,7 +43,7 @@ def test_sql_scripts_are_split_into_the_same_statements_as_by_the_database(seed,
         if wanted is None:  # the scanner also refuses other errors, such as a number that is followed by letters
             continue
         judged += 1
-        found, place = reader.split_statements(script), 0
+        found, place = split_statements(script), 0
         assert [item.text for item in found] == wanted, repr(script)
         for item in found:
             # Skip the same text in an earlier comment.
@@ -54,5 +52,5 @@ def test_sql_scripts_are_split_into_the_same_statements_as_by_the_database(seed,
                 ends.setdefault(script.count("\n", 0, each.start()) + 1, each.start() + len(item.text))
             assert item.line in ends, repr(script)
             place = ends[item.line]
-        assert "".join(script[piece.start : piece.end] for piece in reader.tokenize(script)) == script
+        assert "".join(script[piece.start : piece.end] for piece in tokenize(script)) == script
     assert judged > count / 10
