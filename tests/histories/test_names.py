@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.a
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import MAX_REPLICAS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.drill import Drill
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.drill import Drill
 
 from .neighbours import list_possible_objects
 from .simulation import SimulatedSite

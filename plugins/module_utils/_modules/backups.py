@@ -22,8 +22,8 @@ from .._common.errors import InputError, Reason, TaskError
 from .._common.wording import user_option_name
 from .._kube.client import Client
 from .._kube.connection_options import read_connection_options
-from .._rebuild.task import BackupTask
-from .._rebuild.workers import read_ca_file, refuse_invalid_worker_count
+from .._recovery.task import BackupTask
+from .._recovery.workers import read_ca_file, refuse_invalid_worker_count
 from .._sql.login import open_logged_in_session
 from .._sql.psycopg_session import WireSession, import_psycopg
 from . import sql_objects

@@ -32,7 +32,7 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
-from .._rebuild.workers import prepare_saving
+from .._recovery.workers import prepare_saving
 from .backups import CLUSTER, KEY, LOCATION, build_backup_task
 from .module import ArgumentSpec, Module, Result
 

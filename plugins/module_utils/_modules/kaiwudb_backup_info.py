@@ -25,7 +25,7 @@ from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError
-from .._rebuild.restoration import read_cluster_id
+from .._recovery.restoration import read_cluster_id
 from .backups import LOCATION
 from .module import ArgumentSpec, Module, Result
 

@@ -11,7 +11,7 @@ from ansible.module_utils.basic import AnsibleModule
 from .._backup.saving.run import parse_duration_option
 from .._common.call import ModuleCall
 from .._kube.connection_options import AUTH_ARGS
-from .._rebuild.drill import Drill
+from .._recovery.drill import Drill
 from .._sql.psycopg_session import import_psycopg
 from . import backups, kaiwudb_restore
 from .kaiwudb_cluster import deploy_cluster, remove_cluster

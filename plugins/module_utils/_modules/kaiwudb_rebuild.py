@@ -15,7 +15,7 @@ from .._cluster.spec.options import Options, argument_spec
 from .._common.call import ModuleCall
 from .._common.wording import user_option_name
 from .._kube.connection_options import AUTH_ARGS
-from .._rebuild import preparation
+from .._recovery import preparation
 from .._sql.psycopg_session import import_psycopg
 from . import backups, kaiwudb_restore
 from .kaiwudb_cluster import deploy_cluster

@@ -15,7 +15,7 @@ from .._common.call import ModuleCall
 from .._common.errors import InputError
 from .._common.unquoted_texts import parse_text, refuse_unquoted_number
 from .._kube.connection_options import AUTH_ARGS
-from .._rebuild import restoration
+from .._recovery import restoration
 from .backups import CLUSTER, KEY, LOCATION, build_backup_task
 from .module import ArgumentSpec, Module, Result
 

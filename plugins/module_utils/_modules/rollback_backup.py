@@ -16,13 +16,13 @@ from .._cluster.spec import backup_schedule
 from .._cluster.spec.names import Names
 from .._common.errors import InputError
 from .._common.paths import refuse_path_in_installed_collection
-from .._rebuild.task import BackupTask
+from .._recovery.task import BackupTask
 from .backups import ROOT_LOGIN, build_session_opener
 
 
 def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerRows:
     """Return the backup for a rollback. It has all databases and removes no older one, whatever options are given."""
-    from .._rebuild.rollback import RollbackBackup  # other runs need not load the code for restores
+    from .._recovery.rollback import RollbackBackup  # other runs need not load the code for restores
 
     options = backup_schedule.parse_backup_options(given or {}, S3_ARGS)
     used = {name: value for name, value in options.items() if name in ("location", "parallel", "passwords", *S3_ARGS)}

@@ -14,7 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import restoration
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import restoration
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import build_backup
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.fakes import Client, Clock

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.limits import Disk
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import drill
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import drill
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with
 from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
     build_backup,

@@ -17,7 +17,7 @@ from unittest.mock import MagicMock, Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, retention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.rollback import RollbackBackup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.rollback import RollbackBackup
 
 from .factories import (
     HOUR,

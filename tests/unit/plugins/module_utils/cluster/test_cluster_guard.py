@@ -28,8 +28,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import
     task_module,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.discreet_module import DiscreetModule
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import workers
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.task import BackupTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import workers
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.task import BackupTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.declared import DeclaredObjects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome

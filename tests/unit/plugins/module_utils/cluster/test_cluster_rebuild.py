@@ -22,8 +22,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.attention import find_problems_and_hints
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.logins import plan_logins
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild.old_cluster import (
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.logins import plan_logins
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.old_cluster import (
     refuse_answering_old_cluster,
 )
 from ansible_collections.kaiwudb.kubernetes.tests.tools.interface import RELEASED

@@ -20,7 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     read_worker_state,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._rebuild import job, workers
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import job, workers
 from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import fails_with, refuses_option
 
 NAMES = Names("orders", "shop")
