@@ -41,14 +41,14 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
         if _is_statefulset_controller_behind(ctx):
             # Until then its status has the old revision, with which every pod seems to be up to date.
             ctx.refresh_observed_state()
-            return Verdict(False, "the StatefulSet controller has not seen the new template yet")
+            return Verdict.not_yet("the StatefulSet controller has not seen the new template yet")
         gates = mark_waived_gates(evaluate_gates(), ctx.spec.waive)
         ctx.run_progress = replace(ctx.run_progress, gates=tuple(gate.to_progress_entry() for gate in gates))
         refuse_failed_gates(ctx, [gate for gate in gates if not gate.may_pass_later], step)
         if failed := select_failed_gates(gates):
             gate = failed[0]
-            return Verdict(
-                False, f"gate {gate.name}: {gate.sentence}", kind=gate.progress_detection_key, may_last=gate.may_last
+            return Verdict.not_yet(
+                f"gate {gate.name}: {gate.sentence}", kind=gate.progress_detection_key, may_last=gate.may_last
             )
         ctx.handover.proven |= {gate.name: f"{gate.value}{' (waived)' if gate.waived else ''}" for gate in gates}
         return DONE

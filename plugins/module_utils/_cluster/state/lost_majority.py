@@ -40,16 +40,15 @@ def check_majority(observed: Observed, *, causes_known: bool = False) -> Verdict
         causes = ", ".join(down)
     why = f"{len(down)} of {len(expected)} database nodes are down ({causes})"
     if len(expected) - len(lost) < needed:
-        return Verdict(
-            False,
+        return Verdict.stuck(
             f"{why}, so the majority of the data is missing",
-            never=Reason.MAJORITY_LOST,
+            reason=Reason.MAJORITY_LOST,
             patience=MISSING_NODE_PATIENCE,
         )
     why += f". The database answers again when {missing} of them {'is' if missing == 1 else 'are'} back."
     if any(find_kube_node_and_problem(observed, pod) or _is_probably_waiting_for_volume(observed, pod) for pod in down):
         why += f" {describe_majority_loss_remedy()}"
-    return Verdict(False, why, kind="majority")
+    return Verdict.not_yet(why, kind="majority")
 
 
 def describe_majority_loss_remedy() -> str:

@@ -161,8 +161,8 @@ def find_start_failure(pod: Object, container_name: str = "") -> Verdict | None:
         text = scheduled.get("message", "")
         # The scheduler may need up to ten seconds to retry a pod whose claim was bound.
         patience = 14.0 if "PersistentVolumeClaim" in text else 8.0
-        return Verdict(
-            False, f"pod {name} cannot be scheduled: {text}", never=Reason.UNSCHEDULABLE, patience=patience, pod=name
+        return Verdict.stuck(
+            f"pod {name} cannot be scheduled: {text}", reason=Reason.UNSCHEDULABLE, patience=patience, pod=name
         )
     if _container_state(pod, "running", container_name):
         return None
@@ -201,26 +201,26 @@ def _find_container_that_cannot_start(pod: Object, statuses: t.Iterable[Object])
             why = f"pod {name} cannot start: {detail}{reason}: {extract_cause_from_kubelet_message(waiting.get('message', ''))}".rstrip(
                 ": "
             )
-            return Verdict(False, why, never=code, patience=patience, pod=name, container=status["name"])
+            return Verdict.stuck(why, reason=code, patience=patience, pod=name, container=status["name"])
         if ended.get("exitCode") and status.get("restartCount"):
             why = f"pod {name} crashes: exit code {ended['exitCode']}"
-            return Verdict(False, why, never=Reason.CONTAINER_CRASH, patience=3.0, pod=name, container=status["name"])
+            return Verdict.stuck(why, reason=Reason.CONTAINER_CRASH, patience=3.0, pod=name, container=status["name"])
     return None
 
 
 def check_database_container_running(pod: Object | None, name: str) -> Verdict:
     """Check whether the database container runs. It need not be ready."""
     if pod is None:
-        return Verdict(False, f"pod {name} does not exist yet", pod=name)
+        return Verdict.not_yet(f"pod {name} does not exist yet", pod=name)
     if start_failure := find_start_failure(pod):
         return start_failure
     if is_being_deleted(pod):
-        return Verdict(False, f"pod {name} is stopping", pod=name)
+        return Verdict.not_yet(f"pod {name} is stopping", pod=name)
     if _container_state(pod, "running"):
         return DONE
     waiting = _container_state(pod, "waiting").get("reason")
     phase = pod.get("status", {}).get("phase", "Pending")
-    return Verdict(False, f"pod {name} is {phase}" + (f" ({waiting})" if waiting else ""), pod=name)
+    return Verdict.not_yet(f"pod {name} is {phase}" + (f" ({waiting})" if waiting else ""), pod=name)
 
 
 def check_pod_ready(pod: Object | None, name: str, revision: str | None = None) -> Verdict:
@@ -229,11 +229,11 @@ def check_pod_ready(pod: Object | None, name: str, revision: str | None = None) 
     if not verdict.done or pod is None:
         return verdict
     if revision and pod["metadata"]["labels"].get("controller-revision-hash") != revision:
-        return Verdict(False, f"pod {name} still runs the old template", pod=name)
+        return Verdict.not_yet(f"pod {name} still runs the old template", pod=name)
     if not is_pod_ready(pod):
         statuses = [*(pod["status"].get("initContainerStatuses") or ()), *pod["status"]["containerStatuses"]]
         stuck_sidecar = _find_container_that_cannot_start(pod, statuses)
-        return stuck_sidecar or Verdict(False, f"pod {name} runs but is not ready", pod=name)
+        return stuck_sidecar or Verdict.not_yet(f"pod {name} runs but is not ready", pod=name)
     return DONE
 
 
@@ -285,14 +285,14 @@ def _check_helper_pod_result(
     Only the container `container_name` counts. The pod's phase follows a second later, and never if a sidecar runs.
     """
     if pod is None:
-        return Verdict(False, f"pod {name} does not exist yet", pod=name), None, ""
+        return Verdict.not_yet(f"pod {name} does not exist yet", pod=name), None, ""
     status = pod.get("status", {})
     ended = _container_state(pod, "terminated", container_name)
     if ended.get("exitCode") == 0:
         return DONE, None, ""
     phase = status.get("phase", "Pending")
     if not ended and phase not in ("Succeeded", "Failed"):
-        return find_start_failure(pod, container_name) or Verdict(False, f"pod {name} is {phase}", pod=name), None, ""
+        return find_start_failure(pod, container_name) or Verdict.not_yet(f"pod {name} is {phase}", pod=name), None, ""
     message = termination_message(pod, container_name) or str(status.get("message") or "").strip()
     return None, ended.get("exitCode"), message or ("" if ended else _explain_why_container_never_ran(pod))
 
@@ -311,13 +311,11 @@ def check_volume_pod_succeeded(pod: Object | None, name: str) -> Verdict:
     """Check whether the helper pod that prepares a volume has succeeded. If it failed, the verdict has its message."""
     verdict, code, text = _check_helper_pod_result(pod, name, VOLUME_CONTAINER)
     reason = Reason.VOLUME_NOT_EMPTY if code == 3 else Reason.VOLUME_PREPARE
-    return verdict or Verdict(False, text, never=reason, patience=0.0, pod=name, container=VOLUME_CONTAINER)
+    return verdict or Verdict.stuck(text, reason=reason, pod=name, container=VOLUME_CONTAINER)
 
 
 def check_pre_pull_pod_succeeded(pod: Object | None, name: str) -> Verdict:
     """Check whether the helper pod that tries a new image with the command `version` has succeeded."""
     verdict, code, text = _check_helper_pod_result(pod, name, PULL_CONTAINER)
     why = f"the image does not run: {text or f'exit code {code}'}"
-    return verdict or Verdict(
-        False, why, never=Reason.CONTAINER_CRASH, patience=0.0, pod=name, container=PULL_CONTAINER
-    )
+    return verdict or Verdict.stuck(why, reason=Reason.CONTAINER_CRASH, pod=name, container=PULL_CONTAINER)

@@ -10,9 +10,9 @@ from dataclasses import dataclass, replace
 from ..._common.types import Object
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, kw_only=True)
 class Verdict:
-    """The state of something that a run waits for: done or not, and why."""
+    """The state of something that a run waits for: `DONE`, `not_yet` or `stuck`, and why."""
 
     done: bool
     why: str = ""
@@ -25,13 +25,22 @@ class Verdict:
     kind: str = ""  # an identifier of the cause, if `why` contains text that varies
     may_last: float = 0.0  # seconds for which the cause may stay the same, if that is longer than the wait's own limit
 
+    @classmethod
+    def not_yet(cls, why: str, *, pod: str = "", progress: str = "", kind: str = "", may_last: float = 0.0) -> Verdict:
+        return cls(done=False, why=why, pod=pod, progress=progress, kind=kind, may_last=may_last)
+
+    @classmethod
+    def stuck(cls, why: str, *, reason: str, patience: float = 0.0, pod: str = "", container: str = "") -> Verdict:
+        """Return a verdict that fails the wait with `reason` once it has lasted for `patience` seconds."""
+        return cls(done=False, why=why, never=reason, patience=patience, pod=pod, container=container)
+
     @property
     def cause_id(self) -> str:
         """A key for the cause of the delay, without text that varies. A wait compares it to detect progress."""
         return self.kind or (f"{self.never} {self.pod}" if self.never else self.why)
 
 
-DONE = Verdict(True)
+DONE = Verdict(done=True)
 
 
 def worst_verdict(verdicts: t.Iterable[Verdict]) -> Verdict:

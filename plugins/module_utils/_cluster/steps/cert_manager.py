@@ -29,9 +29,10 @@ def _check_certificates_issued(ctx: Context) -> verdict.Verdict:
         return verdict.DONE
     request_message, has_request_failed = _read_problem_of_newest_request(ctx)
     failed = any(map(cert_manager.has_issuance_failed, ctx.observed.objects["Certificate"].values()))
-    reason = Reason.NOT_ISSUED if has_request_failed or failed else ""
     details = f" ({request_message})" if request_message else ""
-    return verdict.Verdict(False, cause + details, reason, _FAILURE_GRACE_SECONDS)
+    if has_request_failed or failed:
+        return verdict.Verdict.stuck(cause + details, reason=Reason.NOT_ISSUED, patience=_FAILURE_GRACE_SECONDS)
+    return verdict.Verdict.not_yet(cause + details)
 
 
 def _read_problem_of_newest_request(ctx: Context) -> tuple[str, bool]:

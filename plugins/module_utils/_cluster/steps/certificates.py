@@ -148,7 +148,7 @@ def _check_pod_recreated(ctx: Context, old_pod: Object) -> verdict.Verdict:
     name = old_pod["metadata"]["name"]
     pod = ctx.refresh_pods().get(name)
     if pod is not None and pod["metadata"]["uid"] == old_pod["metadata"]["uid"]:
-        return verdict.Verdict(False, f"pod {name} is stopping", pod=name)
+        return verdict.Verdict.not_yet(f"pod {name} is stopping", pod=name)
     check = pods.check_pod_ready if ctx.observed.initialized else pods.check_database_container_running
     return check(pod, name)
 
@@ -161,12 +161,12 @@ def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerp
     mounted_elsewhere = bool(mounts) and all(mount["mountPath"] != start_command.CERTIFICATES for mount in mounts)
     try:
         if not mounted_elsewhere and not ctx.engine.reload_certificates(pod, files):
-            return verdict.Verdict(False, f"{pod} has not received the certificates from its kubelet yet", pod=pod)
+            return verdict.Verdict.not_yet(f"{pod} has not received the certificates from its kubelet yet", pod=pod)
         with ctx.client.port_forward(ctx.names.namespace, pod, ctx.spec.http_port, bind=("127.0.0.1", 0)) as address:
             served_fingerprint = served_certificate.read_served_fingerprint(address)
     except (EngineError, OSError) as error:
         cause = f"{pod} does not accept its certificates: {error}"
-        return verdict.Verdict(False, cause, pod=pod, kind=f"{pod} certificates")
+        return verdict.Verdict.not_yet(cause, pod=pod, kind=f"{pod} certificates")
     if served_fingerprint == fingerprint:
         return verdict.DONE
     if mounted_elsewhere:
@@ -175,8 +175,8 @@ def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerp
             "over, and the Secret has changed since. Restore that Secret, restart the pods (playbook "
             "restart), then change the certificates"
         )
-        return verdict.Verdict(False, cause, Reason.CERTIFICATES_MOUNTED, 5.0, pod)
-    return verdict.Verdict(False, f"{pod} still uses its old certificate", pod=pod)
+        return verdict.Verdict.stuck(cause, reason=Reason.CERTIFICATES_MOUNTED, patience=5.0, pod=pod)
+    return verdict.Verdict.not_yet(f"{pod} still uses its old certificate", pod=pod)
 
 
 def create_app_user(ctx: Context, step: Step) -> None:

@@ -65,7 +65,7 @@ def _check_each_node_is_durable(ctx: Context) -> Verdict:
     ctx.refresh_pods()
     for pod in ctx.observed.ready_pods:
         if _read_unsafe_settings(ctx, pod):
-            return Verdict(False, f"{pod} is writing its rows to disk", pod=pod)
+            return Verdict.not_yet(f"{pod} is writing its rows to disk", pod=pod)
     return DONE
 
 

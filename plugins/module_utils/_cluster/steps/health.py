@@ -45,10 +45,12 @@ def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:
     """Check whether the database reports the nodes of these pods as live. The pods must be ready already."""
     ctx.refresh_database_nodes()
     if ctx.observed.nodes is None:
-        return Verdict(False, f"no node answers yet: {ctx.observed.engine_silence}", kind="silence")
+        return Verdict.not_yet(f"no node answers yet: {ctx.observed.engine_silence}", kind="silence")
     for pod in pods:
         if not ctx.observed.is_serving(pod):
-            return Verdict(False, f"pod {pod} is ready, but the database does not report its node as live yet", pod=pod)
+            return Verdict.not_yet(
+                f"pod {pod} is ready, but the database does not report its node as live yet", pod=pod
+            )
     return DONE
 
 

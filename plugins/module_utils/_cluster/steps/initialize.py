@@ -57,17 +57,12 @@ def initialize_cluster(ctx: Context, step: Step) -> None:
         if outcome in ("initialized", "already"):
             return DONE
         if outcome == "refused":
-            return Verdict(
-                False,
-                f"{pod} refused the initialisation: {output}",
-                never=Reason.INIT_REFUSED,
-                patience=0.0,
-                pod=pod,
-                container="kaiwudb",
+            return Verdict.stuck(
+                f"{pod} refused the initialisation: {output}", reason=Reason.INIT_REFUSED, pod=pod, container="kaiwudb"
             )
         # The pod was running, but may have crashed since.
         running = pods.check_database_container_running(ctx.refresh_pods().get(pod), pod)
-        not_yet = Verdict(False, f"{pod} cannot be initialised yet: {output}", pod=pod, kind="no init")
+        not_yet = Verdict.not_yet(f"{pod} cannot be initialised yet: {output}", pod=pod, kind="no init")
         return not_yet if running.done else running
 
     wait_until_done(ctx, try_init_command, step.id, poll_seconds=0.5)

@@ -159,8 +159,8 @@ def _evict_and_check_pod_gone(ctx: Context, step: MaintenanceStep) -> verdict.Ve
         down = ", ".join(ctx.observed.unready_pods)
         cause = f"down: {down}" if down else error.message
         why = f"the disruption budget {ctx.names.budget} allows no pod to stop now ({cause})"
-        return verdict.Verdict(False, why, pod=step.pod, kind="budget")
-    return verdict.Verdict(False, f"pod {step.pod} is draining", pod=step.pod)
+        return verdict.Verdict.not_yet(why, pod=step.pod, kind="budget")
+    return verdict.Verdict.not_yet(f"pod {step.pod} is draining", pod=step.pod)
 
 
 def wait_until_ranges_available(ctx: Context, step: MaintenanceStep) -> None:
@@ -170,9 +170,9 @@ def wait_until_ranges_available(ctx: Context, step: MaintenanceStep) -> None:
         ctx.refresh_database_nodes()
         engine_health = ctx.read_health()
         if engine_health is None or ctx.observed.nodes is None:
-            return verdict.Verdict(False, ctx.observed.engine_silence or "SQL does not answer", kind="silence")
+            return verdict.Verdict.not_yet(ctx.observed.engine_silence or "SQL does not answer", kind="silence")
         count = len(engine_health.assess_replication(ctx.observed).unavailable)
-        return verdict.Verdict(False, f"{count} ranges have no live majority") if count else verdict.DONE
+        return verdict.Verdict.not_yet(f"{count} ranges have no live majority") if count else verdict.DONE
 
     wait_until_done(ctx, check_ranges_available, step.id)
 

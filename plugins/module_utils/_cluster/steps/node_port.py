@@ -43,7 +43,7 @@ def wait_until_node_port_answers(ctx: Context, step: Step) -> None:
         if not refused or ctx.handover.timers.refused.count_seconds_true() > MAX_REFUSED_SECONDS:
             unreachable.update(refused)
             return verdict.DONE
-        return verdict.Verdict(False, f"Kubernetes node {refused[0]} does not accept connections at port {port} yet")
+        return verdict.Verdict.not_yet(f"Kubernetes node {refused[0]} does not accept connections at port {port} yet")
 
     wait_until_done(ctx, check_port_on_all_nodes, step.id, poll_seconds=0.5)
     if unreachable:

@@ -112,7 +112,7 @@ def _delete_outdated_pods(ctx: Context, names: t.Sequence[str], step_id: str) ->
 
     def check_old_pods_gone() -> Verdict:
         remaining = [name for name, pod in ctx.refresh_pods().items() if pod["metadata"].get("uid") in old_uids]
-        return Verdict(False, f"pod {remaining[0]} is being deleted") if remaining else DONE
+        return Verdict.not_yet(f"pod {remaining[0]} is being deleted") if remaining else DONE
 
     wait_until_done(ctx, check_old_pods_gone, step_id, poll_seconds=0.5)
     for pod in ctx.observed.pods.values():
@@ -150,7 +150,7 @@ def set_annotations(ctx: Context, obj: Object, annotations: t.Mapping[str, str |
 def wait_until_deleted(ctx: Context, kind: str, names: t.Iterable[str], step_id: str) -> None:
     def check_objects_gone() -> Verdict:
         remaining = [name for name in names if ctx.read_object(kind, name) is not None]
-        return Verdict(False, f"{kind} {remaining[0]} is still being deleted") if remaining else DONE
+        return Verdict.not_yet(f"{kind} {remaining[0]} is still being deleted") if remaining else DONE
 
     wait_until_done(ctx, check_objects_gone, step_id, poll_seconds=0.5)
 

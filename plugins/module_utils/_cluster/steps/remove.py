@@ -144,7 +144,7 @@ def delete_pods_and_wait(ctx: Context, step: Step) -> None:
     def check_pods_gone() -> Verdict:
         pods = ctx.refresh_pods()
         why = describe_pod_stuck_terminating(pods.values(), time.time()) or f"{len(pods)} pods are stopping"
-        return Verdict(False, why) if pods else DONE
+        return Verdict.not_yet(why) if pods else DONE
 
     wait_until_done(ctx, check_pods_gone, step.id, poll_seconds=5.0)
     ctx.report_progress("pods deleted")
@@ -256,7 +256,7 @@ def delete_namespace_if_empty(ctx: Context, step: Step) -> None:
 
     def check_namespace_gone() -> Verdict:
         live = ctx.client.get("Namespace", ctx.names.namespace)
-        return Verdict(False, "the namespace is still being deleted") if live else DONE
+        return Verdict.not_yet("the namespace is still being deleted") if live else DONE
 
     wait_until_done(ctx, check_namespace_gone, step.id, poll_seconds=0.5)
 

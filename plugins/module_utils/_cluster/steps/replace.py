@@ -80,7 +80,7 @@ def decommission_lost_node(ctx: Context, step: ReplaceStep) -> None:
     def check_marked_as_decommissioning() -> Verdict:
         ctx.refresh_database_nodes()
         unmarked_ids = [row.id for row in ctx.observed.nodes or () if row.id in step.ids and not row.is_decommissioning]
-        return Verdict(False, f"node {unmarked_ids[0]} is not marked as leaving yet") if unmarked_ids else DONE
+        return Verdict.not_yet(f"node {unmarked_ids[0]} is not marked as leaving yet") if unmarked_ids else DONE
 
     wait_until_done(ctx, check_marked_as_decommissioning, step.id, poll_seconds=1.0)
     node_ids = ", ".join(map(str, step.ids))
@@ -173,7 +173,7 @@ def _check_object_gone(ctx: Context, obj: Object) -> Verdict:
         return DONE
     why = f"{kind} {meta['name']} is still being deleted"
     finalizers = live["metadata"].get("finalizers")
-    return Verdict(False, f"{why} (finalizers {', '.join(finalizers)})" if finalizers else why)
+    return Verdict.not_yet(f"{why} (finalizers {', '.join(finalizers)})" if finalizers else why)
 
 
 def _end_pod_and_check_claim_gone(ctx: Context, step: ReplaceStep, claim: Object) -> Verdict:
@@ -200,7 +200,7 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
         _delete_unless_recreated(ctx, pod, 0 if by_force else None)
         if by_force:
             ctx.report_progress(f"pod {name} on {node_name} is deleted by force")
-        return Verdict(False, f"pod {name} is being deleted", pod=name)
+        return Verdict.not_yet(f"pod {name} is being deleted", pod=name)
     if node is not None and not scheduling.is_kube_node_ready(node):
         cause = "its Kubernetes node does not answer"
         patience = _SILENT_NODE_PATIENCE
@@ -208,10 +208,10 @@ def _delete_pod_and_explain_wait(ctx: Context, step: ReplaceStep, pod: Object, c
         cause = "its kubelet does not end it, perhaps because a disk hangs"
         patience = 0.0
     else:
-        return Verdict(False, f"{claim_verdict.why}; pod {name} is stopping", pod=name)
+        return Verdict.not_yet(f"{claim_verdict.why}; pod {name} is stopping", pod=name)
     remedy = f"If {node_name} will never run it again, set {user_option_name('lost')}=true"
     why = f"pod {name} on {node_name} cannot be deleted: {cause}. {remedy}"
-    return Verdict(False, why, never=Reason.POD_STAYS, patience=patience, pod=name)
+    return Verdict.stuck(why, reason=Reason.POD_STAYS, patience=patience, pod=name)
 
 
 def _archive_or_erase_directory(ctx: Context, step: ReplaceStep, volume: Object) -> str:
@@ -294,7 +294,7 @@ def wait_until_joined(ctx: Context, step: ReplaceStep) -> None:
         if node is not None and (node.id in lost.before or node.is_decommissioning):
             left = "is leaving" if node.id in lost.before else "was decommissioned, so it never accepts replicas"
             cause = f"pod {step.pod} came back with the data of node {node.id}, which {left}"
-            return Verdict(False, cause, never=Reason.STORE_RETURNED, patience=20.0, pod=step.pod)
+            return Verdict.stuck(cause, reason=Reason.STORE_RETURNED, patience=20.0, pod=step.pod)
         return serving
 
     try:

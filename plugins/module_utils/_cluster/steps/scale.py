@@ -45,8 +45,8 @@ def check_pod_joined(ctx: Context, pod: str) -> Verdict:
     serving = health.check_pods_serve(ctx)
     node = ctx.observed.database_node_of(pod)
     if serving.done and node is not None and node.is_decommissioning:
-        return Verdict(
-            False, describe_decommissioned_store(pod, node.id), never=Reason.STORE_RETIRED, patience=10.0, pod=pod
+        return Verdict.stuck(
+            describe_decommissioned_store(pod, node.id), reason=Reason.STORE_RETIRED, patience=10.0, pod=pod
         )
     return serving
 
@@ -120,8 +120,8 @@ def _check_pod_gone(ctx: Context, pod: str) -> Verdict:
     live_pod = ctx.refresh_pods().get(pod)
     if live_pod is None:
         return DONE
-    return Verdict(
-        False, pods.describe_pod_stuck_terminating([live_pod], time.time()) or f"pod {pod} is draining", pod=pod
+    return Verdict.not_yet(
+        pods.describe_pod_stuck_terminating([live_pod], time.time()) or f"pod {pod} is draining", pod=pod
     )
 
 

@@ -198,7 +198,7 @@ def _delete_outdated_pods_and_check_serving(ctx: Context) -> verdict.Verdict:
     for pod in old:
         statefulset.delete_pod(ctx, pod, grace=1)
     if old:
-        return verdict.Verdict(False, f"{pluralize(len(old), 'pod')} still stopping")
+        return verdict.Verdict.not_yet(f"{pluralize(len(old), 'pod')} still stopping")
     readiness = verdict.check_each_pod(live_pods, ctx.observed.expected_pods(), pods.check_pod_ready, "pods ready")
     return health.check_nodes_live(ctx, ctx.observed.expected_pods()) if readiness.done else readiness
 

@@ -98,7 +98,7 @@ def _check_all_pods_ended(ctx: Context) -> verdict.Verdict:
                 "If Argo CD, Flux or another controller sets its replicas, suspend it first. Then run again.",
             )
     overdue = pods.describe_pod_stuck_terminating(left.values(), time.time())
-    return verdict.Verdict(False, overdue or f"{pluralize(len(left), 'pod')} still stopping") if left else verdict.DONE
+    return verdict.Verdict.not_yet(overdue or f"{pluralize(len(left), 'pod')} still stopping") if left else verdict.DONE
 
 
 def write_template(ctx: Context, _step: RestartStep) -> None:

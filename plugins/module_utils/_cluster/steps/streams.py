@@ -93,7 +93,7 @@ def _check_tables_are_readable(ctx: Context, tables: t.Collection[TableName]) ->
     return (
         DONE
         if seconds > _BRPC_RECONNECT_SECONDS
-        else Verdict(False, problem or "the nodes connect to each other", kind="brpc")
+        else Verdict.not_yet(problem or "the nodes connect to each other", kind="brpc")
     )
 
 
@@ -112,7 +112,7 @@ def _start_and_check_streams(ctx: Context) -> Verdict:
                 f"stream {stream.name} does not start: {problem}. Correct that and run playbook start, or drop it."
             )
     if waiting:
-        return Verdict(False, f"stream {waiting[0].name} does not run on all nodes yet")
+        return Verdict.not_yet(f"stream {waiting[0].name} does not run on all nodes yet")
     if running := [item.name for item in streams if item.name not in failed]:
         ctx.report_progress(f"streams run on all nodes again: {', '.join(running)}")
     return DONE

@@ -29,15 +29,15 @@ def check_missing_replicas(health: EngineHealth, observed: Observed, countdown: 
     """
     ranges = health.assess_replication(observed)
     if stuck_causes := find_stuck_ranges(health, observed, ranges.underreplicated):
-        return Verdict(
-            False, " ".join(item.message for item in stuck_causes), never=Reason.STALLED, patience=_CAUSE_PATIENCE
+        return Verdict.stuck(
+            " ".join(item.message for item in stuck_causes), reason=Reason.STALLED, patience=_CAUSE_PATIENCE
         )
     countdown.record_count_and_format_progress(
         len({item.id for item in (*ranges.unavailable, *ranges.underreplicated)}), time.time()
     )
     cause = f"{len(ranges.unavailable)} ranges unavailable, {len(ranges.underreplicated)} under-replicated{suffix}"
-    return Verdict(
-        False, cause, progress=countdown.progress_text, may_last=calculate_long_wait_seconds(health, observed)
+    return Verdict.not_yet(
+        cause, progress=countdown.progress_text, may_last=calculate_long_wait_seconds(health, observed)
     )
 
 
@@ -52,7 +52,7 @@ def wait_for_replicas(ctx: Context, step_id: str, *, include_down_nodes: bool = 
         ctx.refresh_database_nodes()
         health = ctx.read_health()
         if health is None or ctx.observed.nodes is None:
-            return Verdict(False, "SQL does not answer")
+            return Verdict.not_yet("SQL does not answer")
         ranges = health.assess_replication(ctx.observed)
         if ranges.is_complete:
             ctx.report_progress("every range has all its replicas")

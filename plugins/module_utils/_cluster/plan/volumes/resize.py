@@ -203,19 +203,20 @@ def check_claim_expanded(
     # The driver cannot expand the volume; the condition says why. The status of an earlier attempt disappears within seconds.
     if phase.endswith("Infeasible"):
         cause = errors[0] if errors else "the storage driver gives no reason"
-        return Verdict(
-            False,
+        return Verdict.stuck(
             f"claim {name} can never grow to {desired_size} ({phase}): {cause}",
-            never=Reason.RESIZE_FAILED,
+            reason=Reason.RESIZE_FAILED,
             patience=5.0,
         )
     if errors:  # the driver keeps trying
-        return Verdict(False, f"claim {name} cannot be resized: {errors[0]}", never=Reason.RESIZE_FAILED, patience=30.0)
+        return Verdict.stuck(f"claim {name} cannot be resized: {errors[0]}", reason=Reason.RESIZE_FAILED, patience=30.0)
     pending = "FileSystemResizePending" in conditions
     if file_system_pending_seconds(pending) >= 30.0:
         return DONE
     if pending:
-        return Verdict(False, f"claim {name}: its file system grows soon, or when the pod restarts")
+        return Verdict.not_yet(f"claim {name}: its file system grows soon, or when the pod restarts")
     if phase or "Resizing" in conditions:
-        return Verdict(False, f"claim {name}: is being resized")
-    return Verdict(False, f"claim {name}: the driver of its storage class has not begun to expand it to {desired_size}")
+        return Verdict.not_yet(f"claim {name}: is being resized")
+    return Verdict.not_yet(
+        f"claim {name}: the driver of its storage class has not begun to expand it to {desired_size}"
+    )

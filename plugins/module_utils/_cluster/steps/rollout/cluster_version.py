@@ -78,7 +78,7 @@ def let_cluster_version_rise(ctx: Context, step: ReleaseVersionStep) -> None:
         target, active = str(rows[0]["v"]) if rows else "", ctx.engine.read_setting("version")
         if active == target or step.is_upgrade_undone:
             return verdict.DONE
-        return verdict.Verdict(False, f"cluster version is still {active}, this release has {target}{cause}")
+        return verdict.Verdict.not_yet(f"cluster version is still {active}, this release has {target}{cause}")
 
     limit = max(patience, ctx.spec.wait_timeout)
     wait_until_done(ctx, check_version_risen, step.id, poll_seconds=5.0 if departed else 1.0, stall_limit=limit)

@@ -126,7 +126,7 @@ def _wait_for_pods_and_ranges(ctx: Context, step: RestartStep, ignored_pods: t.S
             return serving
         engine_health = ctx.read_health()
         if engine_health is None or ctx.observed.nodes is None:
-            return verdict.Verdict(False, "SQL does not answer yet")
+            return verdict.Verdict.not_yet("SQL does not answer yet")
         if not engine_health.assess_replication(ctx.observed).is_complete:
             return check_missing_replicas(engine_health, ctx.observed, countdown)
         healthy_seconds = engine_health.whole_for
@@ -136,7 +136,7 @@ def _wait_for_pods_and_ranges(ctx: Context, step: RestartStep, ignored_pods: t.S
         # problems would time out.
         kind = f"whole since {time.time() - healthy_seconds:.0f}" if healthy_seconds >= ctx.spec.wait_timeout else ""
         cause = f"healthy; waiting for {ctx.spec.soak} s before the next pod ({user_option_name('soak')})"
-        return verdict.Verdict(False, cause, kind=kind)
+        return verdict.Verdict.not_yet(cause, kind=kind)
 
     limit = ctx.spec.soak + ctx.spec.wait_timeout
     wait_until_done(ctx, check_healthy_for_soak_time, step.id, poll_seconds=1.0, stall_limit=limit)
@@ -198,7 +198,7 @@ def return_pod_to_old_template(ctx: Context, step: RestartStep) -> None:
         live_pod = ctx.refresh_pods().get(step.pod)
         if live_pod is not None and statefulset.revision_of(live_pod) != earlier_revision:
             statefulset.delete_pod(ctx, live_pod)
-            return verdict.Verdict(False, f"pod {step.pod} is ending", pod=step.pod)
+            return verdict.Verdict.not_yet(f"pod {step.pod} is ending", pod=step.pod)
         readiness = pods.check_pod_ready(live_pod, step.pod)
         return health.check_nodes_live(ctx, [step.pod]) if readiness.done else readiness
 
@@ -245,7 +245,7 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
             # Delete the old pod here, whatever is wrong with it. The controller would wait for a broken pod for ever,
             # and does not notice that somebody edited a pod.
             statefulset.delete_pod(ctx, live_pod)
-            return verdict.Verdict(False, f"pod {pod} differs from the template and is replaced", pod=pod)
+            return verdict.Verdict.not_yet(f"pod {pod} differs from the template and is replaced", pod=pod)
     serving = health.check_nodes_live(ctx, [pod]) if readiness.done else readiness
     if not serving.done and releases.is_upgrade_stuck(ctx.observed):  # it cannot serve while the old pods crash
         crashing = releases.list_pods_crashing_beside_new_release(ctx.observed)
@@ -257,7 +257,7 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
     node_version = profiles.parse_version(node.build) if node else None
     if node and image_version and node_version and not profiles.is_same_release(image_version, node_version):
         cause = f"{pod} reports build {node.build}, but the image is {ctx.spec.image}"
-        return verdict.Verdict(False, cause, Reason.BUILD, ctx.profile.liveness_seconds, pod)
+        return verdict.Verdict.stuck(cause, reason=Reason.BUILD, patience=ctx.profile.liveness_seconds, pod=pod)
     return verdict.DONE
 
 

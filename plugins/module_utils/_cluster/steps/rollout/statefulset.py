@@ -101,7 +101,7 @@ def wait_until_template_processed(ctx: Context, step_id: str) -> None:
         ctx.refresh_observed_state()
         if revisions.is_processed_by_controller(ctx.observed.statefulset_or_raise):
             return verdict.DONE
-        return verdict.Verdict(False, "the StatefulSet controller has not seen the new template yet")
+        return verdict.Verdict.not_yet("the StatefulSet controller has not seen the new template yet")
 
     wait_until_done(ctx, check_template_processed, step_id, poll_seconds=0.5)
 

@@ -52,7 +52,7 @@ def wait_until_nodes_have_mode(ctx: Context, step_id: str, *, is_read_only: bool
     def check_each_node() -> Verdict:
         ctx.refresh_pods()
         late = next((pod for pod in ctx.observed.ready_pods if read_if_read_only(ctx, pod) != is_read_only), "")
-        return Verdict(False, f"{late} has not received the setting {READ_ONLY_SETTING} yet") if late else DONE
+        return Verdict.not_yet(f"{late} has not received the setting {READ_ONLY_SETTING} yet") if late else DONE
 
     wait_until_done(ctx, check_each_node, step_id, poll_seconds=0.5)
 

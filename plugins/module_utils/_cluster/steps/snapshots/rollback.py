@@ -130,7 +130,7 @@ def _shut_out_writers_and_save(ctx: Context, step: Step) -> None:
 
 def _check_no_insert_runs(ctx: Context) -> Verdict:
     rows = ctx.engine.run_query(_INSERTS)
-    return Verdict(False, f"an INSERT is still running on node {rows[0]['node_id']}") if rows else DONE
+    return Verdict.not_yet(f"an INSERT is still running on node {rows[0]['node_id']}") if rows else DONE
 
 
 def load_newer_rows(ctx: Context, step: Step) -> None:

@@ -95,13 +95,15 @@ def _wait_for_status(ctx: Context, field: str, step_id: str, may_last: float = 0
     def judge(name: str) -> Verdict:
         live = _read(ctx, name)
         if live is None or is_being_deleted(live):
-            return Verdict(False, f"{_KIND} {name} was deleted", never=Reason.SNAPSHOT)
+            return Verdict.stuck(f"{_KIND} {name} was deleted", reason=Reason.SNAPSHOT)
         status = live.get("status") or {}
         if status.get(field):
             return DONE
         if error := (status.get("error") or {}).get("message"):
-            return Verdict(False, f"{_KIND} {name} has failed: {error}", Reason.SNAPSHOT, _ERROR_PATIENCE)
-        return Verdict(False, f"{_KIND} {name} is not ready yet", may_last=may_last)
+            return Verdict.stuck(
+                f"{_KIND} {name} has failed: {error}", reason=Reason.SNAPSHOT, patience=_ERROR_PATIENCE
+            )
+        return Verdict.not_yet(f"{_KIND} {name} is not ready yet", may_last=may_last)
 
     wait_until_done(ctx, lambda: worst_verdict(map(judge, _list_names(ctx))), step_id, poll_seconds=0.5)
 

@@ -81,7 +81,7 @@ def give_volume_to_new_claim(ctx: Context, step: Step) -> None:
     def check_claim_replaced() -> Verdict:
         live = read_claim(ctx, step.ordinal)
         if live is None or is_being_deleted(live):
-            return Verdict(False, f"claim {claim} is not replaced yet", pod=pod)
+            return Verdict.not_yet(f"claim {claim} is not replaced yet", pod=pod)
         return DONE
 
     if not check_claim_replaced().done and (live_pod := ctx.observed.pods.get(pod)) is not None:

@@ -59,7 +59,7 @@ def recreate_lost_volume(ctx: Context, step: Step) -> None:
 
     def check_claim_bound() -> Verdict:
         waiting = list_unbound_claims(ctx, [ordinal])
-        return Verdict(False, f"claim {waiting[0]} is not bound again yet") if waiting else DONE
+        return Verdict.not_yet(f"claim {waiting[0]} is not bound again yet") if waiting else DONE
 
     wait_until_done(ctx, check_claim_bound, step.id, poll_seconds=0.5)
     ctx.report_progress(f"{step.pod} has its volume again: {directory.path} on {directory.node}")

@@ -198,7 +198,7 @@ def replace_volume(ctx: Context, step: Step) -> None:
     def check_volume_renewed() -> Verdict:
         live = read_claim(ctx, ordinal)
         if live is None or _is_claim_outdated(ctx, live):
-            return Verdict(False, f"claim {ctx.names.claim_name(ordinal)} is not replaced yet", pod=pod)
+            return Verdict.not_yet(f"claim {ctx.names.claim_name(ordinal)} is not replaced yet", pod=pod)
         return scale.check_pod_joined(ctx, pod)
 
     wait_until_done(ctx, check_volume_renewed, step.id)

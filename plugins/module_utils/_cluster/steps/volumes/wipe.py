@@ -113,7 +113,7 @@ def _prepare_claims_for_wiping(
 
     def check_claims_bound() -> Verdict:
         waiting = list_unbound_claims(ctx, marked)
-        return Verdict(False, f"claim {waiting[0]} is not bound yet") if waiting else DONE
+        return Verdict.not_yet(f"claim {waiting[0]} is not bound yet") if waiting else DONE
 
     wait_until_done(ctx, check_claims_bound, step_id, poll_seconds=0.5)
     return marked

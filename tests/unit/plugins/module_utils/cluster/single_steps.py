@@ -220,7 +220,7 @@ def context_with_settings(
     return ctx
 
 
-NOT_YET = Verdict(False, "pod kw-2 is Pending", pod="kw-2")
+NOT_YET = Verdict.not_yet("pod kw-2 is Pending", pod="kw-2")
 
 
 def context(

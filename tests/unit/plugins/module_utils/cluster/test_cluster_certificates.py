@@ -313,7 +313,7 @@ def test_renewal_waits_until_each_pod_serves_the_new_certificate(clock, monkeypa
 
     def load_at_second_attempt(_ctx, pod, *_files):
         checked_pods.append(pod)
-        return Verdict(checked_pods.count(pod) == 2, "old certificate")
+        return Verdict(done=checked_pods.count(pod) == 2, why="old certificate")
 
     monkeypatch.setattr(steps, "_reload_and_check_certificates", load_at_second_attempt)
     steps.apply_certificate_phase(ctx, certificate_steps(cluster)[0])

@@ -112,7 +112,7 @@ def test_helper_pod_gets_other_resources_if_a_limit_range_refuses_its_own(world,
 def test_progress_does_not_count_helper_pods_as_database_pods(clock):
     ctx, _client = context_and_server(live(), clock)
     wanted = {f"kw.volume-{n}": directories.build_directory_pod(ctx.spec, n, "w1", f"/d/{n}", "make") for n in (0, 1)}
-    verdicts = iter([verdict.Verdict(False, "it starts")] * 3)
+    verdicts = iter([verdict.Verdict.not_yet("it starts")] * 3)
     helper_pods.run_helper_pods(ctx, wanted, lambda *_pod: next(verdicts, verdict.DONE), "volume/kw-0", str)
     assert "1 of 2 helper pods done" in " ".join(ctx.handover.lines)
 

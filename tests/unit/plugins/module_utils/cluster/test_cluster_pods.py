@@ -39,7 +39,13 @@ JUDGES = {"volume": check_volume_pod_succeeded, "pull": check_pre_pull_pod_succe
 )  # fmt: skip
 def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit(reason, code, patience):
     image = f"image {OLD}: " if code == "image_pull" else ""
-    expected = Verdict(False, f"pod kw-1 cannot start: {image}{reason}: said so", code, patience, "kw-1", "kaiwudb")
+    expected = Verdict.stuck(
+        f"pod kw-1 cannot start: {image}{reason}: said so",
+        reason=code,
+        patience=patience,
+        pod="kw-1",
+        container="kaiwudb",
+    )
     stuck = pod(1, phase="Pending", waiting=(reason, "said so"), restarts=2)
     assert find_start_failure(stuck) == check_pod_ready(stuck, "kw-1") == expected
     for own, judge in JUDGES.items():
@@ -52,14 +58,18 @@ def test_each_waiting_reason_of_a_container_gives_a_reason_code_and_a_time_limit
 )
 def test_pod_status_unschedulable_is_a_start_failure_with_a_few_seconds_of_patience(message, seconds):
     found = find_start_failure(pod(2, phase="Pending", unschedulable=message))
-    assert found == Verdict(False, f"pod kw-2 cannot be scheduled: {message}", "unschedulable", seconds, "kw-2")
+    assert found == Verdict.stuck(
+        f"pod kw-2 cannot be scheduled: {message}", reason="unschedulable", patience=seconds, pod="kw-2"
+    )
 
 
 @pytest.mark.parametrize(
     ("ended", "restarts", "crashes"), [(7, 1, True), (7, 0, False), (0, 3, False), (None, 3, False)]
 )
 def test_container_counts_as_crashing_after_its_second_failure(ended, restarts, crashes):
-    crash = Verdict(False, "pod kw-0 crashes: exit code 7", "container_crash", 3.0, "kw-0", "kaiwudb")
+    crash = Verdict.stuck(
+        "pod kw-0 crashes: exit code 7", reason="container_crash", patience=3.0, pod="kw-0", container="kaiwudb"
+    )
     assert find_start_failure(pod(0, exit_code=ended, restarts=restarts)) == (crash if crashes else None)
 
 
@@ -100,7 +110,7 @@ def test_init_container_that_cannot_start_is_reported():
     stuck = pod(0, phase="Pending")
     stuck["status"]["initContainerStatuses"] = [container_status("first", waiting={"reason": "InvalidImageName"})]
     why = "pod kw-0 cannot start: image mesh:1: InvalidImageName"
-    assert find_start_failure(stuck) == Verdict(False, why, "image_pull", 0.0, "kw-0", "first")
+    assert find_start_failure(stuck) == Verdict.stuck(why, reason="image_pull", pod="kw-0", container="first")
 
 
 @pytest.mark.parametrize(
@@ -116,19 +126,19 @@ def test_init_container_that_cannot_start_is_reported():
 )
 def test_missing_stopping_or_pending_pod_is_not_running(found, why):
     for check in (check_database_container_running, check_pod_ready):
-        assert check(found, "kw-0") == Verdict(False, why, pod="kw-0")
+        assert check(found, "kw-0") == Verdict.not_yet(why, pod="kw-0")
 
 
 def test_running_pod_is_not_necessarily_ready():
     waiting = pod(0, ready=False)
     assert check_database_container_running(waiting, "kw-0") is DONE
-    assert check_pod_ready(waiting, "kw-0") == Verdict(False, "pod kw-0 runs but is not ready", pod="kw-0")
+    assert check_pod_ready(waiting, "kw-0") == Verdict.not_yet("pod kw-0 runs but is not ready", pod="kw-0")
 
 
 def test_pod_with_an_old_template_is_not_ready():
     assert check_pod_ready(pod(0, revision="r2"), "kw-0", "r2") is DONE
     old = check_pod_ready(pod(0, revision="r1"), "kw-0", "r2")
-    assert old == Verdict(False, "pod kw-0 still runs the old template", pod="kw-0")
+    assert old == Verdict.not_yet("pod kw-0 still runs the old template", pod="kw-0")
     assert check_pod_ready(pod(0, revision="r1"), "kw-0") is DONE
 
 
@@ -146,9 +156,9 @@ EVICTED = {"metadata": {"name": "x"}, "status": {"phase": "Failed", "message": "
 def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what, judge):
     assert judge(helper_pod("Succeeded", 0, what=what), "x") is DONE
     assert judge(helper_pod("Running", 0, what=what), "x") is DONE, "the phase comes later"
-    assert judge(helper_pod("Running", what=what), "x") == Verdict(False, "pod x is Running", pod="x")
-    assert judge({"metadata": {"name": "x"}}, "x") == Verdict(False, "pod x is Pending", pod="x")
-    assert judge(None, "x") == Verdict(False, "pod x does not exist yet", pod="x")
+    assert judge(helper_pod("Running", what=what), "x") == Verdict.not_yet("pod x is Running", pod="x")
+    assert judge({"metadata": {"name": "x"}}, "x") == Verdict.not_yet("pod x is Pending", pod="x")
+    assert judge(None, "x") == Verdict.not_yet("pod x does not exist yet", pod="x")
 
 
 @pytest.mark.parametrize(
@@ -163,9 +173,13 @@ def test_status_of_a_pod_counts_as_done_once_its_container_has_succeeded(what, j
 def test_status_of_a_failed_volume_or_pull_pod_gives_a_verdict_with_its_message(ended, never, of_volume, of_image):
     """`never` is the reason for a pod that prepares a volume."""
     volume, image = (helper_pod(*ended, what=what) if ended else EVICTED for what in ("volume", "pull"))
-    assert check_volume_pod_succeeded(volume, "x") == Verdict(False, of_volume, never, 0.0, "x", "volume")
+    assert check_volume_pod_succeeded(volume, "x") == Verdict.stuck(
+        of_volume, reason=never, pod="x", container="volume"
+    )
     why = f"the image does not run: {of_image}"
-    assert check_pre_pull_pod_succeeded(image, "x") == Verdict(False, why, "container_crash", 0.0, "x", "pull")
+    assert check_pre_pull_pod_succeeded(image, "x") == Verdict.stuck(
+        why, reason="container_crash", pod="x", container="pull"
+    )
 
 
 def container_status(name, restarts=0, **state):
@@ -190,7 +204,7 @@ def test_status_of_a_pod_in_a_mesh_means_done_when_its_own_container_has_succeed
     def verdict(*ended, **others):
         return judge(with_mesh_containers(helper_pod(*ended, what=what), **others), "x")
 
-    assert verdict("Running") == Verdict(False, "pod x is Running", pod="x")
+    assert verdict("Running") == Verdict.not_yet("pod x is Running", pod="x")
     assert verdict("Running", 0) is DONE, "its proxy never ends"
     assert verdict("Failed", 0, beside=[container_status("mesh-proxy", terminated={"exitCode": 2})]) is DONE
     assert not verdict("Failed", 1, "denied", beside=[DONE_INIT]).done

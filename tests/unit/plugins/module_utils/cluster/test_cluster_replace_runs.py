@@ -460,7 +460,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(clock, loss,
     kind, _comma, lost = loss.partition(", ")
     diagnosis = PodDiagnosis(kind, "x", "w3", is_confirmed_lost=bool(lost))
     step = ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=Replacement("kw-2"), loss=diagnosis)
-    verdict = replace._delete_pod_and_explain_wait(ctx, step, old, Verdict(False, "its claim stays"))
+    verdict = replace._delete_pod_and_explain_wait(ctx, step, old, Verdict.not_yet("its claim stays"))
     assert (graces, verdict.done, verdict.never) == ([] if grace == "untouched" else [grace], False, reason)
     assert bool(ctx.handover.lines) is (grace == 0), "force is reported"
     assert verdict.patience == (60.0 if node == "silent" and reason else 0.0)

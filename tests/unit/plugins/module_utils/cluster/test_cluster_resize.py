@@ -306,7 +306,7 @@ def test_claim_counts_as_expanded_if_its_capacity_is_large_enough(status, why):
 def test_failed_expansion_shows_the_reason_of_the_storage_driver(status, why, patience):
     """If the driver reports both, a permanent failure ends the wait sooner than one that it retries."""
     found = resize.check_claim_expanded({**sized_claim(0), "status": status}, "20Gi", lambda _holds: 0.0)
-    assert found == Verdict(False, f"claim datadir-kw-0 {why}", "resize_failed", patience)
+    assert found == Verdict.stuck(f"claim datadir-kw-0 {why}", reason="resize_failed", patience=patience)
 
 
 def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_restarts():

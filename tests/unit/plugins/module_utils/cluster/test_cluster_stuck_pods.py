@@ -24,7 +24,9 @@ from .factories import live, pod
 from .runs import failure
 from .single_steps import NOT_YET, context, in_turn
 
-PULL = Verdict(False, "pod kw-2 cannot start: ImagePullBackOff", "image_pull", 3.0, "kw-2", "kaiwudb")
+PULL = Verdict.stuck(
+    "pod kw-2 cannot start: ImagePullBackOff", reason="image_pull", patience=3.0, pod="kw-2", container="kaiwudb"
+)
 CRASH = replace(PULL, never="container_crash", patience=0.0)
 
 
@@ -94,7 +96,7 @@ def test_wait_for_a_pod_that_the_statefulset_cannot_create_reports_the_creation_
         for name, why in (("kw-2", full), ("kw-1", "another"), ("kw-2", "of the one before"))
     ]
     client.event_list[-1]["involvedObject"] = {"uid": "of the one before"}
-    error = failure(wait, ctx, Verdict(False, "pod kw-2 does not exist yet", pod="kw-2"))
+    error = failure(wait, ctx, Verdict.not_yet("pod kw-2 does not exist yet", pod="kw-2"))
     (line,) = ctx.handover.lines
     assert line.endswith(full) and client.sent[-1] == ("events", "Event", "kw")
     # An annotation made the controller try again, because the quota may have room by now. Then it was removed.

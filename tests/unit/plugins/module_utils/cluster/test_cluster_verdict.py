@@ -14,9 +14,9 @@ from .factories import pod
 
 
 def test_worst_verdict_is_the_first_for_which_waiting_cannot_help():
-    later, never = Verdict(False, "later"), Verdict(False, "never", "because")
+    later, never = Verdict.not_yet("later"), Verdict.stuck("never", reason="because")
     assert worst_verdict([]) is worst_verdict([DONE, DONE]) is DONE
-    assert worst_verdict([DONE, later, Verdict(False, "later still")]) is later
+    assert worst_verdict([DONE, later, Verdict.not_yet("later still")]) is later
     assert worst_verdict([later, DONE, never]) is never
 
 

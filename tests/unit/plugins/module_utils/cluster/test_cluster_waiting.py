@@ -21,9 +21,11 @@ from .factories import ID, kube_node, live, uninitialized, unready_pods, without
 from .runs import failure, refused
 from .single_steps import NOT_YET, context, in_turn
 
-PULL = Verdict(False, "pod kw-2 cannot start: ImagePullBackOff", "image_pull", 3.0, "kw-2", "kaiwudb")
+PULL = Verdict.stuck(
+    "pod kw-2 cannot start: ImagePullBackOff", reason="image_pull", patience=3.0, pod="kw-2", container="kaiwudb"
+)
 CRASH = replace(PULL, never="container_crash", patience=0.0)
-SILENT = Verdict(False, "its Kubernetes node does not answer", "pod_stays", 60.0, "kw-2")
+SILENT = Verdict.stuck("its Kubernetes node does not answer", reason="pod_stays", patience=60.0, pod="kw-2")
 
 
 @pytest.fixture
@@ -50,7 +52,7 @@ def test_wait_returns_when_its_condition_holds(ctx, clock):
 
 
 def test_long_wait_reports_its_cause_once(ctx):
-    wait(ctx, *[NOT_YET] * 12, Verdict(False, "another"), DONE)
+    wait(ctx, *[NOT_YET] * 12, Verdict.not_yet("another"), DONE)
     assert ctx.handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
 
 
@@ -77,7 +79,7 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(ctx,
     assert clock.now == 1003.0
 
 
-UNSCHEDULABLE = Verdict(False, "4 untolerated taints", "unschedulable", 8.0, "kw-2")
+UNSCHEDULABLE = Verdict.stuck("4 untolerated taints", reason="unschedulable", patience=8.0, pod="kw-2")
 BAD_PORT = '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "start"\n'
 
 
@@ -105,7 +107,7 @@ def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock, storage,
     """If the volume controller has missed the claim, its next resync binds it."""
     ctx, _client = context(clock, storage=storage)
     text = "pod kw-2 cannot be scheduled: 0/5 nodes are available: pod has unbound immediate PersistentVolumeClaims"
-    error = failure(wait, ctx, Verdict(False, text, "unschedulable", 14.0, "kw-2"))
+    error = failure(wait, ctx, Verdict.stuck(text, reason="unschedulable", patience=14.0, pod="kw-2"))
     assert error.reason == "unschedulable" and until - 1 <= clock.now - 1000.0 <= until
 
 
@@ -117,7 +119,7 @@ def test_wait_starts_its_time_before_giving_up_again_if_the_error_disappears(ctx
 
 def test_permanent_error_ends_the_wait_at_once(ctx, clock):
     ctx.client.fail["events", "Event"] = KubeError(403, "Forbidden", "may not list events")
-    error = failure(wait, ctx, Verdict(False, "gone for good", "of_a_new_kind", 0.0, "kw-1"))
+    error = failure(wait, ctx, Verdict.stuck("gone for good", reason="of_a_new_kind", pod="kw-1"))
     assert clock.now == 1000.0 and "cause" in error.remedy
     assert "may not list events" in error.facts["evidence"]["events"][0]
 
@@ -156,11 +158,11 @@ def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(ctx):
     for message in (GONE, "hostPath type check failed: /data/a is not a directory", "mkdir /data: not a directory"):
         ctx.client.event_list = [{"reason": "FailedMount", "message": message, "involvedObject": {"uid": "helper"}}]
         with refused("volume_mount", message):
-            wait(ctx, Verdict(False, "it is Pending", pod="kw.volume-2"))
+            wait(ctx, Verdict.not_yet("it is Pending", pod="kw.volume-2"))
 
 
 def test_wait_that_is_not_about_one_pod_reads_no_events(ctx):
-    wait(ctx, *[Verdict(False, "3 pods are ending")] * 12, DONE)
+    wait(ctx, *[Verdict.not_yet("3 pods are ending")] * 12, DONE)
     assert ("events", "Event", "") not in ctx.client.sent and ctx.handover.lines == ["upgrade/kw-2   3 pods are ending"]
 
 
@@ -181,7 +183,7 @@ def test_wait_without_progress_ends_after_wait_timeout(ctx):
 )
 def test_timeout_of_a_wait_explains_why_no_pod_of_an_initialized_cluster_serves(ctx, state, hint):
     ctx.observed = state
-    more = failure(wait, ctx, Verdict(False, "no answer")).remedy.partition("continue.")[2]
+    more = failure(wait, ctx, Verdict.not_yet("no answer")).remedy.partition("continue.")[2]
     assert hint in more and bool(more) is bool(hint)
 
 
@@ -201,15 +203,15 @@ def test_wait_that_times_out_names_the_ports_to_allow_if_the_node_reaches_no_pee
 
 
 def test_progress_resets_the_wait_timeout(ctx, clock):
-    moving = [Verdict(False, f"{number} left") for number in range(40) for _again in range(20)]
+    moving = [Verdict.not_yet(f"{number} left") for number in range(40) for _again in range(20)]
     wait(ctx, *moving, DONE)
     assert clock.now == 1000.0 + 2 * len(moving)
 
 
 def test_alternating_errors_do_not_reset_the_wait_timeout(ctx):
     """Neither does an error whose text changes at each read, for example because it contains a port."""
-    silent_again = [Verdict(False, "SQL does not answer"), Verdict(False, "a gate refuses", kind="gate 3")]
-    ports = [Verdict(False, f"no node answers: read 10.0.0.7:{port}", kind="silence") for port in range(40000, 40500)]
+    silent_again = [Verdict.not_yet("SQL does not answer"), Verdict.not_yet("a gate refuses", kind="gate 3")]
+    ports = [Verdict.not_yet(f"no node answers: read 10.0.0.7:{port}", kind="silence") for port in range(40000, 40500)]
     for verdicts in (silent_again * 250, ports):
         error = failure(wait, ctx, *verdicts)
         assert error.reason == "timeout" and error.facts["waited"] <= 64
@@ -265,7 +267,7 @@ def test_second_wait_of_the_same_step_gets_the_full_timeout(clock):
 
 def test_wait_reports_the_progress_of_several_pods_when_it_changes(ctx):
     def progress(done):
-        return Verdict(False, f"pod kw-{done} is Pending", progress=f"{done} of 5 pods ready")
+        return Verdict.not_yet(f"pod kw-{done} is Pending", progress=f"{done} of 5 pods ready")
 
     wait(ctx, *map(progress, (1, 1, 2, 3, 3, 3, 4)), DONE, poll_seconds=2.0)
     wait(ctx, progress(4), *[NOT_YET] * 4, DONE, poll_seconds=1.0)
