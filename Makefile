@@ -24,7 +24,7 @@
 # lab's own variables (KAIWUDB_LAB_ADOPT, KAIWUDB_LAB_NO_DOCKER, KAIWUDB_LAB_CLUSTER, KAIWUDB_LAB_KUBERNETES, KAIWUDB_LAB_NODE_IMAGE).
 
 PART ?= all
-run = tests/lab/env/run
+run = tests/lab/runner/run.py
 stages = lint workflows typing units histories sanity engine conformance modules behaviour behaviour-nodes harness backup
 
 .PHONY: test e2e bench demo crowd devices pair docs snapshot thorough parts faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
@@ -38,7 +38,7 @@ molecule: lab-up install
 	@$(run) molecule $(SCENARIO)
 
 demo:
-	@tests/lab/demo/run
+	@tests/lab/demo/run.py
 
 thorough:
 	@$(run) thorough $(PART)
@@ -47,7 +47,7 @@ parts:
 	@$(run) parts
 
 bench:
-	@tests/bench/run $(ROWS)
+	@tests/bench/run.py $(ROWS)
 
 crowd devices:
 	@$(run) thorough $@
@@ -65,7 +65,7 @@ faults-quick: lab-up lab-images install
 	@$(run) faults
 
 random-faults:
-	@"$$(tests/lab/env/venv newer)/bin/python" tests/tools/random_faults.py $(if $(SEED),--seed $(SEED))
+	@"$$(tests/lab/runner/venv.py newer)/bin/python" tests/tools/random_faults.py $(if $(SEED),--seed $(SEED))
 
 lab-up:
 	@tests/lab/kind/up

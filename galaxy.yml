@@ -46,9 +46,4 @@ build_ignore:
   - antsibull-nox.toml
   - noxfile.py
   - changelogs/.plugin-cache.yaml
-  - tests/bench
-  - tests/histories
-  - tests/lab
-  - tests/output
-  - tests/sanity
-  - tests/tools
+  - tests

@@ -19,12 +19,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import workspace as ws
-from bench import Bench
-from measure import Unmeasured
-from table import Figure
-
-from local.cluster import Cluster, Node
+from tests.bench.bench import Bench
+from tests.bench.measure import Unmeasured
+from tests.bench.table import Figure
+from tests.lab.runner import workspace as ws
+from tests.support.local_cluster import Cluster, Node
 
 ROWS_OF_TABLE = 1_000_000
 COLUMNS = "id INT8 PRIMARY KEY, name STRING, amount DECIMAL, at TIMESTAMP, note STRING, number INT8"
@@ -48,7 +47,7 @@ def connect(cluster: Cluster) -> Any:
         STATEMENT_TIMEOUT,
     )
 
-    from backup.conftest import ClusterUnderTest
+    from tests.integration.backup.conftest import ClusterUnderTest
 
     return ClusterUnderTest(cluster, statement_timeout=STATEMENT_TIMEOUT)
 
@@ -73,7 +72,7 @@ def create_table(side: Any, rows: int) -> None:
 def backup(bench: Bench) -> list[Figure]:
     """Compare a backup of one table with the database's EXPORT, and measure how much it slows down an application."""
     program = require_product()
-    from backup.test_backup import Traffic, bank
+    from tests.integration.backup.test_backup import Traffic, bank
 
     processors = sorted(os.sched_getaffinity(0))
     half = len(processors) // 2

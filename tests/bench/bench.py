@@ -14,10 +14,10 @@ from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-import workspace as ws
-from fleet import Fleet
-from life import Life
-from measure import Cost, Unmeasured, measure
+from tests.bench.fleet import Fleet
+from tests.bench.life import Life
+from tests.bench.measure import Cost, Unmeasured, measure
+from tests.lab.runner import workspace as ws
 
 
 class Bench(ExitStack):

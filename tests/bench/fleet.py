@@ -23,11 +23,10 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from kubelet import Kubelet
-from measure import Unmeasured
-from plain_api import CONTROLLERS, PlainApi, kubectl
-
-from local.cluster import Cluster, Node, build_binary
+from tests.bench.kubelet import Kubelet
+from tests.bench.measure import Unmeasured
+from tests.lab.apiserver.plain_api import CONTROLLERS, PlainApi, kubectl
+from tests.support.local_cluster import Cluster, Node, build_binary
 
 NAME, IMAGE = "kw", "kwdb/kwdb:3.2.1"
 WORKERS = ("w1", "w2", "w3")

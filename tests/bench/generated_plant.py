@@ -38,11 +38,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.bucket import Bucket
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.backup.factories import (
-    FakeDatabase,
-    build_unfinished_backup,
-)
 from botocore.exceptions import ClientError
+
+from tests.support.backup.factories import FakeDatabase, build_unfinished_backup
 
 DAY, HOUR, NOW = 86400, 3600, 1_800_000_000
 ROW_SECONDS, PART_ROWS = 3, 11

@@ -12,9 +12,9 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-import workspace as ws
-from kindlab import IMAGE, Place, is_ready
-from measure import Cost, measure
+from tests.bench.measure import Cost, measure
+from tests.lab.runner import workspace as ws
+from tests.support.kind.kindlab import IMAGE, Place, is_ready
 
 NAME = "kw"
 PATIENCE = 600  # longest wait in seconds: after that, something is broken, not slow

@@ -15,14 +15,13 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from backups import back_up, connect, create_series, import_minutes, require_product, time_of
-from bench import Bench
-from kindlab import STANDIN, Place, explain_unusable_cluster, until
-from measure import Unmeasured
-from plant import Plant
-from table import Figure
-
-from local.cluster import Cluster, Node
+from tests.bench.backups import back_up, connect, create_series, import_minutes, require_product, time_of
+from tests.bench.bench import Bench
+from tests.bench.measure import Unmeasured
+from tests.bench.table import Figure
+from tests.support.kind.kindlab import STANDIN, Place, explain_unusable_cluster, until
+from tests.support.kind.plant import Plant
+from tests.support.local_cluster import Cluster, Node
 
 MINUTES = 20_000  # of 100 devices with five values each
 ROWS_PER_DEVICE = 400

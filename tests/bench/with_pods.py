@@ -12,17 +12,16 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-import workspace as ws
-from bench import Bench
-from database import ROLLING_STAND_IN
-from kindlab import IMAGE, Place, is_ready, kubectl, on_node, read, until, workers
-from life import NAME, PATIENCE, Life, Pods
-from measure import Unmeasured
-from snapshot_storage import xfs_disks
-from table import Figure
-
-from demo.devices import Devices
-from workload.client import Session
+from tests.bench.bench import Bench
+from tests.bench.life import NAME, PATIENCE, Life, Pods
+from tests.bench.measure import Unmeasured
+from tests.bench.table import Figure
+from tests.lab.runner import workspace as ws
+from tests.lab.runner.database import ROLLING_STAND_IN
+from tests.support.devices import Devices
+from tests.support.kind.kindlab import IMAGE, Place, is_ready, kubectl, on_node, read, until, workers
+from tests.support.kind.snapshot_storage import xfs_disks
+from tests.support.workload.client import Session
 
 BY_HAND = ws.REPO / "tests" / "bench" / "by_hand.yaml"
 INIT = """

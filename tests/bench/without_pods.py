@@ -8,10 +8,10 @@ import json
 from statistics import median
 from unittest import mock
 
-from bench import Bench
-from fleet import NAME, namespace, without_server_fields
-from measure import cheapest, measure
-from table import Figure
+from tests.bench.bench import Bench
+from tests.bench.fleet import NAME, namespace, without_server_fields
+from tests.bench.measure import cheapest, measure
+from tests.bench.table import Figure
 
 FLEET = (1, 10, 50, 200)
 

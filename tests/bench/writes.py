@@ -10,11 +10,11 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import psycopg
-from backups import require_product
-from bench import Bench
-from table import Figure
 
-from local.cluster import Cluster, until
+from tests.bench.backups import require_product
+from tests.bench.bench import Bench
+from tests.bench.table import Figure
+from tests.support.local_cluster import Cluster, until
 
 DEVICES, WRITERS, SECONDS = 1000, 6, 10
 SHAPES = ((1, 1), (1000, 1), (100, 10), (10, 100))  # devices in a statement, and rows of each

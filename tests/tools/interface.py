@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Records the public interface of each release, and finds changes that break it.
 
-    interface.py ROOT NAME    writes tests/unit/fixtures/released/NAME.json for the collection in ROOT
+    interface.py ROOT NAME    writes tests/fixtures/released/NAME.json for the collection in ROOT
     interface.py              lists what this working tree breaks of every release
 
 The interface is read from files; no code of the collection runs. It consists of options and return values of modules
@@ -28,7 +28,7 @@ from typing import Any
 import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
-RELEASED = ROOT / "tests/unit/fixtures/released"
+RELEASED = ROOT / "tests/fixtures/released"
 Facts = dict[str, Any]
 Interface = dict[str, Facts]
 

@@ -26,7 +26,8 @@ from pathlib import Path
 from types import CodeType
 
 import pytest
-from faults_in_source import Fault, list_faults
+
+from tests.tools.faults_in_source import Fault, list_faults
 
 ROOT = Path(__file__).resolve().parents[2]
 COVERAGE = "coverage.json"  # for each file and line, the test files that reach it
@@ -45,7 +46,7 @@ class CoverageRecorder:
     def __init__(self) -> None:
         self.test_file, self.plugins = IMPORT, str(Path("plugins").resolve())
         self.coverage: Coverage = defaultdict(lambda: defaultdict(list))
-        sys.monitoring.use_tool_id(sys.monitoring.COVERAGE_ID, "random_faults")
+        sys.monitoring.use_tool_id(sys.monitoring.COVERAGE_ID, "tests.tools.random_faults")
         sys.monitoring.register_callback(sys.monitoring.COVERAGE_ID, sys.monitoring.events.LINE, self.record_line)
         sys.monitoring.set_events(sys.monitoring.COVERAGE_ID, sys.monitoring.events.LINE)
 
@@ -72,7 +73,6 @@ def find_failing_test(copy: Path, tests: t.Iterable[str], *options: str) -> str:
     """Run these tests in the copy, and return the first one that fails; "" if all pass."""
     home = str(copy.parents[2])
     env = dict.fromkeys(("HOME", "TMPDIR", "ANSIBLE_HOME", "ANSIBLE_COLLECTIONS_PATH", "KAIWUDB_COLLECTIONS"), home)
-    env["PYTHONPATH"] = f"{home}:{Path(__file__).resolve().parent}"
     command = [sys.executable, "-m", "pytest", "-xq", "--import-mode=importlib", "-m", "not thorough", "--tb=no"]
     command += ["-o", f"faulthandler_timeout={MAX_TEST_SECONDS}", "-o", "faulthandler_exit_on_timeout=true"]
     ended = subprocess.run(

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Records the plays and inventories that a release shows to its users.
 
-    record_plays.py ROOT NAME    writes tests/unit/fixtures/released/NAME/plays.json.gz for the collection in ROOT
+    record_plays.py ROOT NAME    writes tests/fixtures/released/NAME/plays.json.gz for the collection in ROOT
 
 They are its examples, and the YAML blocks of its English manual and its READMEs.
 """
@@ -19,7 +19,7 @@ from typing import Any
 
 import yaml
 
-RELEASED = Path(__file__).resolve().parents[1] / "unit/fixtures/released"
+RELEASED = Path(__file__).resolve().parents[1] / "fixtures/released"
 BLOCK = re.compile(r"^```yaml[^\n]*\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 Variables = dict[str, Any]
 

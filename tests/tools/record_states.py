@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Records the Kubernetes objects that this release leaves when it is killed at each of its writes, and when it ends.
 
-    record_states.py NAME    writes tests/unit/fixtures/released/NAME.states.json.gz, NAME/clusters.json.gz and NAME/snapshots.json.gz
+    record_states.py NAME    writes tests/fixtures/released/NAME.states.json.gz, NAME/clusters.json.gz and NAME/snapshots.json.gz
 
-The commands are in tests/unit/plugins/module_utils/cluster/stories.py. They run on the simulated API server in
+The commands are in tests/support/cluster/stories.py. They run on the simulated API server in
 living_world.py beside it. To record an earlier release again, use this tool as it was in that release.
 """
 
@@ -23,16 +23,12 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import living_world
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.snapshot_world import SnapshotWorld
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.stories import (
-    CLUSTERS,
-    STORIES,
-    Command,
-    Story,
-)
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.story_runs import run_story_command
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import Killed, use_fake_clock
+
+from tests.support.cluster import living_world
+from tests.support.cluster.snapshot_world import SnapshotWorld
+from tests.support.cluster.stories import CLUSTERS, STORIES, Command, Story
+from tests.support.cluster.story_runs import run_story_command
+from tests.support.cluster.world import Killed, use_fake_clock
 
 ROOT = Path(__file__).resolve().parents[2]
 Result = dict[str, Any]
@@ -95,7 +91,7 @@ def record_snapshots(monkeypatch: pytest.MonkeyPatch) -> Result:
 
 
 def write_compressed(name: str, content: Result) -> None:
-    path = ROOT / f"tests/unit/fixtures/released/{name}.json.gz"
+    path = ROOT / f"tests/fixtures/released/{name}.json.gz"
     path.parent.mkdir(exist_ok=True)
     path.write_bytes(gzip.compress(json.dumps(content, default=sorted).encode(), mtime=0))
     print(f"{path}: {path.stat().st_size} bytes")

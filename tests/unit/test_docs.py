@@ -2,12 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """All commands, variables and reason codes in the documentation exist, in both languages.
 
-tests/integration/kind/test_docs.py runs the commands.
+tests/e2e/test_docs.py runs the commands.
 """
 
 import re
 import shlex
-from pathlib import Path
 
 import pytest
 import yaml
@@ -18,15 +17,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import release_pairs
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import errors as kube_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import KNOWN
-from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
-ROOT = Path(__file__).resolve().parents[2]
-DOCS = {language: ROOT / "docs" / language for language in ("en", "zh")}
+from tests import REPO
+from tests.support.ansible_playbook import run_playbook
+from tests.tools import interface
+
+DOCS = {language: REPO / "docs" / language for language in ("en", "zh")}
 PAGES = sorted(path.name for path in DOCS["en"].glob("*.md"))
-TEXTS = [ROOT / "README.md", ROOT / "README.zh.md", *sorted((ROOT / "docs").glob("??/*.md"))]
+TEXTS = [REPO / "README.md", REPO / "README.zh.md", *sorted((REPO / "docs").glob("??/*.md"))]
 BLOCK = re.compile(r"^```(\w+)[^\n]*\n(.*?)^```$", re.MULTILINE | re.DOTALL)
-PLAYBOOKS = {f"kaiwudb.kubernetes.{path.stem}" for path in (ROOT / "playbooks").glob("*.yml")}
+PLAYBOOKS = {f"kaiwudb.kubernetes.{path.stem}" for path in (REPO / "playbooks").glob("*.yml")}
 # Names in playbooks that users do not set: a placeholder in comments, groups, and intermediate values.
 INTERNAL_NAMES = {
     "OPTION", "kubernetes_nodes", "left_out", "answer", "asked", "asked_directories", "directly_below", "health",
@@ -106,14 +106,14 @@ def test_terms_that_people_search_for_are_in_headings(language):
 
 @pytest.mark.parametrize(("language", "readme"), [("en", "README.md"), ("zh", "README.zh.md")])
 def test_readme_links_to_every_page(language, readme):
-    assert set(re.findall(rf"docs/{language}/([\w-]+\.md)", read(ROOT / readme))) == set(PAGES)
+    assert set(re.findall(rf"docs/{language}/([\w-]+\.md)", read(REPO / readme))) == set(PAGES)
 
 
 def test_links_from_code_roles_and_examples_lead_to_a_page_and_its_heading():
-    paths = [path for top in ("plugins", "playbooks", "roles", "examples") for path in (ROOT / top).rglob("*")]
+    paths = [path for top in ("plugins", "playbooks", "roles", "examples") for path in (REPO / top).rglob("*")]
     text = "\n".join(read(path) for path in paths if path.suffix in (".py", ".yml", ".md"))
     for page, anchor in set(re.findall(r"(docs/(?:en|zh)/[\w-]+\.md)#?([\w-]*)", text)):
-        anchors = [re.sub(r"[^\w -]", "", heading).replace(" ", "-") for heading in headings(ROOT / page)]
+        anchors = [re.sub(r"[^\w -]", "", heading).replace(" ", "-") for heading in headings(REPO / page)]
         assert anchor in ("", *anchors), page
 
 
@@ -142,9 +142,9 @@ def test_every_documented_command_is_valid(tmp_path):
 
 def test_every_documented_variable_exists():
     patterns = ("playbooks/**/*.yml", "roles/**/*.yml", "examples/**/*.yml", "plugins/modules/*.py")
-    sources = [path for pattern in (*patterns, "plugins/*/known_variables.py") for path in ROOT.glob(pattern)]
+    sources = [path for pattern in (*patterns, "plugins/*/known_variables.py") for path in REPO.glob(pattern)]
     known = {name for path in sources for name in re.findall(r"kaiwudb_\w+", read(path))}
-    known |= {path.stem for path in (ROOT / "plugins/modules").glob("*.py")}
+    known |= {path.stem for path in (REPO / "plugins/modules").glob("*.py")}
     for path in TEXTS:
         named = set(re.findall(r"\bkaiwudb_\w+", read(path)))
         assert named - known == set(), path.name
@@ -186,7 +186,7 @@ def list_reason_codes(language, page):
 def find_client_reasons():
     """Return the reasons that errors of the Kubernetes client and of the database's command line become."""
     api = {value for name, value in vars(kube_errors).items() if name.isupper() and isinstance(value, str)}
-    source = "\n".join(read(path) for path in (ROOT / "plugins/module_utils").rglob("*.py"))
+    source = "\n".join(read(path) for path in (REPO / "plugins/module_utils").rglob("*.py"))
     engine = {*engine_errors._MESSAGES_BY_REASON, *re.findall(r'EngineError\(\s*"(\w+)"', source), "sql", "refused"}
     return {
         *(f"api_{reason.lower()}" for reason in api | SERVER_REASONS),
@@ -199,7 +199,7 @@ def find_client_reasons():
 @pytest.mark.parametrize("language", DOCS)
 def test_exactly_the_existing_failure_reasons_are_documented(language):
     """A reason is in troubleshooting.md, or in gates.md if it is a gate."""
-    known = interface.find_reasons(ROOT)
+    known = interface.find_reasons(REPO)
     assert known == set(Reason)
     known |= find_client_reasons()
     gates = list_reason_codes(language, "gates.md")
@@ -225,10 +225,10 @@ def test_collection_knows_exactly_what_the_table_of_releases_says():
 
 
 def test_changelog_lists_every_released_module():
-    releases = yaml.safe_load(read(ROOT / "changelogs/changelog.yaml"))["releases"]
+    releases = yaml.safe_load(read(REPO / "changelogs/changelog.yaml"))["releases"]
     told = {module["name"] for release in releases.values() for module in release.get("modules", ())}
     added = {
         path.stem: re.findall(r"(?m)^version_added: (\S+)", read(path))[0]
-        for path in (ROOT / "plugins/modules").glob("*.py")
+        for path in (REPO / "plugins/modules").glob("*.py")
     }
     assert told == {name for name, version in added.items() if version in releases}  # its release adds a new one

@@ -7,7 +7,6 @@ numbers of stored formats, invisible characters in SQL, and secrets left out of 
 import dataclasses
 import ssl
 import unicodedata
-from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import scheduled
@@ -36,10 +35,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._live import se
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import run, script, session, statements
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import change, declared, settings
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import waves
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.tls.certificate_files import CA
 
-ROOT = Path(__file__).resolve().parents[2]
+from tests import REPO
+from tests.support.certificate_files import CA
+from tests.support.failures import refuses_option
+
 WORDS = {3: "three", 10: "ten"}
 
 # ---- promises of the documentation
@@ -57,7 +57,7 @@ WORDS = {3: "three", 10: "ten"}
     ("plugins/modules/kaiwudb_sql.py", "runs it again, at most {} times", WORDS.get(run.SERIALIZATION_RETRIES)),
 ])  # fmt: skip
 def test_constant_in_the_code_has_the_value_that_the_documentation_promises(page, promise, value):
-    assert promise.format(value) in " ".join((ROOT / page).read_text(encoding="utf-8").split())
+    assert promise.format(value) in " ".join((REPO / page).read_text(encoding="utf-8").split())
 
 
 def test_stored_formats_have_the_numbers_that_released_versions_read():

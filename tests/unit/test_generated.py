@@ -12,10 +12,11 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import option_variables
-from ansible_collections.kaiwudb.kubernetes.tests.tools import generate, variable_reference
 
-ROOT = Path(__file__).resolve().parents[2]
-MODULES = sorted(path.stem for path in (ROOT / "plugins/modules").glob("*.py"))
+from tests import REPO
+from tests.tools import generate, variable_reference
+
+MODULES = sorted(path.stem for path in (REPO / "plugins/modules").glob("*.py"))
 # Modules that take the cluster from module_defaults. The others are for several clusters, a Kubernetes node or a text.
 OF_ONE_CLUSTER = sorted(
     {*MODULES} - {"kaiwudb_backup_info", "kaiwudb_live_page", "kaiwudb_host_storage", "kaiwudb_show"}
@@ -23,17 +24,17 @@ OF_ONE_CLUSTER = sorted(
 
 
 def read(path):
-    return (ROOT / path).read_text(encoding="utf-8")
+    return (REPO / path).read_text(encoding="utf-8")
 
 
 def _tasks():
     """Return the tasks of roles and playbooks that read variables: path -> module, its arguments, the whole task."""
     found = {}
-    for path in sorted([*(ROOT / "roles").rglob("tasks/*.yml"), *(ROOT / "playbooks/tasks").rglob("*.yml")]):
+    for path in sorted([*(REPO / "roles").rglob("tasks/*.yml"), *(REPO / "playbooks/tasks").rglob("*.yml")]):
         for task in yaml.safe_load(read(path)):
             for key in task:
                 if key.startswith("kaiwudb.kubernetes.") and not key.endswith("_show"):
-                    found[str(path.relative_to(ROOT))] = (key.rpartition(".")[2], task[key], task)
+                    found[str(path.relative_to(REPO))] = (key.rpartition(".")[2], task[key], task)
     return found
 
 
@@ -59,7 +60,7 @@ def test_generated_rbac_rules_have_every_right_that_the_code_uses():
     rules = (*rights.build_role_rules(rights.IN_NAMESPACE), *rights.build_role_rules(rights.CLUSTER_WIDE))
     granted = {(resource, verb) for rule in rules for resource in rule.resources for verb in rule.verbs}
     used = {(resource, verb) for verb, resource, *_scope in rights.missing_rights.list_rights_of_all_steps()}
-    for path in (ROOT / "plugins/module_utils").rglob("*.py"):
+    for path in (REPO / "plugins/module_utils").rglob("*.py"):
         if path.stem != "kaiwudb_account":  # runs with the rights of an administrator
             for verb, kind in re.findall(r'client\.(get|list|watch|create|patch|delete)\(\s*"(\w+)"', read(path)):
                 used.add((rights.KINDS[kind].plural, verb))
@@ -115,7 +116,7 @@ def test_role_has_no_default_values(role):
     assert yaml.safe_load(read(f"roles/{role}/defaults/main.yml")) is None
 
 
-@pytest.mark.parametrize("path", sorted((ROOT / "plugins/filter").glob("*.py")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sorted((REPO / "plugins/filter").glob("*.py")), ids=lambda path: path.stem)
 def test_parameters_of_a_filter_have_their_documented_names_and_defaults(path):
     """Users may give them by name."""
     plugin = generate.import_file(f"plugins.filter.{path.stem}")

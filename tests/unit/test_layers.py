@@ -8,9 +8,10 @@ import ast
 import re
 from functools import cache
 from graphlib import TopologicalSorter
-from pathlib import Path
 
-UTILS = Path(__file__).resolve().parents[2] / "plugins" / "module_utils"
+from tests import REPO
+
+UTILS = REPO / "plugins" / "module_utils"
 # Packages of module_utils, the lowest first. Those of _backup and _cluster are listed one by one.
 LAYERS = (
     "_common", "_kube", "_tls", "_engine", "_host_storage", "_sql",

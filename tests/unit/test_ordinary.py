@@ -3,11 +3,12 @@
 """The collection leaves Ansible as it is: no patched class, no import hook, no private attribute."""
 
 import ast
-from pathlib import Path
 
 import pytest
 
-PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
+from tests import REPO
+
+PLUGINS = REPO / "plugins"
 ADAPTER = PLUGINS / "plugin_utils" / "in_process.py"
 # What Ansible's base classes give to every plugin and module, although the names begin with an underscore.
 PLUGIN_API = {

@@ -4,21 +4,21 @@
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
 
-ROOT = Path(__file__).resolve().parents[2]
-PLAYBOOKS = sorted((ROOT / "playbooks").glob("*.yml"))
+from tests import REPO
+from tests.support.ansible_playbook import run_playbook
+
+PLAYBOOKS = sorted((REPO / "playbooks").glob("*.yml"))
 
 
 def test_local_plays_ignore_ansible_become_of_the_inventory():
     """Inventories often set `ansible_become` for all hosts, but mean only remote machines."""
     plays = [play for path in PLAYBOOKS for play in yaml.safe_load(path.read_text(encoding="utf-8"))]
     assert {play["vars_files"][0] for play in plays if play.get("connection") == "local"} == {"vars/controller.yml"}
-    shared = yaml.safe_load((ROOT / "playbooks/vars/controller.yml").read_text(encoding="utf-8"))
+    shared = yaml.safe_load((REPO / "playbooks/vars/controller.yml").read_text(encoding="utf-8"))
     assert shared["ansible_become"].startswith("{{ ansible_connection")
 
 
@@ -37,7 +37,7 @@ def test_playbook_with_a_part_always_counts_its_failures_itself(path):
 
 def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
     """Services and `env -i` start playbooks without PWD. An empty path would be invalid."""
-    texts = [path.read_text(encoding="utf-8") for path in (ROOT / "playbooks").rglob("*.yml")]
+    texts = [path.read_text(encoding="utf-8") for path in (REPO / "playbooks").rglob("*.yml")]
     places = [found for text in texts for found in re.findall(r"'PWD'\)([^,]{0,40})", text)]
     assert len(places) == 5 and all("".join(place.split()).startswith("|default('.'") for place in places)
 

@@ -9,24 +9,22 @@ import json
 import re
 from dataclasses import replace
 from importlib import import_module
-from pathlib import Path
 
 import pytest
 import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils import _modules
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import options
-from ansible_collections.kaiwudb.kubernetes.tests.tools import interface
 
-ROOT = Path(__file__).resolve().parents[2]
-
+from tests import REPO
+from tests.tools import interface
 
 RELEASES = sorted(interface.RELEASED.glob("*.json"))
 
 
 @pytest.fixture(scope="module")
 def now():
-    return json.loads(json.dumps(interface.read_interface(ROOT), default=str))
+    return json.loads(json.dumps(interface.read_interface(REPO), default=str))
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=lambda path: path.stem)
@@ -52,7 +50,7 @@ def flatten(arguments, prefix=""):
         yield from flatten(facts.get("options", {}), f"{prefix}{name}.")
 
 
-@pytest.mark.parametrize("name", sorted(path.stem for path in ROOT.glob("plugins/module_utils/_modules/kaiwudb_*.py")))
+@pytest.mark.parametrize("name", sorted(path.stem for path in REPO.glob("plugins/module_utils/_modules/kaiwudb_*.py")))
 def test_documented_interface_that_a_release_records_matches_defaults_and_secrets_of_each_module(name, now):
     """The interface of a release is read from the documentation, so the code has to agree with it."""
     module = import_module(f"{_modules.__name__}.{name}").MODULE
@@ -67,10 +65,10 @@ def test_documented_interface_that_a_release_records_matches_defaults_and_secret
 
 def test_next_release_has_a_higher_version_than_all_earlier_ones():
     """Otherwise, ansible-galaxy would consider it already installed."""
-    version = yaml.safe_load((ROOT / "galaxy.yml").read_text(encoding="utf-8"))["version"]
+    version = yaml.safe_load((REPO / "galaxy.yml").read_text(encoding="utf-8"))["version"]
     released = [json.loads(path.read_text(encoding="utf-8"))["version"] for path in RELEASES]
     assert all(interface.parse_version(version) > interface.parse_version(old) for old in released)
-    named = [*(ROOT / "docs").rglob("*.md"), *(ROOT / "examples").rglob("*.yml")]
+    named = [*(REPO / "docs").rglob("*.md"), *(REPO / "examples").rglob("*.yml")]
     texts = "\n".join(path.read_text(encoding="utf-8") for path in named)
     assert set(re.findall(r"kaiwudb-(?:kubernetes-|ee:)([\d.]+\d)", texts)) == {version}
 

@@ -22,7 +22,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
-REPO = Path(__file__).resolve().parents[3]
+from tests import REPO
+
 LAB = REPO / ".lab"
 KINDS = ("read", "write", "exec", "dry_run")
 _MARKER = "kaiwudb-audit-mark"

@@ -20,7 +20,6 @@ import secrets
 import shutil
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.error
@@ -32,11 +31,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from audit import LAB, REPO, AuditLog, program
 
-sys.path.insert(0, str(REPO / "tests" / "lab"))
-from background import output_of, running
-from local.cluster import reserve_port
+from tests.lab.apiserver.audit import LAB, REPO, AuditLog, program
+from tests.support.background import output_of, running
+from tests.support.local_cluster import reserve_port
 
 BIN = LAB / "bin"
 _KIND = REPO / "tests" / "lab" / "kind"

@@ -10,17 +10,15 @@ from __future__ import annotations
 import csv
 import json
 import subprocess
-import sys
 import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
-REPO = Path(__file__).resolve().parents[3]
-sys.path.append(str(REPO / "tests" / "lab"))  # for the workload
+from tests import REPO
+
 LAB = REPO / ".lab"
 CONTAINER = "kaiwudb"
 # Timeout in seconds. It is long, because a demo must not fail on a busy machine.

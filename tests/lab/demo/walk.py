@@ -13,7 +13,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 import psycopg
-from lab import (
+
+from tests.lab.demo.lab import (
     PATIENCE,
     REPO,
     Engine,
@@ -26,9 +27,8 @@ from lab import (
     find_database_container,
     wait_for,
 )
-
-from devices import DEVICES, Devices
-from workload import Options, Workload
+from tests.support.devices import DEVICES, Devices
+from tests.support.workload import Options, Workload
 
 SQL = "kaiwudb.kubernetes.sql"
 

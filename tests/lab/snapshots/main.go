@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 
 // The node's half of a CSI driver for tests: it mounts the directory that a volume's handle names.
-// tests/integration/kind/snapshot_storage.py plays the other half. This module also builds the real snapshot controller.
+// tests/support/kind/snapshot_storage.py plays the other half. This module also builds the real snapshot controller.
 package main
 
 import (

@@ -15,7 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import contexts
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.contexts import KubeContext
-from ansible_collections.kaiwudb.kubernetes.tests.unit.failures import refuses_option
+
+from tests.support.failures import refuses_option
 
 pytest.importorskip("kubernetes")
 

@@ -11,9 +11,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import masking
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import KINDS_BY_OBJECT, build_drift_report
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.factories import OLD
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.runs import run_once
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster.world import World, use_fake_clock
+
+from tests.support.cluster.factories import OLD
+from tests.support.cluster.runs import run_once
+from tests.support.cluster.world import World, use_fake_clock
 
 OPERATIONS = ["create", "initialize", "reconfigure", "scale_out", "scale_in", "upgrade"]
 ASKED = {"image": OLD, "security": "insecure", "operations": OPERATIONS}

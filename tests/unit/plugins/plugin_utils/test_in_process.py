@@ -16,7 +16,8 @@ import pytest
 from ansible.utils.display import Display
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.plugin_utils import trial
+
+from tests.support import trial
 
 BASE = {"count": "7", "password": "hunter2-hunter2"}
 

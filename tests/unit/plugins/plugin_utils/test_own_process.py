@@ -6,7 +6,8 @@ import json
 import socket
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
+
+from tests.support.ansible_playbook import run_playbook
 
 PACKER = """#!/usr/bin/python
 from ansible.module_utils.basic import AnsibleModule

@@ -5,12 +5,13 @@ inventory.
 """
 
 import re
-from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import unsaved_extra_vars
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.run_table import format_run_summary
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
+
+from tests import REPO
+from tests.support.ansible_playbook import run_playbook
 
 CLUSTER = {"nodes_live": 3, "ready": 3, "replicas": 3, "ranges": "whole"}
 DONE = {"did": "upgrade ×3", "took": "41 s", "cluster": CLUSTER}
@@ -122,7 +123,7 @@ PLAY = """
 
 @pytest.mark.parametrize(("may_fail", "begun"), [("0", "ab"), ("49%", "ab"), ("50", "abcdef"), ("", "abcdef")])
 def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_percentage(tmp_path, may_fail, begun):
-    playbooks = Path(__file__).resolve().parents[4] / "playbooks"
+    playbooks = REPO / "playbooks"
     (tmp_path / "play.yml").write_text(PLAY.replace("PLAYBOOKS", str(playbooks)))
     hosts, limit = "a,b,c,d,e,f,", f"kaiwudb_max_fail_percentage={may_fail}"
     done = run_playbook(tmp_path, "-i", hosts, "-e", limit, "play.yml")

@@ -5,7 +5,8 @@
 import json
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
+
+from tests.support.ansible_playbook import run_playbook
 
 PLAY = """
 - hosts: all

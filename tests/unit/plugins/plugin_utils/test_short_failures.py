@@ -5,7 +5,8 @@
 import json
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
+
+from tests.support.ansible_playbook import run_playbook
 
 ARGUMENTS = ("-i", "orders,", "-e", "kaiwudb_namespace=db kaiwudb_confirm=billing")
 OWN_PLAY = """

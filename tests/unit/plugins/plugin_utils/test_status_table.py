@@ -9,7 +9,8 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import measure_display_width
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import document
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.status_table import format_status
-from ansible_collections.kaiwudb.kubernetes.tests.unit.plugins.module_utils.cluster import pages
+
+from tests.support.cluster import pages
 
 NOW = datetime(2026, 12, 22, 4, tzinfo=timezone.utc)
 UPGRADE = {"name": "upgrade", "step": "upgrade/kw-2"}

@@ -3,7 +3,8 @@
 """The inventory's own values, which -e hides from a task, read inside a real playbook."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
+
+from tests.support.ansible_playbook import run_playbook
 
 FILES = {
     "play.yml": "[{hosts: all, gather_facts: false, connection: local, tasks: [{saved: {}}]}]",

@@ -9,7 +9,8 @@ import re
 
 import pytest
 import yaml
-from ansible_collections.kaiwudb.kubernetes.tests.unit.ansible_playbook import run_playbook
+
+from tests.support.ansible_playbook import run_playbook
 
 UNDEFINED = "{{ nowhere }}"
 BASE = {"kaiwudb_namespace": "db", "kaiwudb_kubeconfig": "missing-kubeconfig", "kaiwudb_size_devices": 10}

@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""From 3.2.1 to 3.2.2 with a snapshot, and back, while devices write."""
+
+import json
+import re
+from contextlib import contextmanager
+
+import pytest
+
+from tests.support.background import output_of
+from tests.support.devices import Devices
+from tests.support.kind.kindlab import IMAGE, KWBASE, REPO, STANDIN, is_ready, on_node, temporary_place, until
+from tests.support.kind.plant import NAME, Plant
+from tests.support.kind.snapshot_storage import disks_with_snapshots, plain_disks, xfs_disks
+
+OLD, NEW, DAMAGING = (f"{IMAGE.rpartition(':')[0]}:{release}" for release in ("3.2.1", "3.2.2", "3.2.3-damaging"))
+TABLE = "(ts TIMESTAMPTZ NOT NULL, reading FLOAT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device)"
+SNAPSHOT = "kaiwudb.kubernetes.snapshot"
+# It overwrites the files in place, which would also ruin a copy of hard links.
+DAMAGE = """#!/bin/sh
+[ "$1" = start ] || exec "$0.real" "$@"
+find /kaiwudb/deploy/kaiwudb-container -name 'kaiwudb.kubernetes.*' -prune -o -type f -exec sh -c 'echo damaged 1<>"$0"' {} ';'
+echo "F261230 panic: the new format is broken" >&2; exit 2
+"""
+STORAGE = {"plain copy": plain_disks, "reflinks": xfs_disks, "VolumeSnapshots": disks_with_snapshots}
+ROLL_BACK = {"image": OLD, "confirm": NAME}
+
+pytestmark = pytest.mark.independent
+
+
+@pytest.fixture(scope="module")
+def damaging_image(tmp_path_factory):
+    folder, binary = tmp_path_factory.mktemp("image"), KWBASE[-1]
+    (folder / "kwbase").write_text(DAMAGE)
+    (folder / "kwbase").chmod(0o755)
+    (folder / "Dockerfile").write_text(f"FROM {NEW}\nCOPY --from={NEW} {binary} {binary}.real\nCOPY kwbase {binary}\n")
+    output_of("docker", "build", "--quiet", f"--tag={DAMAGING}", folder)
+    output_of(REPO / "tests" / "lab" / "kind" / "load", DAMAGING, seconds=600)
+    return DAMAGING
+
+
+@contextmanager
+def plant_with_devices(home, storage=plain_disks):
+    """Yield an insecure cluster of the old release, and the devices that write to it."""
+    with temporary_place(home) as place, storage(place) as options:
+        unused = dict.fromkeys(
+            ("outside", "outside_port", "outside_hosts", "databases", "users", "grants", "backup_key")
+        )
+        plant = Plant(place, **unused, **options, image=OLD, security="insecure", service_type="NodePort")
+        plant.options["waive"] = ["ranges_steady"]
+        plant.play("deploy")
+        plant.sql(
+            f"CREATE TS DATABASE plant; CREATE TABLE plant.meters {TABLE}; CREATE TABLE plant.history {TABLE};"
+            "INSERT INTO plant.history VALUES ('2026-01-01', 1, 1), ('2026-01-02', 2, 1);"
+            "CREATE DATABASE shop; CREATE TABLE shop.pumps (id INT PRIMARY KEY, state STRING);"
+            "CREATE TABLE shop.halls (id INT PRIMARY KEY); INSERT INTO shop.pumps VALUES (1, 'old')"
+        )
+        place.await_full_replication(NAME)
+        devices = Devices(place.addresses(f"{NAME}-public")[0], "plant.meters")
+        devices.start()
+        try:
+            yield plant, devices
+        finally:
+            devices.finish()
+
+
+def assert_serves_with_all_values(plant, devices, image):
+    written = len(devices.moments)
+    until("the devices write", lambda: len(devices.moments) > written + 5, 120)
+    sent, lost = devices.compare()
+    print(f"{image}: {lost} of {sent} values lost, longest pause of the devices {devices.longest_gap:.0f} s")
+    devices.longest_gap = 0.0
+    assert lost == 0
+    assert plant.place.images(NAME) == [image] * 3
+
+
+def assert_no_snapshot_is_left(place):
+    assert not place.journal(NAME)["snapshot"]
+    for pod in place.pods(NAME):
+        assert SNAPSHOT not in place.exec(pod, "ls", "/kaiwudb/deploy/kaiwudb-container")
+
+
+def read_pumps(plant, database="shop"):
+    return [row["state"] for row in plant.sql(f"SELECT state FROM {database}.pumps")]
+
+
+@pytest.mark.parametrize(
+    "method", [method if method == "plain copy" else pytest.param(method, marks=pytest.mark.thorough) for method in STORAGE]
+)  # fmt: skip
+def test_failed_upgrade_returns_and_a_later_rollback_keeps_every_value(method, damaging_image, tmp_path):
+    with plant_with_devices(tmp_path, STORAGE[method]) as (plant, devices):
+        assert "No row is lost" in plant.play("upgrade", image=damaging_image, upgrade_snapshot=True, fails=True)
+        assert_serves_with_all_values(plant, devices, OLD)
+        assert_no_snapshot_is_left(plant.place)
+
+        assert re.search(
+            rf"{method}: .*iB.* of downtime", plant.play("upgrade", "--check", image=NEW, upgrade_snapshot=True)
+        )
+        plant.play("upgrade", image=NEW, upgrade_snapshot=True)
+        assert_serves_with_all_values(plant, devices, NEW)
+        assert f"snapshot of {OLD}" in plant.play("status", image=NEW)
+        plant.sql(
+            "UPDATE shop.pumps SET state = 'new';"
+            "INSERT INTO plant.history VALUES ('2026-01-02', -2, 1), ('2026-01-03', 3, 2)"  # a correction, and a late row
+        )
+
+        unconfirmed = plant.play("upgrade", image=OLD, fails=True)
+        assert "(changed or new: shop.pumps)" in unconfirmed or STANDIN
+        assert "ALL THAT WAS WRITTEN" in plant.play("upgrade", **ROLL_BACK, backup_location=None, fails=True)
+        folder = re.search(r"newer state is in\s+backup\s+\S+/([\w-]+)", plant.play("upgrade", **ROLL_BACK))[1]
+        assert_serves_with_all_values(plant, devices, OLD)
+        assert [row["reading"] for row in plant.sql("SELECT reading FROM plant.history ORDER BY ts")] == [1, -2, 3]
+        assert read_pumps(plant) == ["old"]
+        assert_no_snapshot_is_left(plant.place)
+        assert "changed=0" in plant.play("deploy")
+
+        plant.play("backup")
+        plant.play("restore", restore_databases="shop=next")
+        plant.play("restore", restore_databases="shop=newer", restore_backup=folder)
+        assert (read_pumps(plant, "next"), read_pumps(plant, "newer")) == (["old"], ["new"])
+        if method == "VolumeSnapshots":
+            assert plant.place.get("volumesnapshots") == []
+            assert len(plant.place.get("persistentvolumes", selector=f"disks={plant.place.namespace}")) == 3
+
+
+def kill_at(plant, stage, **options):
+    place = plant.place
+    with plant.playing("upgrade", **options) as run:
+        until(stage, lambda: place.journal(NAME)["snapshot"].get("stage") == stage or not run.running, 400, 0.05)
+        assert run.running, run.wait(1).output
+    place.release_lock(NAME)
+
+
+def assert_no_pod_starts_if_scaled(place):
+    until("the pods are held", lambda: "schedulingGates" in place.get("statefulset", NAME)["spec"]["template"]["spec"])
+    place.kubectl("scale", "statefulset", NAME, "--replicas=3")
+    until("the pods wait", lambda: [pod["spec"].get("schedulingGates") is not None for pod in place.pods(NAME).values()] == [True] * 3)  # fmt: skip
+    assert not any(map(is_ready, place.pods(NAME).values()))
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("method", ["plain copy", "VolumeSnapshots"])
+def test_run_that_is_killed_in_each_stage_continues(method, tmp_path):
+    with plant_with_devices(tmp_path, STORAGE[method]) as (plant, devices):
+        upgrade = {"image": NEW, "upgrade_snapshot": True}
+        for stage in ("taking", "trying", "kept"):
+            kill_at(plant, stage, **upgrade)
+        plant.play("upgrade", **upgrade)
+        assert_serves_with_all_values(plant, devices, NEW)
+        for stage in ("checking", "returning", "returned", "loading"):
+            kill_at(plant, stage, **ROLL_BACK)
+            if stage == "returning":
+                assert_no_pod_starts_if_scaled(plant.place)
+                assert "is unfinished" in plant.play("deploy", image=NEW, fails=True)
+        assert "is being rolled back" in plant.play("backup", fails=True)
+        plant.play("upgrade", **ROLL_BACK)
+        assert_serves_with_all_values(plant, devices, OLD)
+        assert_no_snapshot_is_left(plant.place)
+
+
+@pytest.mark.thorough
+def test_damaged_snapshot_is_refused_and_a_new_node_ends_it(tmp_path):
+    with plant_with_devices(tmp_path) as (plant, devices):
+        place = plant.place
+        plant.play("rollout", image=NEW, upgrade_snapshot=True)
+        before = place.uids(NAME)
+        damage = f'rm "$(find {place.directory(NAME, 1)}/{SNAPSHOT}/*/files -type f | head -n 1)"'
+        on_node(place.kube_node_of_volume(NAME, 1), "sh", "-ec", damage)
+        assert "the copy of plant-1 is changed" in plant.play("upgrade", **ROLL_BACK, fails=True)
+        assert place.uids(NAME) == before
+        assert_serves_with_all_values(plant, devices, NEW)
+
+        assert "no rollback to the snapshot" in plant.play("scale", image=NEW, replicas=4)
+        assert "cannot be used: scale_out/plant-3" in plant.play("upgrade", **ROLL_BACK, fails=True)
+        plant.play("finalize", image=NEW)
+        assert_no_snapshot_is_left(place)
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(STANDIN, reason="run make thorough PART=snapshots-product")
+def test_logins_streams_and_changed_time_series_come_back(tmp_path):
+    with temporary_place(tmp_path) as place:
+        plant = Plant(place, image=OLD, waive=["ranges_steady"])
+        plant.play("deploy")
+        plant.create_table()
+        plant.hand_out_logins()
+        history = plant.write_history(range(3))
+        plant.sql(
+            f"CREATE TABLE plant.replaced {TABLE}; CREATE TABLE plant.renamed {TABLE}; CREATE TABLE plant.forecast {TABLE};"
+            "INSERT INTO plant.replaced VALUES (now(), 1, 1); INSERT INTO plant.renamed VALUES (now(), 2, 1);"
+            "INSERT INTO plant.forecast VALUES ('2100-01-01', 3, 1);"
+            "CREATE TABLE plant.hourly (ts TIMESTAMPTZ NOT NULL, until TIMESTAMPTZ, n INT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device)"
+        )
+        query = "SELECT first(ts) AS ts, last(ts) AS until, count(*) AS n, device AS device FROM plant.forecast GROUP BY device, time_bucket(ts, '1h')"
+        plant.options["streams"] = [{"name": "hourly", "table": "plant.hourly", "query": query}]
+        plant.play("deploy")
+        plant.play("backup")
+        plant.play("upgrade", image=NEW, upgrade_snapshot=True)
+
+        plant.passwords |= {"app": "changed-after-the-upgrade", "ann": "declared-after-the-upgrade"}
+        place.patch("secret", "plant-app", {"stringData": {"password": plant.passwords["app"]}})
+        plant.options["users"].append({"name": "ann", "password": plant.passwords["ann"]})
+        plant.play("deploy", image=NEW)
+        plant.sql(
+            "ALTER TABLE plant.measurements ADD COLUMN humidity FLOAT8; ALTER TABLE plant.measurements ADD TAG floor INT;"
+            "INSERT INTO plant.measurements (ts, temperature, humidity, device, hall, floor) VALUES (now(), 1, 55, 'new', 'south', 2);"
+            "UPDATE plant.measurements SET hall = 'west' WHERE device = 'old-1';"
+            f"DROP TABLE plant.replaced; CREATE TABLE plant.replaced {TABLE}; INSERT INTO plant.replaced VALUES (now(), 10, 1);"
+            "ALTER TABLE plant.renamed RENAME TO plant.other; INSERT INTO plant.other VALUES (now(), 20, 2);"
+            "INSERT INTO plant.forecast VALUES ('2100-01-01', 30, 1);"
+            f"CREATE TS DATABASE yard; CREATE TABLE yard.meters {TABLE}; INSERT INTO yard.meters VALUES (now(), 40, 1)"
+        )
+        tables = ("plant.measurements", "plant.replaced", "plant.other", "plant.forecast", "yard.meters")
+
+        def read_all_rows():
+            rows = {table: plant.sql(f"SELECT * FROM {table}") for table in tables[1:]}
+            measurements = sorted(
+                map(str, plant.query("SELECT ts, temperature, humidity, device, hall, floor FROM measurements"))
+            )
+            return measurements, {table: sorted(map(json.dumps, each)) for table, each in rows.items()}
+
+        newer = read_all_rows()
+        assert len(newer[0]) == len(history) + 1
+        output = plant.play("upgrade", **ROLL_BACK)
+        assert place.images(NAME) == [OLD] * 3
+        assert "not restored" not in output
+        assert read_all_rows() == newer
+        for user in ("app", "ann", "writer"):
+            assert plant.query("SELECT 1", user) == [(1,)]
+        assert [stream["status"] for stream in plant.sql("SHOW STREAMS")] == ["Enable"]
+        assert "changed=0" in plant.play("deploy")

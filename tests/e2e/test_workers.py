@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Workers save and load time series inside Kubernetes. Each test continues where the last one ended."""
+
+import ipaddress
+import re
+import socket
+
+import pytest
+
+from tests.support.backup.company_bucket import CompanyBucket
+from tests.support.kind.controller_image import build_python_image
+from tests.support.kind.kindlab import until, workers
+from tests.support.kind.plant import NAME, Plant
+
+pytestmark = pytest.mark.thorough
+IMAGE, JOB = "python:3.13", "plant-workers"
+HOURS = 4
+
+
+@pytest.fixture(scope="module")
+def bucket():
+    return CompanyBucket()
+
+
+@pytest.fixture(scope="module")
+def plant(place, bucket):
+    build_python_image(IMAGE, place.home / "root")
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:  # sends nothing
+        probe.connect((min(workers().values()), 9))
+        address = probe.getsockname()[0]  # of this machine, as the pods reach it
+    with bucket.served(address) as options:
+        location = options.pop("location")
+        clients = [{"ipBlock": {"cidr": str(ipaddress.ip_network(f"{address}/16", strict=False))}}]  # no pods
+        plant = Plant(
+            place,
+            single_node=True,
+            backup_location=location,
+            sql_clients=clients,
+            **options,
+        )
+        plant.play("deploy")
+        plant.create_table()
+        plant.hand_out_logins()
+        for hour in reversed(range(HOURS)):  # each backup adds parts
+            plant.write_history([hour])
+            plant.play("backup")
+        plant.rows = read_rows(plant, NAME)
+        yield plant
+
+
+def read_rows(plant, database):
+    return plant.sql(f"SELECT count(*), sum(temperature::DECIMAL) FROM {database}.measurements")
+
+
+def list_workers(place):
+    return place.get("pod", selector="app.kubernetes.io/component=worker")
+
+
+def choose_needed_file(bucket):
+    return min(name for name in bucket.files if name.endswith(".csv.gz") and "more/" not in name)
+
+
+def has_job_succeeded(place):
+    job = place.get("job", JOB)
+    return job and job["status"].get("succeeded") == job["spec"]["completions"]
+
+
+def test_backup_goes_on_without_its_playbook_and_after_the_loss_of_a_worker(plant, place):
+    asked = {"backup_workers": 2, "backup_reread": True, "backup_location": f"{plant.options['backup_location']}/more"}
+    with plant.playing("backup", **asked):
+        first, *_others = until("a worker exists", lambda: list_workers(place), 180, 0.2)
+    place.kubectl("delete", "pod", first["metadata"]["name"], "--wait=false")
+    until("the Job has ended", lambda: has_job_succeeded(place), 300, 1)
+    assert "is saved; playbook backup has to do the rest" in plant.play("status")
+    said = plant.play("backup", **asked)
+    assert "the workers of an earlier run" in said
+    assert "moves the rows with 2 workers" in said
+    assert "moves rows itself" not in said
+    assert place.get("job", JOB) is None
+    plant.play("restore", restore_databases={NAME: "saved"}, backup_location=asked["backup_location"])
+    assert read_rows(plant, "saved") == plant.rows
+
+
+def test_drill_proves_a_sample_within_its_time(plant, place):
+    said = plant.play("verify_backup", verify_namespace=place.namespace, verify_time_limit="1s")
+    assert re.search(r"and a sample of [1-9]\d* of 24000 rows", said)
+    assert "a sample" in plant.play("backups")
+    assert place.get("statefulset", f"{NAME}-verify") is None
+
+
+def test_drill_continues_what_the_workers_of_a_killed_run_have_loaded(plant, place):
+    asked = {"verify_namespace": place.namespace, "restore_workers": 2}
+    with plant.playing("verify_backup", **asked):
+        until("a worker exists", lambda: list_workers(place), 300, 0.2)
+    place.release_lock(f"{NAME}-verify")
+    plant.play("backup")
+    said = plant.play("verify_backup", **asked)
+    assert "continuing the interrupted verification" in said
+    assert "the workers of an earlier run" in said
+    assert "24000 rows, same as in the backup" in said
+    assert place.get("statefulset", f"{NAME}-verify") is None
+
+
+def test_restore_goes_on_without_its_playbook_and_after_the_loss_of_a_worker(plant, place):
+    asked = {"restore_databases": {NAME: "copy"}, "restore_workers": 2}
+    with plant.playing("restore", **asked):
+        first, *_others = until("a worker exists", lambda: list_workers(place), 180, 0.2)
+    assert place.get("networkpolicy", JOB)
+    place.kubectl("delete", "pod", first["metadata"]["name"], "--wait=false")
+    until("the Job has ended", lambda: has_job_succeeded(place), 300, 1)
+    assert "2 of 2 shares" in plant.play("status")
+    said = plant.play("restore", **asked)
+    assert "the workers of an earlier run" in said
+    assert "moves rows itself" not in said
+    assert read_rows(plant, "copy") == plant.rows
+    assert [place.get(kind, JOB) for kind in ("job", "secret", "configmap", "networkpolicy")] == [None] * 4
+
+
+def test_lost_file_is_refused_before_anything_is_created(plant, bucket):
+    name = choose_needed_file(bucket)
+    content = bucket.files.pop(name)
+    assert "Nothing was changed" in plant.play(
+        "restore", fails=True, restore_databases={NAME: "never"}, restore_workers=2
+    )
+    bucket.files[name] = content
+
+
+def test_changed_file_fails_its_share_and_the_run_names_it(plant, bucket):
+    name = choose_needed_file(bucket)
+    content = bucket.files[name]
+    bucket.files[name] = content[::-1]
+    asked = {"restore_databases": {NAME: "mended"}, "restore_workers": 2}
+    assert name.rpartition("/")[2] in plant.play("restore", fails=True, **asked)
+    bucket.files[name] = content
+    assert "moves rows itself" not in plant.play("restore", **asked)
+    assert read_rows(plant, "mended") == plant.rows
+
+
+def test_run_loads_the_rows_itself_if_a_quota_forbids_the_job(plant, place):
+    place.kubectl("create", "quota", "no-jobs", "--hard=count/jobs.batch=0")
+    said = plant.play("restore", restore_databases={NAME: "alone"}, restore_workers=2)
+    place.kubectl("delete", "quota", "no-jobs")
+    assert "moves rows itself" in said
+    assert read_rows(plant, "alone") == plant.rows
+
+
+def test_history_of_a_rebuild_loads_without_the_lock(plant, place):
+    plant.lose_everything()
+    with plant.playing("rebuild", restore_workers=2):
+        until("a worker exists", lambda: list_workers(place), 400, 0.2)
+        assert not ((place.get("lease", "plant-lock") or {}).get("spec") or {}).get("holderIdentity")
+    assert plant.try_to_write("'2126-01-01 00:00:00', 0, 'pump'")
+    until("the Job has ended", lambda: has_job_succeeded(place), 300, 1)
+    assert "playbook rebuild has to do the rest" in plant.play("status")
+    assert "moves rows itself" not in plant.play("rebuild", restore_workers=2)
+    plant.sql(f"DELETE FROM {NAME}.measurements WHERE device = 'pump'")
+    assert read_rows(plant, NAME) == plant.rows
+    assert plant.read_record()["percent"] == 100

@@ -1,8 +1,0 @@
-# SPDX-License-Identifier: GPL-3.0-or-later
-# Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Mistakes of operators, and their expected results. See ../MISOPERATIONS.md."""
-
-from . import destroying, hands, scaling, upgrading  # they register their rows
-from .stage import ROWS, SHAPES, Stage
-
-__all__ = ["ROWS", "SHAPES", "Stage", "destroying", "hands", "scaling", "upgrading"]

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""One run of a stage: it starts commands, writes their output to a log, and collects what passed and failed."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, NamedTuple
+from xml.etree import ElementTree
+
+from tests.lab.runner import programs
+from tests.lab.runner import workspace as ws
+
+OUTCOMES = PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
+
+
+class Check(NamedTuple):
+    """One test or command. ``why`` explains why it failed or was skipped."""
+
+    name: str
+    outcome: str
+    why: str = ""
+    text: str = ""  # the whole report of a failure
+
+
+@dataclass
+class Job:
+    """A stage while it runs, and its result."""
+
+    name: str
+    echo: bool = False  # whether to show the output of its commands
+    nice: int = 0  # how far their priority is lowered
+    seconds: float = 0.0
+    checks: list[Check] = field(default_factory=list)
+
+    @property
+    def log(self) -> Path:
+        return ws.LOGS / f"{self.name}.log"
+
+    def count(self, outcome: str) -> int:
+        return sum(check.outcome == outcome for check in self.checks)
+
+    def run(self, *argv: object, **options: Any) -> int:
+        """Run a command and return its exit code."""
+        return ws.run(["nice", "-n", self.nice, *argv], self.log, echo=self.echo, **options)
+
+    def check(self, name: str, *argv: object, **options: Any) -> None:
+        """Run a command as one check, which passes if its exit code is 0."""
+        if code := self.run(*argv, **options):
+            self.checks.append(Check(name, FAILED, self._explain(code)))
+            if not self.echo:  # the output of later commands would hide the reason
+                print(f"--- {name}\n{ws.tail_of(self.log)}\n---", flush=True)
+        else:
+            self.checks.append(Check(name, PASSED))
+
+    def require(self, name: str, *argv: object, **options: Any) -> None:
+        """Run a command that the rest of the stage needs. Raise StageError if it fails."""
+        if code := self.run(*argv, **options):
+            raise ws.StageError(f"{name}: {self._explain(code)}")
+
+    def build_go_program(self, name: str, source: Path, *arguments: str) -> None:
+        programs.install(["go"])
+        argv = ["go", "build", "-trimpath", "-o", ws.BIN / name, *arguments]
+        self.require(f"build {name}", *argv, cwd=source, env={"CGO_ENABLED": "0"}, seconds=2400)
+
+    def pytest(
+        self,
+        *arguments: object,
+        python: ws.Python | None = None,
+        from_source: bool = False,
+        env: Mapping[str, str] | None = None,
+        seconds: float = 1200,
+    ) -> None:
+        """Run pytest, with a check for each test. It tests the installed collection, unless ``from_source`` is set."""
+        python, outcomes, lab = python or ws.first(), self.log.with_suffix(".jsonl"), ws.HERE.parent
+        cwd, collections = (ws.sync_tree(), ws.TREE) if from_source else (ws.REPO, ws.COLLECTIONS)
+        if not from_source:
+            ws.install(ws.first(), self.log)
+        outcomes.unlink(missing_ok=True)
+        variables = {
+            **ws.ansible_env(python),
+            "PYTHONPATH": f"{collections}:{ws.REPO}:{lab}:{lab / 'apiserver'}:{ws.HERE}",
+            "KAIWUDB_COLLECTIONS": collections,
+            "KAIWUDB_LAB_BIN": ws.BIN,
+            **(env or {}),
+        }
+        # With -v the log shows the finished tests, even if the stage is ended early.
+        options = [
+            "-v",
+            "-p",
+            "no:cacheprovider",
+            "--color=no",
+            "-p",
+            "outcomes",
+            f"--outcomes={outcomes}",
+            "--durations=10",
+        ]
+        code = self.run(
+            python.bin / "python", "-m", "pytest", *options, *arguments, cwd=cwd, env=variables, seconds=seconds
+        )
+        lines = outcomes.read_text(encoding="utf-8").splitlines() if outcomes.exists() else []
+        checks = [Check(**json.loads(line)) for line in lines]
+        self._add_checks("pytest", code, checks)
+        if code not in (0, 1):  # pytest may not have come to its own report
+            report = "".join(f"\n___ {check.name}\n{check.text}\n" for check in checks if check.text)
+            with self.log.open("a", encoding="utf-8") as log:
+                log.write(report)
+            if self.echo:
+                print(report)
+
+    def add_junit_results(self, program: str, code: int, files: Iterable[Path]) -> None:
+        cases = [case for file in sorted(files) for case in ElementTree.parse(file).iter("testcase")]
+        self._add_checks(program, code, [_read_test_case(case) for case in cases])
+
+    def _add_checks(self, program: str, code: int, checks: list[Check]) -> None:
+        """Add the checks, and a failed one if the exit code shows a failure that they lack."""
+        self.checks += checks
+        if code > 1 or (code and all(check.outcome != FAILED for check in checks)):
+            self.checks.append(Check(program, FAILED, self._explain(code)))
+
+    def _explain(self, code: int) -> str:
+        cause = "it took too long" if code == ws.TIMED_OUT else f"exit code {code}"
+        return f"{cause}: {ws.tail_of(self.log, 6)}"
+
+
+def _read_test_case(case: ElementTree.Element) -> Check:
+    name = "::".join(filter(None, (case.get("classname"), case.get("name"))))
+    for tag, outcome in (("failure", FAILED), ("error", FAILED), ("skipped", SKIPPED)):
+        if (found := case.find(tag)) is not None:
+            return Check(name, outcome, found.get("message") or found.text or "")
+    return Check(name, PASSED)

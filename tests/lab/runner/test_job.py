@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""``make test`` counts every failure."""
+
+import pytest
+
+from tests.lab.runner import workspace
+from tests.lab.runner.job import FAILED, Job
+
+
+@pytest.mark.parametrize("body", ["assert False", "1 +", "import os; os._exit(1)", "import time; time.sleep(60)"])
+def test_stage_fails_if_a_test_fails_is_broken_crashes_or_hangs(tmp_path, monkeypatch, body):
+    monkeypatch.setattr(workspace, "LOGS", tmp_path)
+    (tmp_path / "test_it.py").write_text(f"def test_it():\n    {body}\n")
+    job = Job("trial")
+    job.pytest(tmp_path / "test_it.py", seconds=3 if "sleep" in body else 60)
+    assert job.count(FAILED)
+
+
+STUCK = """
+import signal, time, pytest
+def test_right(): pass
+def test_skipped(): pytest.skip("no moon")
+def test_wrong():
+    print("what the pod said")
+    assert 6 * 7 == 41
+def test_stuck():
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    time.sleep(600)
+"""
+
+
+@pytest.mark.parametrize("workers", [0, 1])
+def test_stage_that_times_out_keeps_its_counts_and_the_texts_of_its_failures(tmp_path, monkeypatch, workers):
+    monkeypatch.setattr(workspace, "LOGS", tmp_path)
+    monkeypatch.setattr(workspace, "GRACE", 0)
+    (tmp_path / "test_it.py").write_text(STUCK)
+    job = Job("trial")
+    job.pytest(tmp_path / "test_it.py", "-n", workers, seconds=30)
+    assert [(check.outcome, check.why) for check in job.checks[:3]] == [
+        ("passed", ""),
+        ("skipped", "no moon"),
+        ("failed", "assert (6 * 7) == 41"),
+    ]
+    assert "it took too long" in job.checks[3].why
+    assert ">       assert 6 * 7 == 41" in job.log.read_text()
+    assert "what the pod said" in job.log.read_text()

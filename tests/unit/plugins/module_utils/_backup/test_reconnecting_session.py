@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Failures after which a session repeats a statement, and those that it reports at once."""
+
+from contextlib import closing
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import reconnecting_session
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import SESSION_STATEMENTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, classify_sql_error
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
+
+from tests.support.backup.factories import FakeDatabase
+
+
+class FailingNode:
+    """A session that fails once with this SQLSTATE."""
+
+    def __init__(self, sqlstate):
+        self.failures = [SqlError(classify_sql_error(sqlstate), "no", sqlstate=sqlstate)]
+        self.opened = []
+        self.closed = 0
+
+    def open(self, number, _address):
+        self.opened.append(number)
+        return closing(self)
+
+    def close(self):
+        self.closed += 1
+
+    def run(self, statement, _arguments):
+        if statement.keyword == "INSERT" and self.failures:
+            raise self.failures.pop()
+        return Outcome(statement.number, statement.keyword, 0, [], [])
+
+
+@pytest.mark.parametrize("sqlstate", ["40001", "40003", "57P01", "08006"])
+def test_retrying_session_repeats_a_statement_on_the_next_node_after_a_transient_error(sqlstate, monkeypatch):
+    monkeypatch.setattr(reconnecting_session, "_RETRY_PAUSE_SECONDS", 0)
+    node = FailingNode(sqlstate)
+    with reconnecting_session.RetryingSession(node.open) as session:
+        assert session.run_sql("INSERT INTO t VALUES (1)") == []
+    assert (node.opened, node.closed) == ([0, 1], 2)
+
+
+def test_retrying_session_reports_a_permanent_sql_error_at_once():
+    node = FailingNode("23505")
+    with reconnecting_session.RetryingSession(node.open) as session, pytest.raises(TaskError) as error:
+        session.run_sql("INSERT INTO t VALUES (1)")
+    assert error.value.reason == "constraint" and (node.opened, node.closed) == ([0], 1)
+
+
+def test_retrying_session_reconnects_only_if_it_is_switched_to_another_node():
+    database = FakeDatabase()
+    with reconnecting_session.RetryingSession(database.open_session) as session:
+        for address in (None, "a", "a", None, "b"):
+            session.switch_to_node(address)
+            session.run_sql("SELECT 1")
+    assert database.addresses == [None, "a", "b"]
+    assert database.statements[:5] == [*SESSION_STATEMENTS, "SELECT 1"]

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Whether the storage class for a new claim exists, and whether it allows expansion."""
+
+from contextlib import nullcontext
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import storage_class
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+
+from tests.support.cluster.factories import REQUIRED, claim, kube_node, live, observed, spec
+from tests.support.cluster.fakes import Client, Clock
+from tests.support.cluster.runs import context, failure, refused, run_once
+from tests.support.cluster.volume_factories import PV
+
+DEFAULT = {"storageclass.kubernetes.io/is-default-class": "true"}
+OUT, REPLACE, RESTART = "scale_out/kw-3", "release_volume/kw-1", "upgrade/kw-1"
+
+
+def storage_class_named(name, **notes):
+    return {"kind": "StorageClass", "metadata": {"name": name, "annotations": notes}, "provisioner": "csi.test"}
+
+
+def check_storage_class(step, *there, name="fast", denied=False, storage="dynamic", kept=None, before=()):
+    client = Client(Clock(), *there)
+    if denied:
+        client.fail["list", "StorageClass"] = KubeError(403, "Forbidden", "may not")
+    of = spec(storage=storage, storage_class=name)
+    ctx = context(client, live(options=of, extra=[kept] if kept else ()), of)
+    if name is not None:
+        ctx.observed.statefulset_or_raise["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = name
+    steps = (*(OldStoreStep(each, "x") for each in before), Step(step, "x", "x", pod=step.partition("/")[2]))
+    storage_class.refuse_missing_storage_class(ctx, Plan("x", steps))
+
+
+@pytest.mark.parametrize("step", [OUT, REPLACE, "renew/kw-1"])
+def test_step_that_needs_a_new_claim_is_refused_if_its_storage_class_is_missing(step):
+    error = failure(check_storage_class, step, storage_class_named("slow", **DEFAULT))
+    assert error.reason == "storage_class_missing" and "fast" in error.msg and "slow" in error.msg
+    check_storage_class(step, storage_class_named("fast"))
+
+
+def test_default_storage_class_is_required_if_none_is_named():
+    with pytest.raises(TaskError, match=r"default.*none"):
+        check_storage_class(OUT, name=None)
+    check_storage_class(OUT, storage_class_named("slow", **DEFAULT), name=None)
+    beta = {"storageclass.beta.kubernetes.io/is-default-class": "true"}
+    check_storage_class(OUT, storage_class_named("slow", **beta), name=None)
+
+
+def test_scale_out_to_a_kept_volume_needs_no_storage_class():
+    kept = claim(3)
+    with pytest.raises(TaskError, match="fast"):
+        check_storage_class(OUT, kept=kept)  # it was never bound
+    kept["spec"]["volumeName"] = "pvc-3"
+    check_storage_class(OUT, kept=kept)
+    with pytest.raises(TaskError, match="fast"):
+        check_storage_class(OUT, kept=kept, before=("drop/kw-3",))
+
+
+def test_missing_storage_class_is_accepted_if_none_is_needed_or_it_cannot_be_checked():
+    check_storage_class(RESTART)
+    check_storage_class(OUT, storage="local")
+    check_storage_class(OUT, name="")  # for volumes that were created by hand
+    check_storage_class(OUT, denied=True)
+    available = {"spec": {"storageClassName": "fast", "capacity": {"storage": "1Gi"}}, "status": {"phase": "Available"}}
+    check_storage_class(OUT, {"kind": PV, "metadata": {"name": "by-hand"}, **available})
+
+
+def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write():
+    namespace = {"kind": "Namespace", "metadata": {"name": "db"}, "status": {"phase": "Active"}}
+    nodes = [{"kind": "Node", **kube_node(f"w{number}")} for number in (1, 2, 3)]
+    client = Client(Clock(), namespace, *nodes, storage_class_named("fast"))
+    error = failure(run_once, client, options={**REQUIRED, "storage": "dynamic", "storage_class": "fats"})
+    assert error.reason == "storage_class_missing" and "(storage_class)" in error.msg
+    assert not [verb for verb, _kind, _name in client.sent if verb in ("create", "apply", "patch", "delete")]
+
+
+def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_it():
+    state = live(extra=[{**claim(0), "spec": {"storageClassName": "fast"}}])
+    client = Client(Clock())
+    assert "fast" in storage_class.find_expansion_obstacle(client, state), "the class does not exist"
+    assert "claim" in storage_class.find_expansion_obstacle(client, live())
+    for is_allowed in (True, False):
+        client.put({**storage_class_named("fast"), "allowVolumeExpansion": is_allowed})
+        assert (storage_class.find_expansion_obstacle(client, state) == "") is is_allowed
+    client.fail["get", "StorageClass"] = KubeError(403, "Forbidden", "no")
+    assert storage_class.find_expansion_obstacle(client, state) == "", "then the API server judges the write"
+    client.fail["get", "StorageClass"] = KubeError(500, "InternalError", "no")
+    with pytest.raises(KubeError):
+        storage_class.find_expansion_obstacle(client, state)
+
+
+@pytest.mark.parametrize(
+    ("step", "claims", "is_refused"),
+    [("create/StatefulSet/kw", 2, True), ("create/StatefulSet/kw", 3, False), ("create/Service/kw", 2, False)],
+)
+def test_new_statefulset_needs_its_storage_class_only_if_a_claim_is_missing(step, claims, is_refused):
+    ctx = context(Client(Clock()), observed(*map(claim, range(claims))), spec(storage="dynamic", storage_class="fast"))
+    with refused("storage_class_missing") if is_refused else nullcontext():
+        storage_class.refuse_missing_storage_class(ctx, Plan("x", (Step(step, "x"),)))

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""The Job that saves or loads time series: its objects, its state, and when it is used.
+
+Tests with pods: tests/e2e/test_workers.py.
+"""
+
+import json
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import pace
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.shares import Work, WorkOrder
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.workers import build_worker_objects
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.workers import (
+    WorkerState,
+    read_worker_state,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import job, workers
+
+from tests.support.failures import fails_with, refuses_option
+
+NAMES = Names("orders", "shop")
+ORDER = WorkOrder("orders-1/a", Work.RESTORE, ((54, "shop", "public", "t"),), 0, 30, 3)
+BACKUP_ORDER = WorkOrder("orders-1/a", Work.BACKUP, shares=3)
+
+
+@pytest.mark.parametrize(
+    ("options", "kinds"),
+    [
+        ({"security": "generated"}, ["Secret", "Job"]),  # a policy of its own would shut all other clients out
+        ({"security": "generated", "sql_clients": [{"podSelector": {}}]}, ["Secret", "NetworkPolicy", "Job"]),
+    ],
+)
+def test_workers_are_admitted_only_where_clients_are_restricted_and_are_no_backup_pods(options, kinds):
+    spec = resolve_spec({"name": "orders", "namespace": "shop", "image": "kwdb:1", **options}, None, ())
+    objects = build_worker_objects(spec, ORDER, {"s3_secret_key": "hidden"}, 2, has_account=False)
+    job = objects[-1]["spec"]
+    assert [each["kind"] for each in objects] == kinds
+    assert (job["completionMode"], job["completions"], job["parallelism"]) == ("Indexed", 3, 2)
+    assert job["template"]["metadata"]["labels"].items() >= NAMES.worker_selector.items()
+    assert "hidden" not in json.dumps(job)
+
+
+@pytest.mark.parametrize(
+    ("status", "text"),
+    [
+        ({}, "0 of 3 shares of backup orders-1/a loaded, 1 pod at work"),
+        ({"completedIndexes": "0,2"}, "2 of 3 shares of backup orders-1/a loaded, 1 pod at work"),
+        ({"completedIndexes": "0-2"}, "3 of 3 shares of backup orders-1/a loaded; playbook restore has to do the rest"),
+    ],
+)
+def test_job_tells_which_shares_are_whole_even_if_their_pods_are_gone(status, text):
+    pods = [{"metadata": {}, "status": {"phase": "Running"}}]
+    client = Mock(get=lambda *_names: {"status": status}, list=lambda *_names, **_labels: (pods, ""))
+    assert read_worker_state(client, NAMES, ORDER).describe() == text
+
+
+@pytest.mark.parametrize(
+    ("status", "text"),
+    [
+        ({"completedIndexes": "1-2"}, "is being saved; first of 3 workers: 5 rows, back to May"),
+        ({"completedIndexes": "0"}, "is saved; playbook backup has to do the rest"),
+        ({"failedIndexes": "0"}, "is not finished; playbook backup has to do the rest"),
+        ({"failedIndexes": "1,2"}, "is being saved; first of 3 workers: 5 rows, back to May"),
+    ],
+)
+def test_backup_depends_only_on_its_first_worker(status, text):
+    index = "1" if "0" in str(status) else "0"
+    metadata = {"name": "pod", "annotations": {"batch.kubernetes.io/job-completion-index": index}}
+    client = Mock(get=lambda *_names: {"status": status}, logs=Mock(return_value="5 rows, back to May\n"))
+    client.list.return_value = [{"metadata": metadata, "status": {"phase": "Running"}}], ""
+    assert read_worker_state(client, NAMES, BACKUP_ORDER).describe() == f"backup orders-1/a {text}"
+
+
+@pytest.mark.parametrize(
+    ("requested", "values", "count"),
+    [(None, 49_999_999, 0), (None, 50_000_000, 4), (0, 10**9, 0), (2, 1, 2), (2, 0, 0)],
+)
+def test_large_time_series_get_workers_unless_the_user_chooses(requested, values, count):
+    assert workers.choose_worker_count(requested, values) == count
+
+
+def test_more_workers_than_the_limit_are_refused():
+    with refuses_option("workers", "33"):
+        workers.refuse_invalid_worker_count(33)
+
+
+def test_account_that_may_only_use_the_database_makes_backups_without_workers():
+    forbidden = Mock(side_effect=KubeError(403, "Forbidden", "no"))
+    options = {"location": "s3://backups"}
+    unusable = job.WorkerJob(
+        client=Mock(get=forbidden, list=forbidden), names=NAMES, options=options, say=print, warn=print
+    )
+    assert unusable.read_earlier_state() is None
+    assert "may not read" in unusable.find_obstacle()
+
+
+def build_job_with_earlier_work(order):
+    return Mock(names=NAMES, read_earlier_state=lambda: WorkerState(order, False, frozenset(), 1, ""))
+
+
+def test_restore_does_not_wait_for_the_workers_of_a_backup():
+    busy = build_job_with_earlier_work(BACKUP_ORDER)
+    workers._load(busy, 2, ORDER, pytest.fail, pytest.fail)
+    assert [call[0] for call in busy.method_calls] == ["explain_work_without_workers"]
+
+
+def test_restore_names_the_backup_that_other_workers_load():
+    busy = build_job_with_earlier_work(replace(ORDER, backup="orders-1/b"))
+    with fails_with("locked", "backup=b"):
+        workers._load(busy, 2, ORDER, pytest.fail, pytest.fail)
+
+
+def test_run_says_why_no_worker_runs_while_it_waits(monkeypatch):
+    waiting = WorkerState(ORDER, False, frozenset(), 0, "ImagePullBackOff")
+    monkeypatch.setattr(job, "read_worker_state", Mock(side_effect=[waiting, waiting._replace(has_ended=True)]))
+    monkeypatch.setattr(job, "_POLL_SECONDS", 0)
+    monkeypatch.setattr(pace, "MESSAGE_INTERVAL", 0)
+    lines = []
+    watched = job.WorkerJob(client=Mock(), names=NAMES, options={}, say=lines.append, warn=pytest.fail)
+    watched._watch(ORDER, pytest.fail, lambda: None)
+    assert lines == ["no worker runs: ImagePullBackOff"]

@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Folders of migrations, and their comparison with the records of a database."""
+
+from dataclasses import replace
+from unittest.mock import Mock
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, plan
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.history import History
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
+
+from tests.support.failures import fails_with
+
+
+def read_folder(folder, *names):
+    for name in names:
+        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).write_text(f"SELECT '{name}'")
+    return files.read_migrations(str(folder))
+
+
+def record(migration, **changes):
+    return replace(plan.Record(migration.version, migration.name, migration.checksum, 1, True, "ann"), **changes)
+
+
+def test_files_are_sorted_by_the_numbers_of_their_versions(tmp_path):
+    names = ("V10__a.sql", "old/V2_1__b.sql", "V002.0.sql", "U2__undo.sql", "README.md", ".git/x.sql", "._V3__c.sql")
+    assert [item.version for item in read_folder(tmp_path, *names)] == ["2", "2.1", "10"]
+
+
+@pytest.mark.parametrize(("names", "problem"), [
+    (["V1_add.sql"], "has no version"), (["v1__a.sql"], "has no version"), (["V1__a.SQL"], "has no version"),
+    (["R__view.sql"], "has no version"), (["V1__a.sql", "V1.0__b.sql"], "same version"), (["notes.txt"], "has no file"),
+])  # fmt: skip
+def test_folder_with_a_wrong_name_is_refused(tmp_path, names, problem):
+    with fails_with("invalid_option", problem):
+        read_folder(tmp_path, *names)
+
+
+def test_file_with_only_a_comment_is_a_migration_as_in_flyway(tmp_path):
+    (tmp_path / "V1__baseline.sql").write_text("-- the schema exists")
+    assert [item.read_statements() for item in files.read_migrations(str(tmp_path))] == [[]]
+
+
+def test_checksum_ignores_only_line_ends():
+    assert files.compute_checksum("a;\r\nb;\r\n") == files.compute_checksum("a;\nb;") != files.compute_checksum("a; b;")
+
+
+def test_files_without_a_record_are_pending_and_records_without_a_file_get_a_warning(tmp_path):
+    first, second, third = read_folder(tmp_path, "V1.sql", "V2.sql", "V10.sql")
+    records = [record(first), record(second)]
+    assert plan.list_pending([second, third], records, "t") == [third]
+    assert "V1.sql" in plan.warn_of_missing_files([second, third], records)[0]
+
+
+@pytest.mark.parametrize(("changes", "reason", "advice"), [
+    ({"checksum": "other"}, "migration_changed", "UPDATE t SET checksum"),
+    ({"is_finished": False}, "migration_incomplete", "DELETE FROM t WHERE version = '1'"),
+    ({"is_finished": False, "is_running": True}, "locked", "ann"),
+    ({"version": "3"}, "migration_changed", "a version above 3"),
+])  # fmt: skip
+def test_record_that_does_not_fit_is_refused_with_the_way_on(tmp_path, changes, reason, advice):
+    migrations = read_folder(tmp_path, "V1.sql", "V2.sql")
+    with fails_with(reason, advice):
+        plan.list_pending(migrations, [record(migrations[0], **changes)], "t")
+
+
+@pytest.mark.parametrize(("text", "tags", "may_run_again"), [
+    ("SELECT 1; DROP TABLE t", ["SELECT 1"], True),
+    ("UPDATE u SET a = a + 1; DROP TABLE t", ["UPDATE 0"], True),
+    ("WITH b AS (UPDATE u SET a = a + 1 RETURNING a) SELECT 1; DROP TABLE t", ["SELECT 1"], False),
+    ("EXPLAIN ANALYZE UPDATE u SET a = a + 1; DROP TABLE t", ["EXPLAIN"], False),
+    ("CALL raise_prices()", [], False),
+])  # fmt: skip
+def test_failed_file_loses_its_record_only_if_it_has_written_nothing(tmp_path, text, tags, may_run_again):
+    (tmp_path / "V1__a.sql").write_text(text)
+    [migration] = files.read_migrations(str(tmp_path))
+    session = Mock(read_text_rows=lambda _query: [{"session_id": "1"}])
+    failure = SqlError("not_found", "no such table", statement=len(tags) + 1)
+    session.run.side_effect = [*(Outcome(1, tag, 0) for tag in tags), failure]
+    with fails_with("not_found", "run again" if may_run_again else "half applied"):
+        History("shop").apply(session, migration, StatementRequest(migration.read_statements()), "ann")
+    assert session.run_internal_sql.call_args.args[0].startswith("DELETE") is may_run_again
