@@ -11,6 +11,7 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import dataclass
 
 from .._common.errors import TaskError
+from .._common.log import log_retry
 from .._common.parallel import TaskQueue
 from .._kube.errors import CONFIG, LIBRARY, TLS, WRONG_SERVER, KubeError
 from .._sql.errors import SqlError
@@ -98,6 +99,7 @@ class RetryingSession:
                 is_timed_out = time.monotonic() - began > MOST_SECONDS_OF_RETRIES
                 if not _is_temporary_error(error) or is_timed_out or self._stop.wait(_RETRY_PAUSE_SECONDS):
                     raise _convert_to_task_error(error) from error
+                log_retry()
                 self._number, self._address = self._number + 1, None
 
     def run_sql(self, statement: str) -> list[dict[str, t.Any]]:

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import TypeVar
 
+from .._common.log import log_retry
 from .._kube.client import Client
 from .._kube.errors import CONNECTION, EXEC_CUT, EXEC_FAILED, EXEC_TIMEOUT, ExecResult, KubeError
 from . import parse, start_command
@@ -274,6 +275,7 @@ class Engine:
                 may_have_run = error.reason not in ("unreachable", "draining")
                 if error.reason not in RETRY_IN_OTHER_POD or (may_have_run and not repeatable):
                     raise
+                log_retry()
                 continue
             self._last_answering_pod = pod
             self._adaptive_timeout.reset_if_answer_was_quick(time.monotonic() - began)

@@ -16,6 +16,7 @@ from functools import partial
 from typing import Any, Literal
 from urllib.parse import urlencode
 
+from .._common.log import log_retry
 from .._common.types import Object
 from . import answers, stream
 from .connection import build_connection_from_options
@@ -88,6 +89,7 @@ class Client:
             except KubeError as error:
                 if error.status != 410 or "continue" not in query:
                     raise
+                log_retry()
                 query.pop("continue")  # the continue token has expired: start again
                 items = []
                 continue

@@ -12,6 +12,7 @@ from collections.abc import Callable
 from typing import Any, Literal, TypeVar
 
 from .._common import interruption
+from .._common.log import log_retry
 from . import answers, errors
 from .connection import Connection
 from .errors import KubeError
@@ -59,10 +60,12 @@ class RequestSender:
                 self._answered = self._answered or bool(error.status)
                 if error.status == 401 and not renewed and self.transport.renew_credentials():
                     renewed = True  # the server has refused the request, so any request may be retried
+                    log_retry()
                     continue
                 seconds = max(pause, error.pause)
                 if not _is_retryable(error, retry) or time.monotonic() + seconds > deadline:
                     raise
+                log_retry()
             else:
                 self._answered = True
                 return result

@@ -12,6 +12,7 @@ import time
 import typing as t
 
 from .._cluster.spec.monitoring import PATH
+from .._common.log import log_retry
 from .._common.types import Object
 from .._common.unverified_tls import build_unverified_context
 from .._kube.client import Client
@@ -82,6 +83,7 @@ class MetricsReader:
             # A proxy may have closed an idle connection, so a failure of an old one is retried with a new one.
             self._connections.pop(target).close()
             if is_reused:
+                log_retry()
                 return self._read_node_metrics(target)
             raise
         text = answer.read().decode("utf-8", "replace")

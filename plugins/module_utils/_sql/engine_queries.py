@@ -14,6 +14,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
+from .._common.log import log_retry
 from .._engine.errors import EngineError, NoSession
 from .._engine.parse import Row
 from .._engine.timeouts import AdaptiveTimeout
@@ -65,6 +66,7 @@ class QueryRunner:
             if reason != "sql":
                 self.close()
                 if may_retry:
+                    log_retry()
                     return self(statement, arguments, may_retry=False)
             raise EngineError(reason, error.message, error.pod or self._pod, "sql", error.sqlstate) from error
         self._timeout.reset_if_answer_was_quick(time.monotonic() - began)
@@ -83,6 +85,7 @@ class QueryRunner:
                     session = WireSession(self._client, self._namespace, target, login, statement_timeout=seconds)
                     self._session = session.__enter__()
             except (SqlError, KubeError) as error:
+                log_retry()
                 cause = str(error)
                 continue
             self._pod = target.pod

@@ -12,6 +12,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Protocol
 
 from .._common.errors import Reason
+from .._common.log import log_retry
 from .._kube.client import Client
 from .._kube.secrets import decode_secret
 from .errors import POD_UNAVAILABLE, SqlError
@@ -105,6 +106,7 @@ def open_admin_session(
             except SqlError as error:
                 if error.reason not in POD_UNAVAILABLE:
                     raise
+                log_retry()
                 last_error = error
                 continue
             yield session

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from functools import partial
 
 from .._common.errors import Reason
+from .._common.log import log_retry
 from .._common.wording import user_option_name
 from .._kube.errors import KubeError
 from .._kube.masking import mask_sql_error_message
@@ -73,10 +74,12 @@ def run_statements(
             error.pod = error.pod or target.pod
             if error.reason not in POD_UNAVAILABLE or error.may_have_run or error.is_partly_applied or report.outcomes:
                 raise
+            log_retry()
             last_error = error
         except KubeError as error:
             if error.status in (401, 403) or report.outcomes:
                 raise
+            log_retry()
             last_error = error
     raise last_error
 
@@ -175,6 +178,7 @@ def _retry_after_serialization_failures(action: Callable[[], None]) -> None:
         except SqlError as error:
             if error.reason != Reason.SERIALIZATION:
                 raise
+            log_retry()
     return action()
 
 

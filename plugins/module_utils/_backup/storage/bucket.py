@@ -16,6 +16,7 @@ from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 from ..._common.errors import InputError, Reason, TaskError
+from ..._common.log import log_retry
 from ..._common.wording import user_option_name
 
 S3_ARGS: dict[str, dict[str, t.Any]] = {
@@ -192,6 +193,7 @@ class Bucket:
                 most_bytes = max(most_bytes, file.tell())
                 if failed_attempts == _MAX_ATTEMPTS:
                     raise
+                log_retry()
 
     def list_files(self, prefix: str = "") -> list[str]:
         return sorted(self.list_file_sizes(prefix))
