@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 import os
-from contextlib import suppress
 
 from ansible.errors import AnsibleFileNotFound
 
+from ..module_utils._common.log import suppress
 from ..module_utils._modules import kaiwudb_sql
 from ..plugin_utils.module_action import ModuleAction, Result
 

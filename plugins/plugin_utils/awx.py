@@ -14,6 +14,7 @@ from shlex import quote
 
 from ..module_utils._common.awx_job import read_awx_job_id
 from ..module_utils._common.errors import Reason, Refusal
+from ..module_utils._common.log import log_ignored_error
 
 EVENT_CHARACTERS = 900  # AWX shows 1,024 of each event, with colours and line ends
 _TEMPORARY_FILE_SYSTEMS = ("overlay", "fuse.fuse-overlayfs", "tmpfs")
@@ -50,6 +51,7 @@ def refuse_path_that_is_lost(variable: str, path: str) -> None:
     try:
         mounts = Path("/proc/self/mountinfo").read_text(encoding="utf-8", errors="replace").splitlines()
     except OSError:
+        log_ignored_error()
         return
     if is_temporary(os.path.realpath(os.path.expanduser(os.path.expandvars(path.strip()))), mounts):
         cause = f"{variable}: {path} is in the job's container, whose files are lost when the job ends"

@@ -11,6 +11,7 @@ import typing as t
 from datetime import datetime, time, timedelta, timezone
 
 from ..module_utils._common import times, values
+from ..module_utils._common.log import log_ignored_error
 
 _FULL_DAY_NAMES = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 DAYS = tuple(day[:3] for day in _FULL_DAY_NAMES)
@@ -50,6 +51,7 @@ def parse_windows(value: t.Any) -> list[Window]:
     try:
         windows = json.loads(value) if isinstance(value, str) else value
     except ValueError:
+        log_ignored_error()
         windows = None
     if not isinstance(windows, (list, tuple)):
         raise ValueError(f"{value} is not a list; {_ADVICE}")

@@ -20,17 +20,18 @@ import typing as t
 from ansible.module_utils import ansible_release, basic
 from ansible.module_utils.common import warnings
 
+from ..module_utils._common.log import suppress
 from ..module_utils._modules.discreet_module import DiscreetModule
 from ..module_utils._modules.module import Module
 
 # Import these once in the main process, not in each worker. Create no clients, threads or connections here: they would
 # not survive the fork, or two workers would share them. If a library is missing, the tasks that need it fail, and other
 # plays still run.
-with contextlib.suppress(ImportError):
+with suppress(ImportError):
     import psycopg  # noqa: F401  # pylint: disable=unused-import
-with contextlib.suppress(ImportError):
+with suppress(ImportError):
     import urllib3  # noqa: F401  # pylint: disable=unused-import
-with contextlib.suppress(ImportError):
+with suppress(ImportError):
     import websocket  # noqa: F401  # pylint: disable=unused-import
 
 Result = dict[str, t.Any]

@@ -10,10 +10,11 @@ import difflib
 import os
 import re
 import typing as t
-from contextlib import suppress
 from pathlib import Path
 
 import yaml
+
+from ..module_utils._common.log import suppress
 
 _ENDINGS = ("", ".yml", ".yaml", ".json")  # of files with variables
 # If more files match no host or group, they belong to another inventory. Searching similar names for all of them could
@@ -97,10 +98,9 @@ def _read_bytes_or_empty(path: Path) -> bytes:
 
 
 def _is_utf8_without_bom(data: bytes) -> bool:
-    try:
+    with suppress(UnicodeDecodeError):
         return "\0" not in data.decode() and not data.startswith(codecs.BOM_UTF8)
-    except UnicodeDecodeError:
-        return False
+    return False
 
 
 def explain_ignored_variable_files(

@@ -18,7 +18,6 @@ import sys
 import time
 import typing as t
 import uuid
-from contextlib import suppress
 from shlex import quote
 
 from ansible import constants, context
@@ -28,6 +27,7 @@ from ansible.utils.vars import load_extra_vars
 from ..module_utils._cluster.plan import deferred
 from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Reason, Refusal
+from ..module_utils._common.log import log_ignored_error, suppress
 from ..module_utils._common.paths import parse_local_path
 from ..module_utils._kube.errors import KubeError
 from ..module_utils._kube.kubeconfig import read_kubeconfig
@@ -232,6 +232,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                 if pwd.getpwnam(become.get_option("become_user") or "root").pw_uid != os.geteuid():
                     return False
             except KeyError:  # there is no such user; Ansible reports that when it tries to become it
+                log_ignored_error()
                 return False
         variables = self._variables
         if self._task.delegate_to:

@@ -21,6 +21,7 @@ from ansible.executor import task_executor
 from ..module_utils._backup.storage.bucket import S3_ARGS
 from ..module_utils._cluster.spec import backup_schedule
 from ..module_utils._cluster.spec.options import BY_NAME
+from ..module_utils._common.log import suppress
 from ..module_utils._kube.connection_options import AUTH_ARGS
 from .in_process import to_json_types
 from .known_variables import KNOWN
@@ -113,10 +114,9 @@ class VariableReader:
 
     def read_options_if_possible(self, variable_by_option: t.Mapping[str, str]) -> dict[str, t.Any]:
         """Return the values of options that may not be needed, so that a variable without a value is no failure."""
-        try:
+        with suppress(errors.AnsibleError):
             return VariableReader(self._variables, self._templar).read_options(variable_by_option)
-        except errors.AnsibleError:
-            return {}
+        return {}
 
     def _render(self, name: str) -> Values:
         try:

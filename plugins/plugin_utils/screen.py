@@ -8,11 +8,11 @@ from __future__ import annotations
 import os
 import re
 import select
-from contextlib import suppress
 
 from ansible import constants
 from ansible.utils.display import Display
 
+from ..module_utils._common.log import suppress
 from . import awx
 
 _JSON_CALLBACKS = re.compile(r"(?:^|\.)jsonl?$")  # they print one JSON document, such as ansible.posix.json

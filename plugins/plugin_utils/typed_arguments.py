@@ -11,11 +11,11 @@ from __future__ import annotations
 
 import re
 import typing as t
-from contextlib import suppress
 
 from ..module_utils._cluster.spec.options import OPTIONS
 from ..module_utils._common import values
 from ..module_utils._common.errors import InputError
+from ..module_utils._common.log import log_ignored_error, suppress
 from ..module_utils._common.times import spell_out_doubtful_m
 from ..module_utils._common.unquoted_texts import refuse_unquoted_number
 
@@ -105,6 +105,7 @@ def _explain_invalid_value(kind: Kind, value: t.Any) -> str:
         try:
             values.parse_boolean("", value)
         except InputError:
+            log_ignored_error()
             return f"{word[:80]!r} is not a boolean; allowed are true and false"
     if choices and not isinstance(value, bool) and (wrong := [repr(item) for item in items if item not in choices]):
         return f"{', '.join(wrong)[:80]} is not allowed; allowed are {', '.join(choices)}"

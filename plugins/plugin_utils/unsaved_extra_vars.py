@@ -18,6 +18,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ..module_utils._cluster.spec.options import DESCRIBING
+from ..module_utils._common.log import log_ignored_error
 from ..module_utils._kube import masking
 
 Variables = t.Mapping[str, t.Any]
@@ -86,6 +87,7 @@ def _parse_extra_var_value(value: t.Any) -> t.Any:
     try:
         read = yaml.safe_load(value)
     except yaml.YAMLError:
+        log_ignored_error()
         return value
     return read if isinstance(read, (bool, int)) else value
 

@@ -7,11 +7,11 @@ from __future__ import annotations
 import threading
 import time
 import typing as t
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 
 from .._common.errors import TaskError
-from .._common.log import log_retry
+from .._common.log import log_retry, suppress
 from .._common.parallel import TaskQueue
 from .._kube.errors import CONFIG, LIBRARY, TLS, WRONG_SERVER, KubeError
 from .._sql.errors import SqlError

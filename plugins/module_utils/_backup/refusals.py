@@ -8,6 +8,7 @@ import typing as t
 from contextlib import contextmanager
 
 from .._common.errors import TaskError
+from .._common.log import log_ignored_error
 from .reconnecting_session import REFUSAL_REASONS
 
 Refused = t.TypeVar("Refused")
@@ -21,6 +22,7 @@ def ignore_failures(*reasons: str) -> t.Iterator[None]:
     except TaskError as error:
         if error.reason not in reasons:
             raise
+        log_ignored_error(depth=1)
 
 
 @contextmanager

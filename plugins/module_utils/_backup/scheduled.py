@@ -17,12 +17,13 @@ import sys
 import time
 import typing as t
 from base64 import b64encode
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
 from .._common import identity_secrets
 from .._common.errors import Reason, TaskError
+from .._common.log import suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
 from .._kube.client import Client
@@ -62,10 +63,9 @@ class PodAddress(AbstractContextManager["tuple[str, int]"]):
         self._host, self._port = host, port
 
     def __enter__(self) -> tuple[str, int]:
-        try:
+        with suppress(OSError):
             return str(socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM)[0][4][0]), self._port
-        except OSError:
-            return self._host, self._port  # the session then reports the unknown host
+        return self._host, self._port  # the session then reports the unknown host
 
     def __exit__(self, *_exc: object) -> None: ...
 

@@ -8,9 +8,10 @@ import fcntl
 import os
 import tempfile
 import typing as t
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 from .errors import InputError
+from .log import suppress
 
 
 def write_private_file(path: str, data: bytes, option: str = "dest") -> None:
@@ -61,7 +62,6 @@ def hold_file_lock(path: str) -> t.Iterator[None]:
 
 def _is_same_file(handle: int, path: str) -> bool:
     """Return whether the path still refers to the file that is open as `handle`."""
-    try:
+    with suppress(FileNotFoundError):
         return os.path.samestat(os.fstat(handle), os.stat(path))
-    except FileNotFoundError:
-        return False
+    return False

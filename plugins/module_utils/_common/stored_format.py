@@ -9,10 +9,10 @@ from __future__ import annotations
 
 import json
 import typing as t
-from contextlib import suppress
 from dataclasses import fields
 
 from .errors import Reason, Refusal
+from .log import suppress
 
 FORMAT_KEY = "format"
 _TYPES: dict[str, t.Any] = {"str": str, "bool": bool, "int": int, "float": (int, float), "t.Mapping": dict}

@@ -8,6 +8,8 @@ import codecs
 import os
 import re
 
+from .log import log_ignored_error
+
 # UTF-32 must come before UTF-16, because its byte order mark begins with that of UTF-16.
 _BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF8, "utf-8"),
@@ -51,6 +53,7 @@ def _guess_format_with_advice(data: bytes) -> str:
         data.decode("gb18030")
         is_chinese = sum(len(run) > 1 for run in non_ascii) * 2 > len(non_ascii)
     except UnicodeDecodeError:
+        log_ignored_error()
         is_chinese = False
     return f"probably {'GBK (Chinese Windows)' if is_chinese else 'Windows-1252 (ANSI)'}; save it as UTF-8"
 

@@ -10,6 +10,7 @@ from datetime import date, datetime, timedelta, timezone, tzinfo
 from datetime import time as day_time
 from functools import lru_cache
 
+from .log import suppress
 from .wording import pluralize
 
 UTC_FORMAT = "%Y-%m-%dT%H:%M:%SZ"  # of the journal
@@ -119,10 +120,9 @@ def parse_time(value: object) -> datetime:
 @lru_cache(4096)
 def to_unix_time(value: object) -> float | None:
     """Convert a timestamp, such as `2026-12-21T06:30:00Z`, to Unix time; None if the value is not a timestamp."""
-    try:
+    with suppress(ValueError):
         return parse_time(value).timestamp()
-    except ValueError:
-        return None
+    return None
 
 
 def _add_time_zone(local: datetime, zone: str) -> datetime:

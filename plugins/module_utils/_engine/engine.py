@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import TypeVar
 
-from .._common.log import log_retry
+from .._common.log import log_ignored_error, log_retry, suppress
 from .._kube.client import Client
 from .._kube.errors import CONNECTION, EXEC_CUT, EXEC_FAILED, EXEC_TIMEOUT, ExecResult, KubeError
 from . import parse, start_command
@@ -111,6 +111,7 @@ class Engine:
         try:
             return [self.query_session(statement) for statement in statements]
         except NoSession:
+            log_ignored_error()
             self.query_session = None
             return None
 
@@ -315,7 +316,7 @@ class Engine:
         self, arguments: list[str], pods: Sequence[str] | None, parse_output: Callable[[str], T], command: str
     ) -> T:
         """Run a command and parse its output. Retry once, because on a busy machine the output can be lost or cut."""
-        with contextlib.suppress(parse.OutputError):
+        with suppress(parse.OutputError):
             return parse_output(self._run_in_any_pod(arguments, pods).stdout)
         with self._convert_output_errors(command):
             return parse_output(self._run_in_any_pod(arguments, pods).stdout)

@@ -16,6 +16,7 @@ import tempfile
 import typing as t
 
 from .._common.errors import Reason, TaskError
+from .._common.log import log_ignored_error, suppress
 from .._common.store_files import ARCHIVE_DIRECTORY
 from .._common.wording import user_option_name
 from . import parse
@@ -218,6 +219,7 @@ class Node:
             mounts = parse.parse_mountinfo(_read_file_or_empty("/proc/self/mountinfo"))
             if not any(mount.target == spec.path and mount.number == device.block.number for mount in mounts):
                 raise
+            log_ignored_error()
 
 
 def is_clock_synchronised() -> bool | None:
@@ -226,6 +228,7 @@ def is_clock_synchronised() -> bool | None:
     try:
         state = ctypes.CDLL(None).adjtimex(buffer)
     except (OSError, AttributeError):
+        log_ignored_error()
         return None
     if state < 0:
         return None
@@ -234,11 +237,9 @@ def is_clock_synchronised() -> bool | None:
 
 
 def _read_file_or_empty(path: str) -> str:
-    try:
-        with open(path, encoding="utf-8", errors="surrogateescape", newline="") as file:
-            return file.read()
-    except FileNotFoundError:
-        return ""
+    with suppress(FileNotFoundError), open(path, encoding="utf-8", errors="surrogateescape", newline="") as file:
+        return file.read()
+    return ""
 
 
 def _find_program(name: str) -> str | None:
@@ -254,6 +255,7 @@ def _read_path_state(path: str, *ignored_names: str) -> PathState | None:
     try:
         status = os.lstat(path)
     except (FileNotFoundError, NotADirectoryError):
+        log_ignored_error()
         return None
     if not stat.S_ISDIR(status.st_mode):
         return PathState("link" if stat.S_ISLNK(status.st_mode) else "file")
@@ -272,10 +274,9 @@ def _read_free_bytes(path: str) -> int:
 
 def _is_block_device(device_path: str) -> bool | None:
     """Return whether a path is a block device; None if it does not exist."""
-    try:
+    with suppress(FileNotFoundError):
         return stat.S_ISBLK(os.stat(device_path).st_mode)
-    except FileNotFoundError:
-        return None
+    return None
 
 
 def _is_device_busy(device_path: str) -> bool:

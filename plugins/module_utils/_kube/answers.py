@@ -11,6 +11,7 @@ import time
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from .._common.log import log_ignored_error, suppress
 from .._common.types import Object
 from . import errors
 from .errors import KubeError
@@ -59,6 +60,7 @@ def read_response_lines(response: Any, deadline: float) -> Iterator[bytes]:
         try:
             chunk = next(chunks)
         except (StopIteration, urllib3.exceptions.HTTPError, OSError):
+            log_ignored_error()
             return
         *complete, unfinished = (unfinished + chunk).split(b"\n")
         yield from (line for line in complete if line.strip())
@@ -76,6 +78,7 @@ def build_error_from_response(response: Any, request: Request) -> KubeError:
     try:
         status = json.loads(data)
     except ValueError:
+        log_ignored_error()
         status = {}
     if not isinstance(status, dict) or status.get("kind") != "Status":
         text = data[:200].decode("utf-8", "replace").strip()
@@ -98,10 +101,9 @@ def may_retry_succeed(failure: KubeError) -> bool:
 
 def _parse_retry_after(response: Any) -> float:
     """Return the seconds that the server asks to wait before a retry: at most 10, by default 0."""
-    try:
+    with suppress(ValueError):
         return min(float(response.headers.get("Retry-After", "0")), 10.0)
-    except ValueError:
-        return 0.0
+    return 0.0
 
 
 def classify_connection_error(error: Exception, server: str, timeout: float) -> tuple[str, str, bool]:

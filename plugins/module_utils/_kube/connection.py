@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
+from .._common.log import log_ignored_error
 from .._common.text_files import decode_text
 from .._common.wording import user_option_name
 from . import errors, proxies
@@ -161,6 +162,7 @@ def _parse_server_url(text: str, source: str) -> str:
         parts = urlsplit(url)
         usable = parts.scheme in ("http", "https") and parts.hostname and (parts.port is None or parts.port > 0)
     except ValueError:
+        log_ignored_error()
         usable = False
     if re.match(r"\w+://[^/]*@", url):
         why = f"give {user_option_name('api_key')}, or a user in the kubeconfig"

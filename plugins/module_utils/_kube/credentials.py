@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote
 
+from .._common.log import log_ignored_error
 from .._common.text_files import decode_text
 from .._common.times import to_unix_time
 from . import login_program
@@ -80,6 +81,7 @@ def build_token_file_reader(path: str, fallback_token: str = "") -> Callable[[],
         except OSError as error:
             if not fallback_token:
                 raise build_config_error(f"tokenFile: {path} cannot be read: {error.strerror or error}") from None
+            log_ignored_error()
             token = fallback_token
         except ValueError as error:
             raise build_config_error(f"tokenFile: {path} {error}") from None

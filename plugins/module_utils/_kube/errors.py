@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import TypeVar
 
+from .._common.log import log_ignored_error
 from .resources import KINDS
 
 # Reasons of KubeError, beside those of the API server (NotFound, Conflict, Forbidden, Invalid, Expired, ...).
@@ -104,6 +105,7 @@ def suppress_http_status(*statuses: int) -> Iterator[None]:
     except KubeError as error:
         if error.status not in statuses:
             raise
+        log_ignored_error(depth=1)
 
 
 def fallback_if_forbidden(request: Callable[[], Answer], fallback: Other) -> Answer | Other:

@@ -15,6 +15,7 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit, urlunsplit
 
+from .._common.log import log_ignored_error
 from .kubeconfig import KubeconfigEntry, build_config_error
 from .masking import mask_text
 
@@ -72,6 +73,7 @@ def _parse_exec_credential(output: bytes, program: str, version: str) -> dict[st
         status = answer.get("status")
         usable = isinstance(status, dict) and (status.get("token") or status.get("clientCertificateData"))
     except (ValueError, AttributeError):  # do not show its message, which would quote the credentials
+        log_ignored_error()
         usable = False
     if not usable:
         raise build_config_error(f"{program} printed neither a token nor a certificate")

@@ -27,6 +27,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlencode
 
+from .._common.log import log_ignored_error, suppress
 from . import answers, errors
 from .errors import ExecResult, KubeError
 from .libraries import import_library
@@ -236,7 +237,7 @@ class PortForwarder:
 
     def close_all_connections(self) -> None:
         """Close the listener and all connections. Any thread may call this, also repeatedly."""
-        with contextlib.suppress(OSError):  # already closed
+        with suppress(OSError):  # already closed
             self._stop.shutdown(socket.SHUT_RDWR)
 
     def __exit__(self, *_exc: object) -> None:
@@ -286,6 +287,7 @@ class PortForwarder:
             try:
                 local, _peer = self._listener.accept()
             except OSError:
+                log_ignored_error()
                 return
             self._start_thread(self._forward_connection, local, self._first_websocket)
             self._first_websocket = None
@@ -346,6 +348,7 @@ def relay_until_closed(local: socket.socket, ws: Any, stopped: socket.socket) ->
                     return None  # the protocol cannot close only one direction
                 ws.send_binary(b"\0" + data)
         except ValueError:
+            log_ignored_error()
             # The relay has closed `stopped` without waiting for this thread, which was blocked in an unfinished frame.
             return None
         except (websocket.WebSocketException, OSError) as error:
@@ -380,7 +383,7 @@ class _Keepalive:
         now = time.monotonic()
         if now >= self._due:
             # The reader reports a lost connection, after the data that has arrived before.
-            with contextlib.suppress(websocket.WebSocketException, OSError):
+            with suppress(websocket.WebSocketException, OSError):
                 self._ws.ping()
             self._due = now + PING_SECONDS
         return self._due - now
@@ -450,6 +453,7 @@ def _build_handshake_error(status: int, body: Any, action: str, pod: PodAndNames
         reason = str(answer.get("reason") or reason)
         message = str(answer.get("message") or message)
     except ValueError:
+        log_ignored_error()
         message = raw[:300].decode("utf-8", "replace").strip() or message
     message = _COMMAND.sub("", message)
     # The server's version decides which verb is missing; see `answers.list_rbac_verbs_for_exec`.
@@ -465,6 +469,7 @@ def _close_websocket(ws: Any) -> None:
     try:
         ws.close(timeout=0)  # send a close frame, but do not wait for the answer
     except Exception:  # the connection was already lost
+        log_ignored_error()
         ws.shutdown()
 
 

@@ -9,6 +9,7 @@ import json
 
 from .._cluster.spec.names import OPTIONS, annotations_of
 from .._cluster.state.pods import find_database_container
+from .._common.log import log_ignored_error
 from .._common.types import Object
 from .._engine.profiles import PROFILES, choose_profile
 from .._kube.client import Client
@@ -26,6 +27,7 @@ def detect_admin_ui(cluster: WatchedCluster) -> bool:
         ) as client:
             statefulset = client.get("StatefulSet", cluster.names.name, cluster.names.namespace)
     except KubeError:
+        log_ignored_error()
         return False
     return statefulset is not None and supports_admin_ui(statefulset)
 
@@ -34,5 +36,6 @@ def supports_admin_ui(statefulset: Object) -> bool:
     try:
         profile = PROFILES[json.loads(annotations_of(statefulset)[OPTIONS])["engine"]]
     except (ValueError, KeyError, TypeError):  # the collection has not created this cluster
+        log_ignored_error()
         profile = choose_profile(str(find_database_container(statefulset["spec"]["template"])["image"]))
     return profile.has_admin_ui

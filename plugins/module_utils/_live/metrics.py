@@ -14,6 +14,7 @@ from bisect import bisect_right
 from collections import defaultdict
 from dataclasses import dataclass, field
 
+from .._common.log import log_ignored_error
 from .._page.model import MetricLines
 
 _STATEMENTS, _ERRORS, _CONNECTIONS = "sql_query_count", "sql_failure_count", "sql_conns"
@@ -60,6 +61,7 @@ def parse_metrics(text: str, read_at: float) -> Sample | None:
             else:
                 counters[name] += float(value)  # a node may have several stores
     except ValueError:
+        log_ignored_error()
         return None
     if _STATEMENTS not in counters:
         return None

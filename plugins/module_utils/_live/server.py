@@ -18,6 +18,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from socketserver import TCPServer
 from urllib.parse import parse_qs, unquote, urlsplit
 
+from .._common.log import log_ignored_error, suppress
 from .._page.document import format_live_policy
 
 ADDRESS = "127.0.0.1"
@@ -71,10 +72,9 @@ def create_page_server(render_page: t.Callable[[PageRequest], str | None], port:
     """Create the page's server and bind its port. The default is DEFAULT_PORT, or any free port if that is taken."""
     if port is not None:
         return PageServer(render_page, port)
-    try:
+    with suppress(OSError):
         return PageServer(render_page, DEFAULT_PORT)
-    except OSError:
-        return PageServer(render_page, 0)
+    return PageServer(render_page, 0)
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -120,6 +120,7 @@ class _Handler(BaseHTTPRequestHandler):
             parts = urlsplit(self.path)
             query = parse_qs(parts.query)
         except ValueError:
+            log_ignored_error()
             return HTTPStatus.BAD_REQUEST
         secret, slash, cluster = parts.path.removeprefix("/").partition("/")
         if not slash or not secrets.compare_digest(secret.encode("utf-8", "replace"), self.server.secret.encode()):

@@ -26,6 +26,7 @@ from .._cluster.state.run_progress import RunProgress
 from .._cluster.state.series import SilenceLimits
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
+from .._common.log import log_ignored_error, suppress
 from .._common.times import format_utc
 from .._engine.errors import EngineError
 from .._engine.profiles import PROFILES
@@ -250,6 +251,7 @@ class Watcher:
             progress = RunProgress.from_lease(lease)
             is_active = lock.is_operation_running_or_finished(client, self.names, lease)
         except KubeError:
+            log_ignored_error()
             progress = RunProgress()
             is_active = True
         if (progress, is_active) != (self._snapshot.run_progress, self._snapshot.is_run_active):
@@ -300,7 +302,7 @@ class Watcher:
         own_names = {name for kind in objects.objects.values() for name in kind}
         cronjob = backups.find_schedule_cronjob(objects, spec)
         events = []
-        with contextlib.suppress(KubeError):  # this account may lack the permission
+        with suppress(KubeError):  # this account may lack the permission
             events = client.list("Event", names.namespace)[0]
         return {
             "kube_nodes": tuple(status.list_kube_nodes_if_allowed(client)),

@@ -9,7 +9,6 @@ import os
 import re
 import stat
 import typing as t
-from contextlib import suppress
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
@@ -21,6 +20,7 @@ from .._cluster.spec.names import NAMESPACE
 from .._common import times
 from .._common.call import ModuleCall
 from .._common.errors import InputError, Reason, TaskError
+from .._common.log import suppress
 from .._common.paths import parse_local_path
 from .._common.private_file import hold_file_lock, write_private_file
 from .._common.types import Object

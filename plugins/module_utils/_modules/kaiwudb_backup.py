@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import time
 import typing as t
-from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -24,6 +23,7 @@ from .._cluster.state.snapshot import Snapshot
 from .._common import identity_secrets
 from .._common.call import ModuleCall
 from .._common.errors import Reason, Refusal
+from .._common.log import suppress
 from .._common.paths import refuse_path_in_installed_collection
 from .._common.quantities import format_bytes
 from .._common.times import format_duration

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import time
 import typing as t
-from contextlib import suppress
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -20,6 +19,7 @@ from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
 from .._common.call import ModuleCall
 from .._common.errors import Reason, TaskError
+from .._common.log import suppress
 from .._common.times import format_rounded_duration
 from .._common.wording import pluralize
 from .._kube.client import Client

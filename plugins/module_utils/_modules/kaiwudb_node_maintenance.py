@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
@@ -21,6 +20,7 @@ from .._cluster.state.pods import is_pod_ready
 from .._cluster.steps.maintenance import restore_dead_node_timeout
 from .._common import values
 from .._common.errors import InputError, Reason, TaskError
+from .._common.log import suppress
 from .._engine.errors import EngineError
 from .._kube.errors import KubeError
 from .module import Result
@@ -64,7 +64,7 @@ class MaintenanceTask(Task):
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         """Restore the timeout for dead nodes if that is safe. Tell in the error which changes of the drain remain."""
         if self._may_restore_timeout_after_failure(ctx, step, error):
-            with contextlib.suppress(TaskError, EngineError, KubeError):
+            with suppress(TaskError, EngineError, KubeError):
                 restore_dead_node_timeout(ctx)
         if isinstance(step, plans.CordonedStep):
             error.add_remedy(f"{self.node} stays cordoned. Run again, or take it back (state ready).")

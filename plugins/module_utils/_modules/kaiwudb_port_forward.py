@@ -14,6 +14,7 @@ from .._cluster.spec.names import Names
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
 from .._common.errors import Reason, TaskError
+from .._common.log import log_ignored_error
 from .._common.types import Object
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
@@ -47,6 +48,7 @@ def choose_local_port(address: str, port: int) -> int:
         try:
             probe.bind((address, port))
         except OSError as error:
+            log_ignored_error()
             return 0 if error.errno == errno.EADDRINUSE else port
     return port
 

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -17,6 +17,7 @@ from .._cluster.spec.names import Names
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
 from .._common.errors import Reason
+from .._common.log import suppress
 from .._common.paths import parse_local_path, refuse_unwritable_path
 from .._common.private_file import open_private_file
 from .._common.wording import pluralize, user_option_name

@@ -21,6 +21,7 @@ from .._common import interruption, values
 from .._common.awx_job import read_awx_job_id
 from .._common.call import Handover, ModuleCall
 from .._common.errors import TaskError
+from .._common.log import suppress
 from .._common.types import StrEnum
 from .._engine.errors import EngineError
 from .._kube.errors import KubeError
@@ -116,7 +117,6 @@ def describe_awx_job_or_user() -> str:
     host = socket.gethostname()
     if job := read_awx_job_id():
         return f"awx-job-{job} on {host}"
-    try:
+    with suppress(KeyError, OSError):  # a container's user without a name
         return f"{getpass.getuser()} on {host}"
-    except (KeyError, OSError):  # a container's user without a name
-        return f"uid {os.getuid()} on {host}"
+    return f"uid {os.getuid()} on {host}"

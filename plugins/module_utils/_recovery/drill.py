@@ -14,7 +14,6 @@ from __future__ import annotations
 import hashlib
 import math
 import time
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from .._backup.format import backup_files
@@ -32,6 +31,7 @@ from .._cluster.state.no_cluster import explain_missing_cluster
 from .._cluster.state.observed import Observed
 from .._cluster.state.workers import parse_order
 from .._common.errors import Reason, Refusal, TaskError
+from .._common.log import suppress
 from .._common.quantities import format_bytes
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import time
 import typing as t
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 
@@ -24,6 +23,7 @@ from .._cluster.state import look
 from .._cluster.state.ownership import is_own
 from .._cluster.state.workers import WorkerState, parse_order, read_worker_state
 from .._common.errors import Reason, Refusal
+from .._common.log import suppress
 from .._common.stored_format import parse_json_dict
 from .._common.types import Object
 from .._common.wording import pluralize

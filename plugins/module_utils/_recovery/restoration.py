@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import time
 import typing as t
-from contextlib import nullcontext, suppress
+from contextlib import nullcontext
 from dataclasses import replace
 
 from .._backup.format import backup_files, identity, retention
@@ -22,6 +22,7 @@ from .._cluster.context.guard import Guard
 from .._cluster.spec.names import PROVED, Names, has_cluster_labels
 from .._cluster.state.journal import Journal
 from .._common.errors import Reason, Refusal, TaskError
+from .._common.log import suppress
 from .._common.times import format_duration, format_utc
 from .._common.wording import pluralize
 from .._kube.client import Client

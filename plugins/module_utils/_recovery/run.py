@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import time
 import typing as t
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
 from .._backup.pace import MESSAGE_INTERVAL
@@ -31,6 +31,7 @@ from .._cluster.state.journal import Journal
 from .._cluster.state.rebuild import Phase, Rebuild
 from .._common.call import ModuleCall
 from .._common.errors import Reason, Refusal, TaskError
+from .._common.log import suppress
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
 from .._kube.client import Client

@@ -11,10 +11,9 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from typing import Any
 
-from .._common.log import log_retry
+from .._common.log import log_retry, suppress
 from .._engine.errors import EngineError, NoSession
 from .._engine.parse import Row
 from .._engine.timeouts import AdaptiveTimeout

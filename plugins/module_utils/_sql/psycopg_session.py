@@ -12,11 +12,12 @@ import socket
 import sys
 import threading
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from typing import Any
 
 from .._common.errors import Reason
+from .._common.log import suppress
 from .._common.wording import user_option_name
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text

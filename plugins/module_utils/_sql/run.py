@@ -5,12 +5,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager, suppress
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from functools import partial
 
 from .._common.errors import Reason
-from .._common.log import log_retry
+from .._common.log import log_ignored_error, log_retry, suppress
 from .._common.wording import user_option_name
 from .._kube.errors import KubeError
 from .._kube.masking import mask_sql_error_message
@@ -197,6 +197,7 @@ def _try_statement_for_check_mode(
             needs_earlier_change = report.changed and error.reason == Reason.NOT_FOUND
             if error.reason not in (Reason.READ_ONLY, Reason.NOT_IN_TRANSACTION) and not needs_earlier_change:
                 raise
+            log_ignored_error()
     elif syntax_error := find_syntax_error(session, statement, request.arguments):
         raise syntax_error
     report.changed = True

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import typing as t
 from dataclasses import dataclass
@@ -17,6 +16,7 @@ from .._cluster.state.look import NAMESPACED_KINDS
 from .._cluster.state.run_progress import RunProgress
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
+from .._common.log import log_ignored_error, suppress
 from .._common.tables import UNLIMITED_WIDTH, format_table
 from .._common.times import to_unix_time
 from .._common.types import Object
@@ -157,7 +157,7 @@ def _read_objects(
     objects["PersistentVolume"] = _read_volumes(reader, names, objects["PersistentVolumeClaim"])
     for kind, name in (("Lease", names.lock), ("NetworkPolicy", names.name)):
         objects[kind] = []
-        with contextlib.suppress(KubeError):  # the reader has noted the reason
+        with suppress(KubeError):  # the reader has noted the reason
             if single := reader.get(kind, name, names.namespace):
                 objects[kind] = [single]
     kube_nodes = {pod["spec"].get("nodeName") for pod in objects["Pod"]}
@@ -205,6 +205,7 @@ def _read_secret_names_and_keys(
         try:
             secret = reader.get("Secret", name, names.namespace)
         except KubeError:  # the reader has noted the reason
+            log_ignored_error()
             entries += [{"name": name, "keys": None}] if name in referenced else []
             continue
         if secret:

@@ -18,6 +18,7 @@ from ipaddress import ip_address
 from typing import TYPE_CHECKING, TypeVar
 
 from .._common.errors import Reason, TaskError
+from .._common.log import log_ignored_error
 from .._common.times import UTC_FORMAT
 
 _IMPORT_ERROR: BaseException | None = None
@@ -301,6 +302,7 @@ def is_issued_by(certificate: CertificateFacts, issuer: CertificateFacts) -> boo
     try:
         certificate.x509.verify_directly_issued_by(issuer.x509)
     except (ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm):
+        log_ignored_error()
         return False
     return True
 
@@ -411,6 +413,7 @@ def _describe_public_key(certificate: x509.Certificate) -> str:
     try:
         key = certificate.public_key()
     except (UnsupportedAlgorithm, ValueError):  # such as SM2
+        log_ignored_error()
         return UNKNOWN
     if isinstance(key, rsa.RSAPublicKey):
         return f"RSA {key.key_size}"

@@ -11,12 +11,12 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime
 from functools import partial
 from ipaddress import ip_address, ip_network
 
+from .._common.log import suppress
 from .._common.times import UTC_FORMAT
 from .certificates import (
     WEAK_HASHES,

@@ -5,9 +5,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from contextlib import suppress
 from datetime import datetime, timedelta
 
+from .._common.log import suppress
 from .certificates import CertificateError, is_issued_by, parse_certificates
 from .checks import CA, NODE, ROOT
 

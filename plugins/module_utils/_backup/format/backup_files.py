@@ -27,10 +27,10 @@ import re
 import time
 import typing as t
 import zlib
-from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import suppress
 from ..._common.parallel import run_parallel
 from ..._common.times import format_utc
 from ..schema import catalogue
@@ -323,14 +323,13 @@ def _read_valid_summary(destination: Destination, folder: str, file_sizes: t.Map
     """
     if file_sizes.get("summary.json", ARCHIVED) == ARCHIVED:
         return None
-    try:
+    with suppress(ValueError, KeyError, TypeError, AttributeError):
         data = read_json(destination, f"{folder}/summary.json") or {}
         is_known_format = data.pop("format") in older_formats.SUMMARY_FORMATS
         is_current = data.pop("manifest") == file_sizes["manifest.json"]
         data.pop("lies_with", None)  # up to format 3
         return Summary(folder=folder, **data) if is_known_format and is_current else None
-    except (ValueError, KeyError, TypeError, AttributeError):
-        return None
+    return None
 
 
 def find_newest_backup_of_whole_databases(backups: t.Iterable[SomeBackup]) -> SomeBackup | None:

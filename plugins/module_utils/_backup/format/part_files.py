@@ -13,9 +13,9 @@ from __future__ import annotations
 import hashlib
 import io
 import typing as t
-from contextlib import suppress
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error, suppress
 from ..refusals import ignore_failures
 from ..storage.destination import Destination, write_file_once
 from . import changed_rows, table_csv
@@ -55,10 +55,12 @@ def read_part_of_interrupted_run(destination: Destination, backup: Backup, slice
             return None
         return part if slice.older or not any(file.backup for file in part.files) else None
     except (ValueError, KeyError, TypeError):
+        log_ignored_error()
         return None  # an incomplete file: read the slice again
     except TaskError as error:
         if error.reason != Reason.DAMAGED:
             raise
+        log_ignored_error()
         return None  # an archived one
 
 
@@ -140,6 +142,7 @@ def _describe_file_damage(destination: Destination, backup: Backup, data_file: P
     except TaskError as error:
         if error.reason != Reason.DAMAGED:
             raise
+        log_ignored_error()
         return f"{file_name} is archived, and must be thawed first"
     if content is None:
         return f"{file_name} is missing"

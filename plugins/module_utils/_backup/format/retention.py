@@ -17,10 +17,11 @@ from __future__ import annotations
 import io
 import time
 import typing as t
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import suppress
 from ..._common.times import format_exact_duration
 from ..._common.wording import pluralize
 from ..schema.items import join_first_few

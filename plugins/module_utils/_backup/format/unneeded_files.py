@@ -16,6 +16,7 @@ import typing as t
 from functools import lru_cache
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error
 from ..refusals import ignore_failures
 from ..storage.destination import Destination
 from . import backup_files, periods
@@ -87,6 +88,7 @@ def delete_unneeded_files(destination: Destination, cluster_folder: str) -> None
         except TaskError as error:
             if error.reason not in (Reason.DAMAGED, Reason.FORMAT):
                 raise
+            log_ignored_error()
             unreadable.add(summary.folder)
             continue
         if backup is None:  # another run has removed it meanwhile: start again

@@ -19,6 +19,7 @@ from datetime import datetime, timedelta
 from decimal import MAX_PREC, ROUND_HALF_UP, Context, Decimal, localcontext
 from functools import partial
 
+from ..._common.log import log_ignored_error
 from ..._common.wording import pluralize
 from ..schema.items import Item
 
@@ -132,6 +133,7 @@ def _round_time(digits: int, text: str) -> str:
         midnight = datetime.fromisoformat(day or "2000-01-01")
         moment = midnight + timedelta(hours=int(hours), minutes=int(minutes), seconds=int(whole))
     except (ValueError, OverflowError):
+        log_ignored_error()
         return text
     return f"{moment if day else moment.time()}.{fraction}".rstrip("0").rstrip(".") + zone
 

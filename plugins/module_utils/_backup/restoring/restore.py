@@ -13,6 +13,7 @@ import typing as t
 from dataclasses import dataclass, field, replace
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error
 from ..._common.times import format_utc, parse_duration
 from ..._common.wording import pluralize, user_option_name
 from ..._sql.objects.change import quote_identifier, quote_literal
@@ -309,6 +310,7 @@ def _add_indexes_partitions_and_comments(session: RetryingSession, table: Restor
     except TaskError as error:
         if error.reason not in (Reason.EXISTS, *REFUSAL_REASONS):
             raise
+        log_ignored_error()
         for statement in statements:
             with (
                 ignore_failures(Reason.EXISTS),

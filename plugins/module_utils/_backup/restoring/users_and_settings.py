@@ -10,6 +10,7 @@ from dataclasses import replace
 from graphlib import TopologicalSorter
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error
 from ..._sql.objects import grants, settings, users
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..._sql.objects.declared import answer_query_as_new_cluster
@@ -234,6 +235,7 @@ def _create_if_absent(session: RetryingSession, database: str, schema: str, crea
     except TaskError as error:
         if "already exists" not in error.msg:  # the engine has several SQLSTATEs for this
             raise
+        log_ignored_error()
         return False
     return True
 

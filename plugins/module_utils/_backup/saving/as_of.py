@@ -8,6 +8,7 @@ import re
 from datetime import datetime, timezone, tzinfo
 
 from ..._common.errors import InputError
+from ..._common.log import log_ignored_error
 from ..._common.times import find_time_zone, format_utc, parse_duration, parse_time
 
 _RELATIVE_TIME = re.compile(r"- ?(.+)|(.+) ago", re.IGNORECASE)
@@ -57,6 +58,7 @@ def explain_assumed_time_zone(typed_time: object, user_time_zone: tzinfo | None 
     try:
         moment = parse_time(typed_time)
     except ValueError:
+        log_ignored_error()
         return None
     local_time = moment.astimezone(user_time_zone)
     if find_time_zone(typed_time) or not local_time.utcoffset():

@@ -6,9 +6,10 @@ from __future__ import annotations
 
 import threading
 import typing as t
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 from ..._common.errors import TaskError
+from ..._common.log import suppress
 from ..._sql.objects.change import quote_literal
 from ..._sql.open_transactions import read_open_transactions
 from ..reconnecting_session import APPLICATION_NAME, OpenSession, RetryingSession

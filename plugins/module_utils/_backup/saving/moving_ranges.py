@@ -12,6 +12,7 @@ import typing as t
 from contextlib import contextmanager
 
 from ..._common.errors import TaskError
+from ..._common.log import log_ignored_error
 from ..._common.wording import pluralize
 from ..._engine.profiles import parse_version
 from ..format.backup_files import Backup
@@ -56,6 +57,7 @@ def _read_placement(open_session: OpenSession) -> Placement:
         with RetryingSession(open_session) as session:
             rows = session.run_sql("SELECT range_id, replicas, learner_replicas FROM kwdb_internal.ranges_no_leases")
     except TaskError:
+        log_ignored_error()
         return {}
     return {row["range_id"]: row for row in rows}
 

@@ -12,6 +12,7 @@ import typing as t
 from collections import Counter
 
 from ..._common.errors import TaskError
+from ..._common.log import log_ignored_error
 from ..reconnecting_session import RetryingSession
 
 
@@ -20,6 +21,7 @@ def read_node_addresses(session: RetryingSession) -> dict[str, str]:
     try:
         rows = session.run_sql("SELECT node_id, sql_address FROM kwdb_internal.gossip_nodes")
     except TaskError:
+        log_ignored_error()
         return {}
     return {str(row["node_id"]): row["sql_address"] for row in rows}
 
@@ -34,6 +36,7 @@ def find_node_storing_rows(session: RetryingSession, query: str, node_addresses:
     try:
         [answer] = session.run_sql(f"EXPLAIN (DISTSQL) {query}")
     except TaskError:
+        log_ignored_error()
         return None
     plan = json.loads(answer["json"])
     readers = Counter(

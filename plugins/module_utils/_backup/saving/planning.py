@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from ..._common.errors import TaskError
+from ..._common.log import log_ignored_error
 from ..._sql.objects.change import quote_literal
 from ..._sql.psycopg_session import WireSession
 from ..format import backup_files
@@ -146,6 +147,7 @@ def _plan_new_backup(
     except TaskError as error:
         if request.as_of or not _MISSING_INDEX.search(error.why):
             raise
+        log_ignored_error()
         plan_without_comments = partial(plan_in_one_transaction, hide_comments=True)
         backup, previous_catalogue = retrying_session.run_with_retries(plan_without_comments)
     if request.as_of:  # the engine tells only what works now

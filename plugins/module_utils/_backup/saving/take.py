@@ -12,6 +12,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error
 from ..._common.parallel import TaskQueue
 from ..._common.quantities import format_bytes
 from ..._common.wording import pluralize, user_option_name
@@ -60,6 +61,7 @@ def save_planned_backup(
             gone = changed_series.find_dropped_series(open_session, backup.catalogue)
             if not gone:
                 raise _abandon_backup_of_changed_table(destination, backup, error.msg) from error
+            log_ignored_error()
         else:
             gone = changed_series.find_replaced_series(open_session, backup.catalogue)
             if not gone:
@@ -200,6 +202,7 @@ def _estimate_size_of_tables(session: RetryingSession, table_ids: set[int]) -> i
     try:
         rows = session.run_sql("SELECT start_pretty, range_size FROM kwdb_internal.ranges")
     except TaskError:
+        log_ignored_error()
         return 0
     # In some releases only the key of a range, such as /Table/78/1/1000, shows the table that it belongs to.
     keys_and_sizes = ((re.match(r"/Table/(\d+)", row["start_pretty"]), row["range_size"] or 0) for row in rows)

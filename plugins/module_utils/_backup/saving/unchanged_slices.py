@@ -17,10 +17,10 @@ from __future__ import annotations
 import math
 import re
 import typing as t
-from contextlib import suppress
 from dataclasses import dataclass, field
 
 from ..._common.errors import TaskError
+from ..._common.log import suppress
 from ..._common.parallel import TaskQueue
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..format import backup_files, changed_rows

@@ -13,6 +13,7 @@ import re
 import typing as t
 from dataclasses import dataclass
 
+from ..._common.log import log_ignored_error
 from ..._sql.errors import SqlError
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..._sql.table_names import list_table_names
@@ -132,6 +133,7 @@ def _read_unless_refused(run_query: RunQuery, query: str) -> t.Sequence[t.Mappin
     except SqlError as error:
         if error.reason not in REFUSAL_REASONS:
             raise
+        log_ignored_error()
         return []
 
 

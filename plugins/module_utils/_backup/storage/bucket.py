@@ -16,7 +16,7 @@ from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 from ..._common.errors import InputError, Reason, TaskError
-from ..._common.log import log_retry
+from ..._common.log import log_ignored_error, log_retry, suppress
 from ..._common.wording import user_option_name
 
 S3_ARGS: dict[str, dict[str, t.Any]] = {
@@ -254,6 +254,7 @@ class Bucket:
                 self._client.get_object(Bucket=self._bucket, Key=listed["Key"], Range="bytes=0-0")["Body"].close()
                 self._is_archive_class[storage_class] = False
             except self._errors as error:
+                log_ignored_error()
                 if _parse_status_and_error_code(error)[1] != "InvalidObjectState":
                     return False  # for example, the object is empty or was just deleted
                 self._is_archive_class[storage_class] = True
@@ -357,13 +358,12 @@ def _build_boto_config(addressing_style: str | None, *, is_impatient: bool = Fal
     }
     if is_impatient:
         common |= {"connect_timeout": 3, "read_timeout": 10, "retries": {"max_attempts": 0, "mode": "standard"}}
-    try:
+    with suppress(TypeError):  # botocore before 1.36, which does not send such chunks
         # Otherwise botocore uploads in the format aws-chunked, which many stores refuse or save as content.
         return Config(
             request_checksum_calculation="when_required", response_checksum_validation="when_required", **common
         )
-    except TypeError:  # botocore before 1.36, which does not send such chunks
-        return Config(**common)
+    return Config(**common)
 
 
 def _add_md5_header(params: dict[str, t.Any], **_more: t.Any) -> None:

@@ -10,9 +10,10 @@ import re
 import shutil
 import tempfile
 import typing as t
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error, suppress
 from ..._common.paths import parse_local_path
 from .bucket import Bucket
 
@@ -51,6 +52,7 @@ def write_file_once(destination: Destination, name: str, content: t.BinaryIO) ->
     except TaskError:
         if name not in destination.list_files(name):
             raise
+        log_ignored_error()
 
 
 def open_destination(options: t.Mapping[str, t.Any], location_option: str = "location") -> Destination:
@@ -105,10 +107,9 @@ class Directory:
 
     def open_file(self, name: str) -> t.BinaryIO | None:
         with self._raise_failures_as_task_error("read"):
-            try:
+            with suppress(FileNotFoundError):
                 return open(os.path.join(self.url, name), "rb")
-            except FileNotFoundError:
-                return None
+            return None
 
     def list_file_sizes(self, prefix: str = "", skipped_folder: str = "") -> dict[str, int]:
         return self.read_file_sizes(self.list_files(prefix, skipped_folder))
@@ -144,6 +145,7 @@ class Directory:
                     try:
                         os.rmdir(folder)
                     except OSError:
+                        log_ignored_error()
                         break
                     folder = os.path.dirname(folder)
 

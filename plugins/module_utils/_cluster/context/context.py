@@ -9,6 +9,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.call import Handover, ModuleCall
+from ..._common.log import log_ignored_error
 from ..._common.times import format_utc
 from ..._common.types import Object
 from ..._engine import start_command
@@ -234,6 +235,7 @@ class Context:
         except KubeError as error:
             if error.status != 410:  # 410: the resource version is too old
                 raise
+            log_ignored_error()
         self._pods_version = ""
         self.raise_if_lock_lost()  # this machine may have slept meanwhile, and the caller may write next
 

@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.log import log_ignored_error
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import Step
 from ..state.revisions import is_processed_by_controller
@@ -58,6 +59,7 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
     except TaskError as error:
         if error.reason != Reason.TIMEOUT or _is_statefulset_controller_behind(ctx):
             raise
+        log_ignored_error()
         ctx.refresh_observed_state()  # also reads the Kubernetes nodes, which may be the cause
         refuse_failed_gates(ctx, evaluate_gates(), step)
     ctx.raise_if_lock_lost()  # this machine may have slept since the gates were evaluated, and the step writes next

@@ -20,6 +20,7 @@ import typing as t
 
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error, suppress
 from ..._kube.client import Client
 from ..._kube.errors import KubeError, suppress_http_status
 from ..spec.names import Names
@@ -124,6 +125,7 @@ class Guard:
         except KubeError as error:
             if error.status != 403 or self._warn is None:
                 raise
+            log_ignored_error()
             self._may_read_pause = False
             self._warn(f"this account may not get StatefulSets, so a pause of {self._names.name} does not stop it.")
             return ""
@@ -131,7 +133,7 @@ class Guard:
 
 def warn_of_change_during_pause(client: Client, names: Names, warn: t.Callable[[str], None]) -> None:
     """Warn if the cluster is paused. This is for modules that are exempt, and never fails."""
-    with contextlib.suppress(KubeError):
+    with suppress(KubeError):
         if paused_by := _read_pause(client, names):
             warn(f"{names.name} is paused ({paused_by}), but a pause does not stop SQL statements.")
 

@@ -4,13 +4,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import itertools
 import threading
 import time
 import typing as t
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.log import log_ignored_error, suppress
 from ..._common.times import format_lease_time, to_unix_time
 from ..._common.types import Object
 from ..._kube.client import Client
@@ -41,10 +41,9 @@ def may_have_active_run(client: Client, names: Names) -> bool:
 
     If the Lease or the journal cannot be read, return True.
     """
-    try:
+    with suppress(KubeError):
         return is_operation_running_or_finished(client, names, client.get("Lease", names.lock, names.namespace))
-    except KubeError:
-        return True
+    return True
 
 
 def is_operation_running_or_finished(client: Client, names: Names, lease: Object | None) -> bool:
@@ -121,7 +120,7 @@ class Lock:
         the API server first. Raise KubeError while it does not answer.
         """
         while not self.lost and self._is_renewal_overdue():
-            with contextlib.suppress(TaskError):  # another run has just changed the Lease: look again
+            with suppress(TaskError):  # another run has just changed the Lease: look again
                 self._renew_once()
         return self.lost
 
@@ -146,7 +145,7 @@ class Lock:
         # Ignore errors: the lock may have been taken over, or deleted with its namespace. But try again, because only
         # the connection may have failed. Then the next run would have to wait until this lock counts as dead.
         for _turn in range(3):
-            with contextlib.suppress(TaskError, KubeError):
+            with suppress(TaskError, KubeError):
                 lease = self._read_lease()
                 if lease and lease["spec"].get("holderIdentity") == self._holder:
                     self._write_holder(lease, "")
@@ -167,6 +166,7 @@ class Lock:
         except KubeError as error:
             if error.status != 409:
                 raise
+            log_ignored_error()
             return self._read_lease() or self._create_lease()
 
     def _write_holder(self, lease: Object, holder: str, *, attempts: int = 3) -> None:
@@ -233,6 +233,6 @@ class Lock:
                 return
             # Ignore all errors, such as an API server that does not answer for a moment: the next turn tries again in
             # time.
-            with contextlib.suppress(Exception):
+            with suppress(Exception):
                 if not turn % 2 or self._describe_progress() != self._written_progress:
                     self._renew_once()

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 from ..._common.errors import Reason
+from ..._common.log import log_ignored_error
 from ..._common.times import format_utc
 from ..._common.types import Object
 from ..._kube.errors import KubeError
@@ -113,6 +114,7 @@ def make_controller_retry_pod_creation(ctx: Context, pod: str) -> bool:
     except KubeError as error:
         if error.status not in (403, 404, 409):
             raise
+        log_ignored_error()
         return False
     return True
 
@@ -124,5 +126,6 @@ def _delete_pod_if_allowed(ctx: Context, pod: Object) -> bool:
     except KubeError as error:
         if error.status not in (403, 409):
             raise
+        log_ignored_error()
         return error.status == 409
     return True

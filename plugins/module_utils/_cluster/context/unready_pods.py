@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import http.client
 
+from ..._common.log import suppress
 from ..._common.unverified_tls import build_unverified_context
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
@@ -44,11 +45,12 @@ def keeps_expired_certificate(client: Client, spec: Spec, pod: str) -> bool:
 
 def _ask_why_not_ready(client: Client, spec: Spec, pod: str) -> bytes:
     """Return the answer of the pod's health endpoint; nothing if it does not answer."""
-    try:
-        with client.port_forward(spec.namespace, pod, spec.http_port, bind=("127.0.0.1", 0)) as address:
-            return _read_health_endpoint(address, secure=spec.is_secure)
-    except (KubeError, OSError, http.client.HTTPException):
-        return b""
+    with (
+        suppress(KubeError, OSError, http.client.HTTPException),
+        client.port_forward(spec.namespace, pod, spec.http_port, bind=("127.0.0.1", 0)) as address,
+    ):
+        return _read_health_endpoint(address, secure=spec.is_secure)
+    return b""
 
 
 def _read_health_endpoint(address: tuple[str, int], *, secure: bool) -> bytes:

@@ -4,12 +4,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import time
 import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import suppress
 from ..._common.times import format_rounded_duration
 from ..._common.wording import user_option_name
 from ..._engine.errors import NO_SPACE, STORE_IN_USE, UNREACHABLE, find_crash_cause
@@ -145,7 +145,7 @@ def _explain_unreachable_peers(ctx: Context, pod: str) -> str:
     """Return what to do if the pod's log says that its database reaches no other node; else ""."""
     log = ""
     if pod in ctx.observed.pods:
-        with contextlib.suppress(KubeError):
+        with suppress(KubeError):
             log = ctx.client.logs(
                 ctx.spec.namespace, pod, ctx.get_database_container_name(pod), tail=2000, previous=False
             )

@@ -13,6 +13,7 @@ import typing as t
 from dataclasses import dataclass
 
 from ..._common.errors import InputError
+from ..._common.log import suppress
 from ..._common.types import Object
 from ..._kube.connection import normalize_url
 from ..._kube.kubeconfig import Kubeconfig
@@ -34,7 +35,7 @@ class TokenAccount:
 
 def parse_token_account(token: object) -> TokenAccount | None:
     """Return the ServiceAccount that a token's claims name; None if it is not the token of a ServiceAccount."""
-    try:
+    with suppress(IndexError, KeyError, TypeError, ValueError):
         payload = str(token).split(".")[1]
         claims = json.loads(base64.urlsafe_b64decode(payload + "=" * (-len(payload) % 4)))
         if f"{_CLAIM_PREFIX}service-account.uid" in claims:
@@ -42,8 +43,7 @@ def parse_token_account(token: object) -> TokenAccount | None:
             return TokenAccount(*(str(claims[_CLAIM_PREFIX + name]) for name in names))
         bound = claims["kubernetes.io"]
         return TokenAccount(str(bound["namespace"]), *(str(bound["serviceaccount"][key]) for key in ("name", "uid")))
-    except (IndexError, KeyError, TypeError, ValueError):
-        return None
+    return None
 
 
 def find_server_and_account_of_context(

@@ -13,6 +13,7 @@ from dataclasses import replace
 from functools import partial
 
 from ..._common.errors import Reason, Refusal
+from ..._common.log import log_ignored_error
 from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
@@ -309,6 +310,7 @@ def _find_option_causing_error(ctx: Context, build: ObjectBuilder, error: KubeEr
         try:
             _send_dry_run(ctx, without_option)
         except KubeError as new_error:
+            log_ignored_error()
             if _extract_error_cause(error) in _extract_error_cause(new_error):  # the same error, perhaps among others
                 continue
         return option.name

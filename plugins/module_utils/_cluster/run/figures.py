@@ -9,6 +9,7 @@ import typing as t
 from contextlib import closing
 from dataclasses import dataclass, field
 
+from ..._common.log import log_ignored_error, suppress
 from ..._common.quantities import format_bytes
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_exact_duration, format_rounded_duration, format_utc
@@ -83,10 +84,9 @@ def read_series_and_error_statistics(
 def _read_open_transactions(ctx: Context) -> t.Sequence[open_transactions.OpenTransaction]:
     if not ctx.profile.has_time_series:  # older releases do not list transactions
         return ()
-    try:
+    with suppress(EngineError):
         return tuple(open_transactions.read_open_transactions(ctx.engine.run_query, _LONG_TRANSACTION))
-    except EngineError:
-        return ()
+    return ()
 
 
 def _read_power_failure_risk(
@@ -95,6 +95,7 @@ def _read_power_failure_risk(
     try:
         settings = ctx.engine.read_settings(power_failure.SETTING_NAMES) if ctx.profile.has_time_series else {}
     except EngineError:
+        log_ignored_error()
         return None
     answers = sessions.query_each_node(power_failure.NODE_LEVEL_QUERY, pods) if settings else {}
     levels = {pod: str(row["wal_level"]) for pod, rows in answers.items() for row in rows}

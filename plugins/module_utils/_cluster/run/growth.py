@@ -4,10 +4,10 @@
 
 from __future__ import annotations
 
-import contextlib
 import typing as t
 
 from ..._common import quantities
+from ..._common.log import suppress
 from ..._common.times import to_unix_time
 from ..._common.types import Object
 from ..._engine.errors import NO_SPACE, EngineError
@@ -64,7 +64,7 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str,
 def read_database_stores(ctx: Context) -> tuple[Store, ...]:
     """Return the stores of all database nodes, also of those that are down; () if the database does not answer."""
     if ctx.observed.nodes is not None:
-        with contextlib.suppress(EngineError):
+        with suppress(EngineError):
             return look.read_store_capacities(ctx.engine)
     return ()
 
@@ -92,7 +92,7 @@ def _has_crashed_on_full_volume(ctx: Context, pod_name: str, claim: Object | Non
     ended, changed = to_unix_time(pods.last_container_end_time(pod)), volumes.last_change_time(claim)
     if ended is None or ended <= changed:
         return False
-    with contextlib.suppress(KubeError):
+    with suppress(KubeError):
         return NO_SPACE in stuck_pods.read_container_log_tail(ctx, pod_name)
     return False
 

@@ -7,6 +7,7 @@ Each time series table needs eight of them (measured with KWDB 3.2.1), and no po
 
 from __future__ import annotations
 
+from ..._common.log import log_ignored_error
 from ..._kube.errors import KubeError
 from ..context.context import Context
 
@@ -28,6 +29,7 @@ def read_memory_map_warning(ctx: Context) -> list[str]:
         )
         limit, used = map(int, answer.stdout.split())
     except (KubeError, ValueError):
+        log_ignored_error()
         return []
     if used < limit * _WARN_SHARE:
         return []

@@ -4,13 +4,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import typing as t
 from dataclasses import replace
 from functools import partial
 
 from ..._backup import packing
 from ..._common.errors import Reason, Refusal
+from ..._common.log import suppress
 from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.errors import EngineError
@@ -125,7 +125,7 @@ def plan_deployment(ctx: Context, *, is_first: bool = False, volumes_only: bool 
     """
     client = ctx.client
     if not volumes_only and rollout.must_query_held_cluster_version(ctx.spec, ctx.observed, ctx.profile):
-        with contextlib.suppress(EngineError):  # if the database does not answer, use the journal's note
+        with suppress(EngineError):  # if the database does not answer, use the journal's note
             held_version = ctx.engine.read_setting("cluster.preserve_downgrade_option")
             ctx.observed = replace(
                 ctx.observed, journal=rollout.update_held_version_in_journal(ctx.observed.journal, held_version)

@@ -20,6 +20,7 @@ from dataclasses import replace
 
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.log import log_retry
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
@@ -113,6 +114,7 @@ def _prepare_context_with_retries(task: Task, client: Client, call: ModuleCall) 
         except TaskError as error:
             if not is_temporary_error(error):
                 raise
+            log_retry()
     return _read_cluster_and_build_context(task, client, call)
 
 
@@ -257,6 +259,7 @@ def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
             is_busy = error.reason in BUSY_DATABASE_REASONS and error_times[-1] - error_times[0] < ctx.spec.wait_timeout
             if not is_temporary_error(error) or (len(error_times) > MAX_TEMPORARY_ERRORS and not is_busy):
                 raise
+            log_retry()
             if is_busy:
                 time.sleep(POLL_SECONDS)  # a busy database refuses at once, so wait before asking again
             step = error.facts.get("step") or "reading the cluster"

@@ -4,11 +4,11 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from dataclasses import replace
 
 from ..._backup.schema.items import join_first_few
 from ..._common.errors import InputError, Reason, Refusal, TaskError
+from ..._common.log import suppress
 from ..._common.times import format_rounded_duration
 from ..._common.wording import user_option_name
 from ..._engine.release_pairs import parse_release_in_tag

@@ -12,6 +12,7 @@ from types import MappingProxyType
 
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, TaskError
+from ..._common.log import suppress
 from ..._common.types import Object
 from ..._engine.errors import NO_SPACE, find_crash_cause
 from ..._engine.parse import NodeRow
@@ -114,7 +115,7 @@ def _read_crash_logs(ctx: Context) -> dict[str, str]:
     for name in ctx.observed.expected_pods():
         pod = ctx.observed.pods.get(name)
         if pod and (pods.is_in_crash_loop(pod, ctx.observed.at.timestamp()) or _has_crashed(pod)):
-            with contextlib.suppress(KubeError):
+            with suppress(KubeError):
                 logs[name] = stuck_pods.read_container_log_tail(ctx, name)
     return logs
 
@@ -130,7 +131,7 @@ def _read_pod_start_problems(ctx: Context, crash_logs: t.Mapping[str, str]) -> d
     """Read from logs and events why pods do not start. Return the reasons by pod, as far as they may be read."""
     problems = {}
     for name in ctx.observed.expected_pods():
-        with contextlib.suppress(KubeError):
+        with suppress(KubeError):
             problems[name] = _read_pod_start_problem(ctx, name, ctx.observed.pods.get(name), crash_logs.get(name, ""))
     return problems
 

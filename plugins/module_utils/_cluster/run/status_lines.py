@@ -9,6 +9,7 @@ import typing as t
 
 from ..._backup.restoring.shares import Work
 from ..._common.errors import TaskError
+from ..._common.log import log_ignored_error
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_duration
 from ..._common.wording import pluralize
@@ -201,6 +202,7 @@ def _format_ca_replacement(ctx: Context) -> list[str]:
     try:
         steps = plan_certificates(ctx.spec, ctx.observed, {})
     except TaskError:  # the plan reports this error
+        log_ignored_error()
         return []
     waiting = {step.subject for step in steps if step.operation == "finalize"}
     if "replace" in waiting:

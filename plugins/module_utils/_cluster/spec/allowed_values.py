@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import re
 import typing as t
-from contextlib import suppress
 from ipaddress import ip_address, ip_interface
 
 from ..._common import quantities, values
 from ..._common.errors import InputError
+from ..._common.log import suppress
 from ..._common.times import UTC_FORMAT, parse_time
 from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._common.wording import user_option_name

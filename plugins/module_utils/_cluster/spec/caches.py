@@ -8,6 +8,7 @@ server/status/recorder.go). The kubelet first evicts pods that use more than the
 
 from __future__ import annotations
 
+from ..._common.log import log_ignored_error
 from ..._common.quantities import parse_quantity
 from ..._common.types import Object
 
@@ -24,6 +25,7 @@ def calculate_automatic_size(container: Object) -> str:
         has_limit = "memory" in (resources.get("limits") or {})
         request = parse_quantity(resources["requests"]["memory"])
     except (AttributeError, KeyError, TypeError, ValueError):  # no request, or one that the API server will refuse
+        log_ignored_error()
         return QUARTER
     if has_limit or not request:
         return QUARTER

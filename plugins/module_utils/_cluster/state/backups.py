@@ -9,11 +9,11 @@ messages of their pods, and times in their CronJob.
 from __future__ import annotations
 
 import typing as t
-from contextlib import suppress
 from dataclasses import asdict, dataclass, replace
 
 from ..._backup.format.predecessors import explain_hidden_cluster
 from ..._common import stored_format
+from ..._common.log import suppress
 from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration, format_utc, to_unix_time
 from ..._common.types import Object

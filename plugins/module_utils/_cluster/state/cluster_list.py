@@ -9,6 +9,7 @@ from collections import defaultdict
 from datetime import datetime, timezone
 
 from ..._common.errors import TaskError
+from ..._common.log import log_ignored_error, suppress
 from ..._common.times import to_unix_time
 from ..._common.types import Object
 from ..._engine.profiles import parse_image_version
@@ -38,6 +39,7 @@ def list_clusters(client: Client, namespaces: t.Sequence[str] = (), own_namespac
     except KubeError as error:
         if namespaces or not own_namespace or error.status != 403:
             raise
+        log_ignored_error()
         statefulsets, configmaps = list_statefulsets_and_configmaps([own_namespace])
     return build_cluster_entries(statefulsets, configmaps, datetime.now(timezone.utc))
 
@@ -66,10 +68,9 @@ def build_cluster_entries(
 
 def _parse_journal_or_empty(configmap: Object) -> Journal:
     """Return the journal in a ConfigMap; an empty one if it is in the format of a newer release."""
-    try:
+    with suppress(TaskError):
         return Journal.from_configmap(configmap)
-    except TaskError:
-        return Journal()
+    return Journal()
 
 
 def _namespace_and_name_of(item: Object) -> tuple[str, str]:

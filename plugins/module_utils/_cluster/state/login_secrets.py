@@ -11,6 +11,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, replace
 
+from ..._common.log import log_ignored_error
 from ..._common.types import Object
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
@@ -54,6 +55,7 @@ def read_login_secrets(client: Client, spec: Spec, observed: Observed) -> LoginS
         except KubeError as error:
             if error.status != 403:
                 raise
+            log_ignored_error()
             denied.append(address)
             continue
         if secret and annotations_of(secret).get(OPENS) == f"{spec.namespace}/{spec.name}":

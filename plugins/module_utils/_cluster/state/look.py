@@ -4,13 +4,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
 import typing as t
 from dataclasses import replace
 from datetime import datetime, timezone
 from types import MappingProxyType
 
+from ..._common.log import log_ignored_error, suppress
 from ..._common.types import Object
 from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
@@ -210,6 +210,7 @@ def _list_custom_resources_if_installed(
     except KubeError as error:
         if error.status != 404:
             raise
+        log_ignored_error()
         return None
 
 
@@ -257,7 +258,7 @@ def read_database_nodes(engine: Engine, observed: Observed) -> Observed:
     for pod in observed.ready_pods:
         if len(answered.all_database_nodes_of(pod)) > 1:
             # If the pod does not answer, `Observed.database_node_of` chooses one of the rows.
-            with contextlib.suppress(EngineError):
+            with suppress(EngineError):
                 ids[pod] = engine.read_node_id(pod)
     return replace(answered, ids=ids)
 
@@ -290,6 +291,7 @@ def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | Non
             f"SELECT variable, value FROM {schema}.cluster_settings WHERE variable IN ({names})",  # noqa: S608
         )
     except EngineError:
+        log_ignored_error()
         return None
     settings = {row["variable"] or "": row["value"] or "" for row in setting_rows}
     rates = {name: settings.pop(name) for name in transfers.RATE_SETTINGS if name in settings}
@@ -324,10 +326,9 @@ def read_engine_health(engine: Engine, observed: Observed) -> EngineHealth | Non
 def _count_new_replicas(engine: Engine) -> int:
     """Return how many ranges are getting a new replica; 0 if this release does not list that."""
     table = f"{engine.profile.virtual_schema}.ranges_no_leases"
-    try:
+    with suppress(EngineError):
         return len(engine.run_query(f"SELECT range_id FROM {table} WHERE array_length(learner_replicas, 1) > 0"))  # noqa: S608
-    except EngineError:
-        return 0
+    return 0
 
 
 def read_range_sizes(engine: Engine, health: EngineHealth) -> dict[int, int]:
@@ -335,7 +336,7 @@ def read_range_sizes(engine: Engine, health: EngineHealth) -> dict[int, int]:
     if transfers.find_largest_range_bytes(health.stores) < transfers.LARGE_BYTES:
         return {}
     if len(health.ranges) <= MOST_MEASURED_RANGES:
-        with contextlib.suppress(EngineError):
+        with suppress(EngineError):
             rows = engine.run_query(f"SELECT range_id, range_size FROM {engine.profile.virtual_schema}.ranges")  # noqa: S608
             return {_parse_integer(row["range_id"]): _parse_integer(row["range_size"]) for row in rows}
     replicas = sum(len(item.replicas) for item in health.ranges)
@@ -355,6 +356,7 @@ def _read_time_series_ranges(engine: Engine) -> dict[int, tuple[str, ...]]:
             f"SELECT table_id, database_name, name FROM {schema}.tables WHERE database_name IS NOT NULL",  # noqa: S608
         )
     except EngineError:  # a release without time series may lack these columns
+        log_ignored_error()
         return {}
     names = {_parse_integer(row["table_id"]): f"{row['database_name']}.{row['name']}" for row in tables}
     bounds = {_parse_integer(row["range_id"]): (row["start_pretty"] or "", row["end_pretty"] or "") for row in rows}
@@ -363,8 +365,7 @@ def _read_time_series_ranges(engine: Engine) -> dict[int, tuple[str, ...]]:
 
 def _read_table_partitions(engine: Engine) -> list[Row]:
     """Return the partitions of all databases; none if this release does not list them."""
-    try:
+    with suppress(EngineError):
         query = f'SELECT table_id, name, hash_value FROM "".{engine.profile.virtual_schema}.partitions'  # noqa: S608
         return engine.run_queries(query)[0]
-    except EngineError:
-        return []
+    return []

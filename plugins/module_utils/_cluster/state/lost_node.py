@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import asdict, dataclass
 
 from ..._common.errors import Reason, Refusal
+from ..._common.log import suppress
 from ..._common.types import Object, StrEnum
 from ..._engine.parse import NodeRow
 from ..spec.names import annotations_of, ordinal_in_name
@@ -85,7 +86,7 @@ class Replacement:
     @classmethod
     def from_dict(cls, entry: t.Mapping[str, t.Any]) -> Replacement | None:
         """Return the replacement that an entry of the journal describes; None if the entry is invalid."""
-        try:
+        with suppress(KeyError, TypeError, ValueError):
             return cls(
                 str(entry["pod"]),
                 tuple(map(int, entry["ids"])),
@@ -95,8 +96,7 @@ class Replacement:
                 tuple(map(str, entry["away"])),
                 *(str(entry.get(key) or "") for key in ("kind", "why", "on")),
             )
-        except (KeyError, TypeError, ValueError):
-            return None
+        return None
 
     def to_dict(self) -> dict[str, t.Any]:
         """Return the entry for the journal."""

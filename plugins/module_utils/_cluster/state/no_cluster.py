@@ -8,6 +8,7 @@ import typing as t
 from collections import defaultdict
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.log import suppress
 from ..._kube.client import Client
 from ..._kube.errors import KubeError, fallback_if_forbidden
 from ..spec.names import INSTANCE, Names
@@ -50,10 +51,9 @@ def explain_missing_cluster(client: Client, names: Names, *, was_removed: bool =
 
 def _has_begun_deploy(client: Client, names: Names) -> bool:
     """Return whether Services of the cluster exist. A deploy creates them before the StatefulSet."""
-    try:
+    with suppress(KubeError):
         return bool(client.list("Service", names.namespace, labels=names.labels)[0])
-    except KubeError:
-        return False  # the account may not list them, or there is no such namespace
+    return False  # the account may not list them, or there is no such namespace
 
 
 def _describe_other_clusters(client: Client, namespace: str) -> str:

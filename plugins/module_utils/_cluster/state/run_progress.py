@@ -9,6 +9,7 @@ import typing as t
 from dataclasses import asdict, dataclass, field
 
 from ..._common import stored_format
+from ..._common.log import log_ignored_error
 from ..._common.types import Object
 from ..spec.names import AT_WORK, annotations_of
 
@@ -48,5 +49,6 @@ class RunProgress:
                 for item in stored.get("gates") or ()
             )
         except (TypeError, KeyError):
+            log_ignored_error()
             return cls()
         return cls(**stored_format.select_fields_of_right_type(cls, stored), gates=gates, later=later)

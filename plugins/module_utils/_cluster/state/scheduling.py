@@ -10,10 +10,10 @@ from __future__ import annotations
 
 import typing as t
 from collections import Counter
-from contextlib import suppress
 from dataclasses import dataclass
 from decimal import Decimal
 
+from ..._common.log import log_ignored_error, suppress
 from ..._common.quantities import format_bytes, parse_quantity
 from ..._common.types import Object
 from .pods import find_condition
@@ -209,6 +209,7 @@ def _matches_expression(expression: Object, values: t.Mapping[str, str]) -> bool
     try:  # Gt and Lt compare whole numbers
         number, limit = int(value or ""), int(wanted[0])
     except (ValueError, IndexError):
+        log_ignored_error()
         return False
     return number > limit if operator == "Gt" else number < limit
 

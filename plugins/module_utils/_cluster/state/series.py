@@ -9,7 +9,6 @@ in time is None, and the next report begins with other tables.
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import random
 import time
@@ -18,6 +17,7 @@ from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 
 from ..._common.errors import InputError
+from ..._common.log import log_ignored_error, suppress
 from ..._common.times import format_utc, parse_duration
 from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
@@ -118,6 +118,7 @@ def query_series_tables(
     try:
         tables = engine.run_queries(TABLES_QUERY.format(engine.profile.virtual_schema))[0]
     except EngineError:
+        log_ignored_error()
         return SeriesReport(now)
     began = time.monotonic()
 
@@ -128,6 +129,7 @@ def query_series_tables(
         try:
             rows = engine.run_queries(query)[0]
         except EngineError:
+            log_ignored_error()
             return None  # the table was dropped a moment ago, or this release cannot tell it
         return [float(text or 0) for row in rows if (text := row.get(column)) is not None]
 
@@ -196,7 +198,7 @@ def _estimate_sizes_of_large_tables(engine: Engine, tables: list[SeriesTable]) -
     if not large or any(item.rows is None for item in tables):
         return tables
     unexplained = -sum(item.size or 0 for item in tables if item.name not in large)
-    with contextlib.suppress(EngineError):
+    with suppress(EngineError):
         stores = [store.series or store.used for store in read_store_capacities(engine)]
         unexplained += sum(stores) if all(stores) else 0  # a store that has just started reports 0
     if unexplained <= 0:
@@ -212,6 +214,7 @@ def _query_partition_interval(engine: Engine, database: str) -> int | None:
     try:
         rows = engine.run_queries(f"SHOW CREATE DATABASE {quote_identifier(database)}")[0]
     except EngineError:
+        log_ignored_error()
         return None
     statement = "".join(row.get("create_statement") or "" for row in rows)
     return find_duration_in_create_statement(statement, "partition interval") or None

@@ -11,6 +11,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from ..._common.log import suppress
 from ..._common.stored_format import parse_json_dict
 from ..._engine.engine import Engine
 from ..._engine.errors import EngineError
@@ -69,10 +70,9 @@ def read_streams(engine: Engine) -> list[StreamState]:
 
 def read_streams_if_possible(engine: Engine, observed: Observed) -> list[StreamState] | None:
     """Read all streams; None if the database does not answer."""
-    try:
+    with suppress(EngineError):
         return None if observed.nodes is None else read_streams(engine)
-    except EngineError:
-        return None
+    return None
 
 
 def _parse_stream(row: Row, job: Row) -> StreamState:

@@ -7,9 +7,9 @@ A table of time series has 160 ranges at most, so one range can have tens of GiB
 
 from __future__ import annotations
 
-import contextlib
 import typing as t
 
+from ..._common.log import suppress
 from ..._common.quantities import format_bytes, parse_quantity
 from ..._common.times import format_rounded_duration
 from .engine_health import EngineHealth, Store
@@ -32,7 +32,7 @@ def calculate_stall_timeout(health: EngineHealth) -> float:
     """Return after how many seconds without a completed transfer the copying of replicas counts as stalled."""
     rates = [float(_USUAL_RATE)]
     for name in RATE_SETTINGS:
-        with contextlib.suppress(ValueError):  # a rate is a text such as `16 MiB`
+        with suppress(ValueError):  # a rate is a text such as `16 MiB`
             rates.append(float(parse_quantity(health.snapshot_rates.get(name, "").replace(" ", "").removesuffix("B"))))
     transfer_seconds = _SLOWEST_FACTOR * find_largest_range_bytes(health.stores) / min(filter(None, rates))
     return max(MIN_STALL_SECONDS, transfer_seconds + min(_SCAN_SECONDS, len(health.ranges)))

@@ -5,10 +5,10 @@
 from __future__ import annotations
 
 import typing as t
-from contextlib import suppress
 from operator import itemgetter
 
 from ..._backup.restoring.shares import Work, WorkOrder
+from ..._common.log import suppress
 from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._kube.client import Client

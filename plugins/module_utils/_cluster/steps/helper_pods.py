@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, TaskError
+from ..._common.log import log_ignored_error
 from ..._common.types import Object
 from ..._kube.errors import KubeError
 from ..context.context import CallTimeOver, Context
@@ -80,6 +81,7 @@ def _create_pods_within_quota(ctx: Context, pending: dict[str, Manifest], *, mus
         except KubeError as error:
             if must_fit or "exceeded quota" not in error.message:
                 raise
+            log_ignored_error()
             return
         del pending[name]
         must_fit = False
@@ -125,6 +127,7 @@ def send_pod_within_limit_range(ctx: Context, send: t.Callable[[Manifest], Objec
         except KubeError as error:
             if not any(text in error.message for text in (" per Container is ", " per Pod is ")):
                 raise
+            log_ignored_error()
         main_container["resources"] = fallback
     return send(manifest)
 

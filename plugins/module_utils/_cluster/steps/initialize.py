@@ -7,6 +7,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, TaskError
+from ..._common.log import log_ignored_error
 from ..._common.parallel import run_parallel
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
@@ -82,6 +83,7 @@ def _refuse_wrong_cluster_domain(ctx: Context, pod: str) -> None:
             ctx.names.namespace, pod, ctx.get_database_container_name(pod), command, timeout=10.0
         ).stdout
     except KubeError:  # init will fail for the same reason and report it
+        log_ignored_error()
         return
     domain = parse_domain_from_resolv_conf(text, ctx.names.namespace)
     if domain not in ("", ctx.spec.cluster_domain):

@@ -4,11 +4,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
+from ..._common.log import suppress
 from ..._common.times import format_utc, parse_duration
 from ..._kube.errors import KubeError, suppress_http_status
 from ..context.context import Context
@@ -96,7 +96,7 @@ def restore_dead_node_timeout(ctx: Context, step: Step | None = None) -> None:
 
 def _warn_if_still_cordoned(ctx: Context, kube_node: str) -> None:
     """Report that an interrupted drain has left the node cordoned. This run may have no right to uncordon it."""
-    with contextlib.suppress(KubeError):
+    with suppress(KubeError):
         node = ctx.client.get("Node", kube_node)
         if node is not None and is_cordoned_by_collection(node) and node["spec"].get("unschedulable"):
             options = f"kaiwudb_kubernetes_node={kube_node}, kaiwudb_maintenance_state=ready"

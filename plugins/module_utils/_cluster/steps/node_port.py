@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import socket
 
+from ..._common.log import log_ignored_error
 from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..plan.step import Step
@@ -37,8 +38,10 @@ def wait_until_node_port_answers(ctx: Context, step: Step) -> None:
             try:
                 socket.create_connection((address, port), _CONNECT_TIMEOUT).close()
             except ConnectionRefusedError:
+                log_ignored_error()
                 refused.append(address)
             except OSError:  # this machine cannot reach the node
+                log_ignored_error()
                 unreachable.add(address)
         if not refused or ctx.handover.timers.refused.count_seconds_true() > MAX_REFUSED_SECONDS:
             unreachable.update(refused)

@@ -4,13 +4,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import time
 import typing as t
 from dataclasses import replace
 
 from ..._backup.reconnecting_session import APPLICATION_NAME
 from ..._common.errors import InputError
+from ..._common.log import suppress
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.errors import EngineError
@@ -69,7 +69,7 @@ def check_no_backup_runs(ctx: Context) -> Gate:
         if pod["metadata"]["labels"].get(COMPONENT) == "backup" and backups.is_making_backup(pod)
     ]
     if ctx.observed.ready_pods and not running:
-        with contextlib.suppress(EngineError):
+        with suppress(EngineError):
             rows = ctx.engine.run_query(_BACKUP_SESSIONS.format(ctx.profile.virtual_schema, APPLICATION_NAME))
             running += [f"backup or restore by {row['user_name']} since {row['session_start']} UTC" for row in rows[:1]]
     return removal.check_no_backup_running(running)

@@ -4,10 +4,10 @@
 
 from __future__ import annotations
 
-import contextlib
 import time
 
 from ..._common.errors import Reason, Refusal
+from ..._common.log import suppress
 from ..._engine.errors import EngineError
 from ..context.context import Context
 from ..context.waiting import wait_until_done
@@ -35,7 +35,7 @@ def add_pod(ctx: Context, step: ScaleOutStep) -> None:
     wait_until_done(ctx, lambda: check_pod_joined(ctx, pod), step.id)
     identity.record_identities_and_report_join(ctx, pod)
     if step.ordinal + 1 == ctx.observed.replicas and ctx.spec.is_replicated:
-        with contextlib.suppress(EngineError):
+        with suppress(EngineError):
             if rebalancing := describe_rebalancing(read_store_capacities(ctx.engine), ctx.observed.replicas):
                 ctx.report_progress(rebalancing)
 

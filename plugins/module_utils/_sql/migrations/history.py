@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import typing as t
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from ..._common.errors import InputError, Reason, TaskError
+from ..._common.log import suppress
 from ..errors import SqlError
 from ..objects.change import quote_identifier
 from ..psycopg_session import WireSession

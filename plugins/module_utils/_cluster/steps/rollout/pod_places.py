@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from functools import partial
 
+from ...._common.log import log_ignored_error
 from ...._common.types import Object
 from ...._kube.errors import KubeError, fallback_if_forbidden
 from ...context.context import Context
@@ -45,6 +46,7 @@ def check_pods_could_be_rescheduled(
     except KubeError as error:
         if error.status != 403:
             raise
+        log_ignored_error()
         return Gate("place_kept", "nodes may not be read", "≤ 0", True)
     if pods and not obstacles and ctx.observed.statefulset:
         find_quota_error = partial(pod_dry_run.find_quota_error_by_dry_run, ctx, pods)

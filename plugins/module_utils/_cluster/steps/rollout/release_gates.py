@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...._common.log import log_ignored_error
 from ...._common.times import format_rounded_duration
 from ...._common.wording import format_playbook_command, user_option_name
 from ...._engine.errors import EngineError
@@ -66,6 +67,7 @@ def find_time_series(ctx: Context) -> list[str] | None:
     try:
         rows = ctx.engine.run_query(_TABLES) if ctx.observed.nodes is not None else None
     except EngineError:
+        log_ignored_error()
         rows = None
     if rows is None:
         return [] if ctx.observed.journal.operation.has_series is False else None

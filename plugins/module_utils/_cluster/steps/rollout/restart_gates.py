@@ -4,11 +4,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import math
 import typing as t
 from dataclasses import replace
 
+from ...._common.log import suppress
 from ...._common.types import Object
 from ...._common.wording import pluralize
 from ...._engine import profiles
@@ -203,7 +203,7 @@ def _check_required_setting(ctx: Context, need: profiles.RequiredSetting) -> Gat
         cause = f"{setting} is {value}, but must be {requirement} before the first pod restarts. The run changes it."
         return Gate("setting_lasts", f"{setting} = {value}", f"= {requirement}", False, cause)
     seconds_in_force = ctx.handover.timers.setting.count_seconds_true(need.setting)
-    with contextlib.suppress(EngineError, KeyError, TypeError, ValueError):
+    with suppress(EngineError, KeyError, TypeError, ValueError):
         since = 'extract(epoch FROM now()) - extract(epoch FROM "lastUpdated")'
         statement = f"SELECT {since} AS past FROM system.settings WHERE name = '{need.setting}'"  # noqa: S608 - no user input
         stored_seconds = [float(str(row["past"])) for row in ctx.engine.run_query(statement)]

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ...._common.log import log_ignored_error
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
@@ -61,6 +62,7 @@ def _warn_of_reinterpreted_settings(ctx: Context, oldest: Version | None, target
         try:
             rows = ctx.engine.run_query(f"SELECT value FROM system.settings WHERE name = '{change.setting}'")  # noqa: S608 - no user input
         except EngineError:
+            log_ignored_error()
             continue
         if any(row["value"] == change.value for row in rows):
             release, option = releases.format_version(change.since), user_option_name("settings")

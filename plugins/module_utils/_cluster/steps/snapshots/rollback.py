@@ -5,11 +5,11 @@
 from __future__ import annotations
 
 import typing as t
-from contextlib import suppress
 from dataclasses import replace
 
 from ...._backup.schema.items import join_first_few
 from ...._common.errors import Reason, Refusal, TaskError
+from ...._common.log import log_ignored_error, suppress
 from ...._common.wording import user_option_name
 from ...._engine.errors import EngineError
 from ...._sql.objects import declared
@@ -125,6 +125,7 @@ def _shut_out_writers_and_save(ctx: Context, step: Step) -> None:
         except EngineError:
             if GATE not in ctx.spec.waive:
                 raise
+            log_ignored_error()
     _save_or_raise(ctx)
 
 

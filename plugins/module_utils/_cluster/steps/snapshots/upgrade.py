@@ -4,10 +4,10 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from dataclasses import replace
 
 from ...._common.errors import TaskError
+from ...._common.log import suppress
 from ...._common.times import format_utc, to_unix_time
 from ...._common.types import Object
 from ...._engine.errors import EngineError

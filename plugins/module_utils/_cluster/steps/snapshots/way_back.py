@@ -5,10 +5,10 @@
 from __future__ import annotations
 
 import typing as t
-from contextlib import suppress
 from dataclasses import replace
 
 from ...._common.errors import Reason, TaskError
+from ...._common.log import suppress
 from ...._common.times import format_utc
 from ...context.context import Context
 from ...plan.step import Step

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from ...._common import store_files
 from ...._common.errors import Reason, TaskError
+from ...._common.log import log_ignored_error
 from ...._common.parallel import run_parallel
 from ...._common.times import format_utc
 from ...._common.types import Object
@@ -81,6 +82,7 @@ def _read_store_ids(ctx: Context) -> dict[int | None, int]:
     try:
         rows = ctx.engine.run_query(f"SELECT node_id, store_id FROM {table}")  # noqa: S608 - no user input
     except EngineError:
+        log_ignored_error()
         return {}
     return {int(row["node_id"] or 0): int(row["store_id"] or 0) for row in rows}
 
