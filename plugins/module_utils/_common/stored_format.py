@@ -9,13 +9,13 @@ from __future__ import annotations
 
 import json
 import typing as t
-from dataclasses import fields
+from dataclasses import Field, fields
 
 from .errors import Reason, Refusal
 from .log import suppress
 
 FORMAT_KEY = "format"
-_TYPES: dict[str, t.Any] = {"str": str, "bool": bool, "int": int, "float": (int, float), "t.Mapping": dict}
+_TYPES: dict[str, t.Any] = {"str": str, "bool": bool, "int": int, "float": (int, float)}
 
 
 def parse_json_dict(text: str | None) -> dict[str, t.Any]:
@@ -32,8 +32,14 @@ def select_fields_of_right_type(dataclass_type: type, stored: t.Mapping[str, t.A
 
     Tuples and nested dataclasses are left out; the caller has to read them.
     """
-    types = {item.name: str(item.type).partition(" |")[0].partition("[")[0] for item in fields(dataclass_type)}
-    return {name: stored[name] for name, kind in types.items() if isinstance(stored.get(name), _TYPES.get(kind, ()))}
+    types = {item.name: _get_json_type(item) for item in fields(dataclass_type)}
+    return {name: stored[name] for name, kind in types.items() if isinstance(stored.get(name), kind)}
+
+
+def _get_json_type(item: Field[t.Any]) -> t.Any:
+    if item.default_factory is dict or t.is_typeddict(item.default_factory):
+        return dict
+    return _TYPES.get(str(item.type).partition(" |")[0], ())
 
 
 def get_supported_format_number(stored: t.Mapping[str, t.Any], newest_format: int, data_name: str) -> int:

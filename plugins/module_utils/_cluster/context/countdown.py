@@ -8,6 +8,7 @@ import typing as t
 
 from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration
+from ..state.records import Progress
 from ..state.transfers import LARGE_BYTES
 
 REPORT_INTERVAL = 5.0  # minimum seconds between two progress lines about the same work
@@ -21,14 +22,12 @@ class Countdown:
     restarted again and again would never notice a stall.
     """
 
-    def __init__(self, unit: str, run_id: str, earlier_state: t.Mapping[str, t.Any] | None = None) -> None:
+    def __init__(self, unit: str, run_id: str, earlier_state: Progress | None = None) -> None:
         self._unit, self._run_id = unit, run_id
-        # first, left: the highest and the last count. since, from: time and count of this run's first reading.
-        # moved: when the count last changed. still: the seconds since then.
-        # bytes, bytes_moved: the size of the items that are left, and of those that this run has seen go.
-        self._state = dict(earlier_state or {})
+        self._state = (earlier_state or Progress()).copy()
         if self._state.get("run") != run_id:
-            self._state = {key: value for key, value in self._state.items() if key in ("first", "left", "still")}
+            counts = {key: value for key, value in self._state.items() if key in ("first", "left", "still")}
+            self._state = t.cast(Progress, counts)
         self._reported_at: float | None = None
 
     def record_count_and_format_progress(self, remaining: int, now: float, remaining_bytes: int = 0) -> str:
@@ -44,12 +43,12 @@ class Countdown:
             stalled_before = state.get("still") if remaining == state.get("left") else 0.0
             moved_at = now - max(0.0, stalled_before) if isinstance(stalled_before, (int, float)) else now
             highest = max(state.get("first", remaining), remaining)
-            state.update(run=self._run_id, first=highest, left=remaining, moved=moved_at)
+            state.update(Progress(run=self._run_id, first=highest, left=remaining, moved=moved_at))
             state.setdefault("since", now)
             state.setdefault("from", remaining)
             if remaining_bytes or "bytes" in state:
                 moved_bytes = state.get("bytes_moved", 0) + max(0, state.get("bytes", 0) - remaining_bytes)
-                state.update(bytes=remaining_bytes, bytes_moved=moved_bytes)
+                state.update(Progress(bytes=remaining_bytes, bytes_moved=moved_bytes))
         state["still"] = self.seconds_without_progress(now)
         is_too_soon = self._reported_at is not None and now - self._reported_at < REPORT_INTERVAL
         if not is_new_count or (remaining and is_too_soon):
@@ -89,7 +88,7 @@ class Countdown:
         """Let the next run count its time without progress from 0. Call this after a stall was reported."""
         self._state["still"] = 0.0
 
-    def to_module_result(self) -> dict[str, t.Any]:
+    def to_module_result(self) -> dict[str, float]:
         """Return the number of items now and at the start, and the rate."""
         return {
             f"{self._unit}_left": self._state["left"],
@@ -97,6 +96,6 @@ class Countdown:
             "per_second": round(self.items_per_second, 2),
         }
 
-    def state_for_journal(self) -> dict[str, t.Any]:
+    def state_for_journal(self) -> Progress:
         """Return the state that is stored in the journal, so that a later run can continue."""
-        return dict(self._state)
+        return self._state.copy()

@@ -12,6 +12,7 @@ from ..._common.types import Object
 from ..spec.backup_schedule import CA_FILE
 from ..spec.certificates import CA
 from ..spec.names import APP, COMPONENT, INSTANCE, KEPT_BY_ARGO, MANAGED_BY, drop_empty_fields
+from ..state.records import AddedMetadata
 
 _OPTIONAL_KEYS = ("password", CA, CA_FILE)  # the collection writes and removes these keys of Secrets as options change
 _OWN_PORTS = ("sql", "http", "brpc", None)
@@ -63,15 +64,16 @@ def _insert(items: list[Object], live_items: t.Iterable[Object], is_added: t.Cal
             items.insert(position, item)
 
 
-def find_added_metadata(obj: Object) -> dict[str, t.Any]:
+def find_added_metadata(obj: Object) -> AddedMetadata:
     """Return the labels, annotations and finalizers of others, which a successor of the object should have, too."""
 
     def is_added(key: str) -> bool:
         return key not in _OWN_METADATA and not _RESERVED_PREFIX.match(key)
 
     meta = obj["metadata"]
-    return drop_empty_fields(
+    added = AddedMetadata(
         labels={key: value for key, value in (meta.get("labels") or {}).items() if is_added(key)},
         annotations={key: value for key, value in (meta.get("annotations") or {}).items() if is_added(key)},
         finalizers=list(filter(is_added, meta.get("finalizers") or ())),
     )
+    return t.cast(AddedMetadata, drop_empty_fields(**added))

@@ -24,7 +24,6 @@ from ..state.lost_node import (
     Loss,
     PodDiagnosis,
     Replacement,
-    build_directory_cleanup_entry,
     build_replacement,
     find_replacement_in_journal,
     find_replacement_to_continue,
@@ -32,6 +31,7 @@ from ..state.lost_node import (
     serves_with_new_store,
 )
 from ..state.observed import Observed
+from ..state.records import DirectoryCleanup
 from ..state.volumes import has_lost_volume, is_retired, kube_node_of
 from .locality import plan_topology_configmap
 from .plan import Plan
@@ -150,7 +150,7 @@ def _was_new_directory_cleaned(spec: Spec, observed: Observed, ordinal: int, kub
     """Return whether an earlier run has already removed old data from the directory of the new volume."""
     entry = observed.journal.replacing.get(observed.names.pod_name(ordinal), {})
     path = volume_manifests.default_volume_directory(spec, ordinal)
-    return bool(entry.get("clearing") == build_directory_cleanup_entry(kube_node, path, done=True))
+    return entry.get("clearing") == DirectoryCleanup(node=kube_node, path=path, done=True)
 
 
 def _plan_new_volume(

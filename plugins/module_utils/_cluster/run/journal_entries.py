@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.times import format_utc
@@ -14,6 +13,7 @@ from ..plan.snapshot import outdates_snapshot
 from ..plan.step import Step
 from ..plan.step_kinds import Trait
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Journal, Operation, Outcome
+from ..state.records import OperationDetails, Rollback
 from ..steps.close import build_journal_without_stale_pods
 from ..steps.rollout import release_gates, rollback
 from .task import Task
@@ -30,12 +30,12 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
         journal = replace(journal, leaving={"pods": sorted(pods), "replicas": ctx.spec.replicas})
     if (snapshot := ctx.observed.snapshot) and not snapshot.outdated and outdates_snapshot(step):
         journal = replace(journal, snapshot=replace(snapshot, outdated=f"{step.id} has followed it").to_journal())
-    details: dict[str, t.Any] = {"step": step.id, "image": ctx.spec.image, "replicas": ctx.spec.replicas}
+    details: OperationDetails = {"step": step.id, "image": ctx.spec.image, "replicas": ctx.spec.replicas}
     if name in ("decommission", "recommission"):
         details["pod"] = step.pod
     if plan.lost_node is not None:
         journal = journal.begin_pod_replacement(plan.lost_node.to_dict(), who, format_utc())
-        details.update(pod=plan.lost_node.pod, why=plan.lost_node.why)
+        details.update({"pod": plan.lost_node.pod, "why": plan.lost_node.why})
     while (current := journal.operation) and current.name != name and not _suspends_current_operation(name, current):
         # Repairs of a node, and operations with more steps in this plan, continue later. Any other operation has ended.
         later_steps = plan.steps[plan.steps.index(step) :]
@@ -77,7 +77,7 @@ def _classify_completed_operation(plan: Plan, operation: Operation) -> Outcome:
     return Outcome.UNDONE if is_undone else Outcome.DONE
 
 
-def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause: t.Mapping[str, t.Any]) -> None:
+def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause: Rollback) -> None:
     """Write into the journal how the operation has ended.
 
     `rollback_cause` says why it was rolled back; {} if it was not.

@@ -40,6 +40,7 @@ from ..spec.spec import resolve_spec
 from ..state import copied_namespace, look, sleep
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.rebuild import omit_options_that_wait
+from ..state.records import Rollback
 from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
 from ..state.run_progress import RunProgress
@@ -417,9 +418,7 @@ def _build_unfinished_result(ctx: Context, plan: Plan, step: Step) -> Result:
     return result
 
 
-def _end_operation_and_build_result(
-    task: Task, ctx: Context, plan: Plan, rollback_cause: t.Mapping[str, t.Any]
-) -> Result:
+def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollback_cause: Rollback) -> Result:
     """End the operation in the journal, and return the result with the cluster's state.
 
     Raise TaskError after a rollback, or if a restarted pod is down.

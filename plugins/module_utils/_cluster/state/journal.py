@@ -12,10 +12,13 @@ import typing as t
 from dataclasses import dataclass, field, replace
 
 from ..._common import stored_format
+from ..._common.call import CompletedStep
 from ..._common.times import to_unix_time
-from ..._common.types import StrEnum
+from ..._common.types import Object, StrEnum
 from ..._kube.masking import mask_env_secrets
 from ..spec.names import ordinal_in_name
+from ..spec.options import Options
+from . import records
 
 # Format 1 had the key `from` instead of `origin`. The first journals in format 2 have no format number.
 FORMAT = 2
@@ -48,6 +51,10 @@ def _list_or_empty(stored: t.Any) -> list[t.Any]:
     return stored if isinstance(stored, list) else []
 
 
+def _is_completed_step(stored: object) -> bool:
+    return isinstance(stored, dict) and stored.keys() >= {"step", "seconds"}
+
+
 def _convert_earlier_operation(stored: t.Any) -> t.Any:
     if not isinstance(stored, dict):
         return stored
@@ -72,16 +79,16 @@ class Operation:
     step: str = ""  # the current step
     image: str | None = None  # the requested image
     replicas: int | None = None  # the requested number of replicas
-    was: t.Mapping[str, t.Any] = field(default_factory=dict)  # image and number of replicas before the operation
-    origin: t.Mapping[str, t.Any] = field(default_factory=dict)  # image and options to which an upgrade can go back
-    undoing: t.Mapping[str, t.Any] = field(default_factory=dict)  # why it is rolled back, and by which run
+    was: records.EarlierCluster = field(default_factory=records.EarlierCluster)  # image and number of replicas
+    origin: records.EarlierCluster = field(default_factory=records.EarlierCluster)  # image and options for a rollback
+    undoing: records.Rollback = field(default_factory=records.Rollback)  # why it is rolled back, and by which run
     has_series: bool | None = None  # of an upgrade: whether there were time series when the database last answered
     down: tuple[str, ...] = ()  # pods that were already down before their restart
-    moving: t.Mapping[str, t.Any] = field(default_factory=dict)  # progress of a leaving node
-    steps: tuple[t.Mapping[str, t.Any], ...] = ()  # completed steps, with their times and gates
+    moving: records.Progress = field(default_factory=records.Progress)  # progress of a leaving node
+    steps: tuple[CompletedStep, ...] = ()  # completed steps, with their times and gates
     pod: str = ""  # of an operation on one node: its pod
     why: str = ""  # of a replacement: the reason
-    options: t.Mapping[str, t.Any] = field(default_factory=dict)  # of a removal: the options of the cluster
+    options: Options = field(default_factory=dict)  # of a removal: the options of the cluster
     within: Operation | None = None  # the interrupted operation, which is the current one again when this one ends
     until: str = ""  # when it ended
     outcome: str = ""  # how it ended
@@ -98,7 +105,7 @@ class Operation:
         steps, down = (_list_or_empty(stored.get(name)) for name in ("steps", "down"))
         return cls(
             **stored_format.select_fields_of_right_type(cls, stored),
-            steps=tuple(step for step in steps if isinstance(step, dict) and step.keys() >= {"step", "seconds"}),
+            steps=tuple(filter(_is_completed_step, steps)),
             down=tuple(map(str, down)),
             within=Operation.from_dict(stored.get("within")) or None,
         )
@@ -112,7 +119,9 @@ class Operation:
 
     def without_gate_results(self) -> Operation:
         """Return the operation without the gates of its steps, which would make the journal too large."""
-        steps = tuple({key: value for key, value in step.items() if key != "gates"} for step in self.steps)
+        steps = tuple(step.copy() for step in self.steps)
+        for step in steps:
+            step.pop("gates", None)
         return replace(self, steps=steps)
 
     def to_history_entry(self, now: str, outcome: str) -> Operation:
@@ -146,33 +155,25 @@ class Journal:
     """The notes about all runs on a cluster. A journal is immutable: methods that note something return a new one."""
 
     cluster_id: str | None = None  # the database's cluster id; known after `init`
-    initializing: t.Mapping[str, t.Any] = field(default_factory=dict)  # who began `init`, and when
-    initialized: t.Mapping[str, t.Any] = field(default_factory=dict)  # who completed `init`, and when
+    initializing: records.Begun = field(default_factory=records.Begun)  # who began `init`, and when
+    initialized: records.Completed = field(default_factory=records.Completed)  # who completed `init`, and when
     operation: Operation = field(default_factory=Operation)  # the current operation
     history: tuple[Operation, ...] = ()  # the last finished operations, oldest first
     # The options in force, without secrets, in case the StatefulSet's annotation is lost.
-    options: t.Mapping[str, t.Any] = field(default_factory=dict)
+    options: Options = field(default_factory=dict)
     # For each option that was changed after the cluster's creation: since when, and by whom.
-    given: t.Mapping[str, t.Mapping[str, str]] = field(default_factory=dict)
-    # During an upgrade: the image that was tried, on which Kubernetes nodes, and its build.
-    pulled: t.Mapping[str, t.Any] = field(default_factory=dict)
-    # The pods whose database nodes are leaving, and the number of replicas afterwards.
-    leaving: t.Mapping[str, t.Any] = field(default_factory=dict)
-    # While an upgrade can be undone: since when, the cluster version, and the image before.
-    unfinalized: t.Mapping[str, t.Any] = field(default_factory=dict)
+    given: t.Mapping[str, records.Begun] = field(default_factory=dict)
+    pulled: records.PulledImage = field(default_factory=records.PulledImage)  # during an upgrade
+    leaving: records.LeavingPods = field(default_factory=records.LeavingPods)
+    unfinalized: records.VersionHold = field(default_factory=records.VersionHold)  # while an upgrade can be undone
     # The StatefulSet while it is recreated with larger claims, because it is missing for a moment.
-    recreate: t.Mapping[str, t.Any] = field(default_factory=dict)
+    recreate: Object = field(default_factory=dict)
     # While volumes are replaced by those of another class or a smaller size: the confirmed class and size.
-    migration: t.Mapping[str, t.Any] = field(default_factory=dict)
-    # During maintenance: the Kubernetes node, since when, and the engine setting to restore.
-    window: t.Mapping[str, t.Any] = field(default_factory=dict)
-    # Hash of the certificates that every pod has, since when, and when the first one expires.
-    certificates: t.Mapping[str, t.Any] = field(default_factory=dict)
-    # During a change between insecure and secure: template and options before, and why it failed.
-    switching: t.Mapping[str, t.Any] = field(default_factory=dict)
-    # For each pod that is being replaced: what is given up, who began this and when, and whether its claim
-    # (`detaching`) or directory (`clearing`) is being deleted.
-    replacing: t.Mapping[str, t.Mapping[str, t.Any]] = field(default_factory=dict)
+    migration: records.VolumeMigration = field(default_factory=records.VolumeMigration)
+    window: records.MaintenanceWindow = field(default_factory=records.MaintenanceWindow)
+    certificates: records.LoadedCertificates = field(default_factory=records.LoadedCertificates)  # of every pod
+    switching: records.FullRestart = field(default_factory=records.FullRestart)
+    replacing: t.Mapping[str, records.ReplacementProgress] = field(default_factory=dict)  # by pod
     # Image that an admission policy wrote into the cluster's objects -> the requested image.
     rewritten: t.Mapping[str, str] = field(default_factory=dict)
     # Cluster settings that the collection has set once, and their values. Somebody may have changed them since.
@@ -181,12 +182,12 @@ class Journal:
     hardened: t.Mapping[str, str] = field(default_factory=dict)
     # The streams that a run has stopped while nodes change, and since when.
     streams: t.Mapping[str, str] = field(default_factory=dict)
-    # The snapshot of all stores from before an upgrade; see `snapshot.Snapshot`.
-    snapshot: t.Mapping[str, t.Any] = field(default_factory=dict)
+    # The snapshot of all stores from before an upgrade. Only `snapshot.Snapshot` reads and writes it.
+    snapshot: t.Mapping[str, object] = field(default_factory=dict)
     # The login Secrets of declared users, as NAMESPACE/NAME, and their users.
     logins: t.Mapping[str, str] = field(default_factory=dict)
     # While a claim or volume is replaced: its uid, and the metadata of others for its successor, by KIND/NAME.
-    additions: t.Mapping[str, t.Mapping[str, t.Any]] = field(default_factory=dict)
+    additions: t.Mapping[str, records.AddedMetadata] = field(default_factory=dict)
 
     @classmethod
     def from_configmap(cls, configmap: t.Mapping[str, t.Any] | None) -> Journal:
@@ -208,7 +209,7 @@ class Journal:
         operations = {"operation": self.operation.to_dict(), "history": [item.to_dict() for item in self.history]}
         return {"journal": json.dumps({stored_format.FORMAT_KEY: FORMAT, **vars(self), **operations}, sort_keys=True)}
 
-    def record_current_options(self, options: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
+    def record_current_options(self, options: Options, who: str, now: str) -> Journal:
         """Return the journal with the cluster's current options, and with when and by whom each was last changed."""
         options, before = mask_env_secrets(options), mask_env_secrets(self.options)
         if options == self.options:
@@ -218,7 +219,7 @@ class Journal:
         since = self.operation.since or now
         return replace(self, options=options, given=given | {name: {"since": since, "who": who} for name in changed})
 
-    def begin_operation(self, name: str, who: str, now: str, **details: t.Any) -> Journal:
+    def begin_operation(self, name: str, who: str, now: str, **details: t.Unpack[records.OperationDetails]) -> Journal:
         """Return the journal with this operation as the current one. If it is current already, update its details.
 
         An operation in `INTERRUPTING_OPERATIONS` suspends the current one until it ends. Any other one replaces it.
@@ -261,7 +262,7 @@ class Journal:
     def leaving_pods(self) -> list[str]:
         return list(map(str, _list_or_empty(self.leaving.get("pods"))))
 
-    def begin_pod_replacement(self, replacement: t.Mapping[str, t.Any], who: str, now: str) -> Journal:
+    def begin_pod_replacement(self, replacement: t.Mapping[str, object], who: str, now: str) -> Journal:
         """Note that a pod is being replaced.
 
         `replacement` has the fields of `lost_node.Replacement`. If an earlier run has noted the same, its note stays.
@@ -269,16 +270,17 @@ class Journal:
         pod = str(replacement["pod"])
         if replacement.items() <= self.replacing.get(pod, {}).items():
             return self
-        return replace(self, replacing={**self.replacing, pod: {"who": who, "since": now, **replacement}})
+        record = t.cast(records.ReplacementProgress, {"who": who, "since": now, **replacement})
+        return replace(self, replacing={**self.replacing, pod: record})
 
     def end_pod_replacement(self, pod: str) -> Journal:
         """Remove the note that this pod is being replaced."""
         return replace(self, replacing={name: lost for name, lost in self.replacing.items() if name != pod})
 
-    def add_completed_steps(self, steps: t.Sequence[t.Mapping[str, t.Any]]) -> Journal:
+    def add_completed_steps(self, steps: t.Sequence[CompletedStep]) -> Journal:
         """Add completed steps to the current operation, which keeps only the last `MAX_STEPS`.
 
-        Each has the keys `step`, `at` and `seconds`. Without a current operation, nothing is noted.
+        Without a current operation, nothing is noted.
         """
         if not self.operation or not steps:
             return self

@@ -218,11 +218,6 @@ def find_replacement_in_journal(observed: Observed, pod: str) -> Replacement | N
     return Replacement.from_dict(observed.journal.replacing.get(pod, {}))
 
 
-def build_directory_cleanup_entry(node: str, path: str, *, done: bool = False) -> dict[str, t.Any]:
-    """Return the journal entry which says that old data in a directory is being removed, or has been (`done`)."""
-    return {"node": node, "path": path, "done": done}
-
-
 def find_replacement_to_continue(
     observed: Observed, ordinal: int, diagnosis: PodDiagnosis, target_kube_node: str
 ) -> Replacement | None:

@@ -12,6 +12,7 @@ from ..._common.quantities import format_bytes
 from ..._common.times import to_unix_time
 from ..._common.types import StrEnum
 from ..._common.wording import format_playbook_command
+from .records import Failure
 
 _FORMAT = 1
 _SLOWEST_COPY = 10e6  # bytes per second
@@ -58,10 +59,10 @@ class Snapshot:
     hardened: t.Mapping[str, str] = field(default_factory=dict)
     tried_at: str = ""  # when the pods of the new release were created
     watcher: str = ""  # the last run that knew the new release to be read-only
-    failure: t.Mapping[str, t.Any] = field(default_factory=dict)  # why the upgrade returns by itself
+    failure: Failure = field(default_factory=Failure)  # why the upgrade returns by itself
     location: str = ""  # of the backup of the new release
     backup: str = ""  # its folder
-    survey: t.Mapping[str, t.Any] = field(default_factory=dict)  # see `newer_rows.Survey`
+    survey: t.Mapping[str, object] = field(default_factory=dict)  # see `newer_tables.Survey`
     old_volumes: t.Mapping[str, str] = field(default_factory=dict)  # replaced volumes, with their reclaim policies
 
     @classmethod

@@ -18,8 +18,8 @@ from ..state.ownership import is_own
 def remember_additions(ctx: Context, obj: Object | None, successor_name: str = "") -> None:
     if obj is not None and (added := find_added_metadata(obj)):
         key = f"{obj['kind']}/{successor_name or obj['metadata']['name']}"
-        additions = {**ctx.observed.journal.additions, key: {**added, "uid": obj["metadata"]["uid"]}}
-        ctx.write_journal(replace(ctx.observed.journal, additions=additions))
+        added["uid"] = obj["metadata"]["uid"]
+        ctx.write_journal(replace(ctx.observed.journal, additions={**ctx.observed.journal.additions, key: added}))
 
 
 def restore_additions(ctx: Context) -> None:

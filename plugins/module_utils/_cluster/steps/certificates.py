@@ -25,6 +25,7 @@ from ..spec import certificates, manifests
 from ..spec.certificates import APP_USER, CA, Files
 from ..spec.names import CERTIFIED
 from ..state import pods, verdict
+from ..state.records import LoadedCertificates
 from . import login_secrets
 from .part import Part
 from .rollout import statefulset
@@ -60,7 +61,7 @@ def apply_certificate_phase(ctx: Context, step: CertificateStep) -> None:
         ctx.report_progress(f"{loaded}; they expire on {expires_at:%Y-%m-%d}")
     _restart_pods_that_keep_expired_certificates(ctx, step)
     until = format_utc(expires_at.timestamp())
-    record = {"hash": certificates.hash_certificate_files(files), "since": format_utc(), "until": until}
+    record = LoadedCertificates(hash=certificates.hash_certificate_files(files), since=format_utc(), until=until)
     ctx.refresh_objects()
     ctx.write_journal(replace(ctx.observed.journal, certificates=record))
 

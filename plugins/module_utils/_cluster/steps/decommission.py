@@ -23,6 +23,7 @@ from ..state import store_identity, transfers
 from ..state.journal import Outcome
 from ..state.look import read_range_sizes
 from ..state.ranges import Range, format_ranges_by_table
+from ..state.records import Progress
 from ..state.stuck_ranges import find_stuck_ranges
 from .part import Part
 from .volumes import old_stores
@@ -124,7 +125,7 @@ def decommission_node(ctx: Context, step: Step, node_id: int) -> None:
         journal = ctx.observed.journal
         # Not if the operation has ended because a stalled node became active again.
         if operation and journal.operation.name == operation.name:
-            moving = {"node": node_id, **countdown.state_for_journal()}
+            moving: Progress = {"node": node_id, **countdown.state_for_journal()}
             ctx.write_journal(replace(journal, operation=replace(journal.operation, moving=moving)))
 
 

@@ -21,6 +21,7 @@ from ..plan.step_kinds import Kind
 from ..state import pods
 from ..state.dns import parse_domain_from_resolv_conf
 from ..state.not_serving import describe_decommissioned_store
+from ..state.records import Completed
 from ..state.verdict import DONE, Verdict
 from . import health
 from .part import Part
@@ -116,7 +117,7 @@ def verify_and_record_initialization(ctx: Context, step: Step) -> None:
     # Mark claims and volumes before the journal says that the cluster is initialised. So none is forgotten if the run
     # is killed in between.
     identity.record_store_identities(ctx, cluster_id)
-    initialized = {"at": format_utc(), "who": ctx.call.who}
+    initialized = Completed(at=format_utc(), who=ctx.call.who)
     journal = replace(ctx.observed.journal, cluster_id=cluster_id, initialized=initialized, initializing={})
     ctx.write_journal(set_sync_settings_once(ctx, set_range_split_setting_once(ctx, journal)))
     ctx.report_progress(f"cluster {cluster_id}: {pluralize(len(ids), 'node')} live")

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
@@ -22,6 +21,7 @@ from ..plan.step_kinds import Kind
 from ..spec.names import CORDONED
 from ..state import verdict
 from ..state.pods import is_being_deleted
+from ..state.records import MaintenanceWindow
 from . import health
 from .part import Part
 from .rollout import restart_gates
@@ -66,7 +66,7 @@ def extend_dead_node_timeout(ctx: Context, step: MaintenanceStep) -> None:
     ctx.write_journal(replace(ctx.observed.journal, window={**window, "set": True}))
 
 
-def _was_timeout_set_by_collection(window: t.Mapping[str, t.Any], seconds: float | None) -> bool:
+def _was_timeout_set_by_collection(window: MaintenanceWindow, seconds: float | None) -> bool:
     """Return whether a run of the collection has set the database setting to this value."""
     return seconds is not None and seconds in (parse_duration(window.get("raised")), parse_duration(window.get("told")))
 

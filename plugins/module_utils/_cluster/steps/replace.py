@@ -25,6 +25,7 @@ from ..spec.names import RETIRED
 from ..spec.volume_manifests import default_volume_directory
 from ..state import lost_node, scheduling, store_identity
 from ..state.lost_node import Loss
+from ..state.records import DirectoryCleanup, ReplacementProgress
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
 from . import decommission, health
@@ -236,7 +237,7 @@ def archive_or_erase_old_store(ctx: Context, step: ReplaceStep) -> None:
     The decision is saved in the journal first, because erasing may outlast this call and removes the identity file.
     """
     directory = _directory_for_new_volume(ctx, step)
-    entry = lost_node.build_directory_cleanup_entry(directory.node, directory.path)
+    entry = DirectoryCleanup(node=directory.node, path=directory.path, done=False)
     has_begun = ctx.observed.journal.replacing.get(step.pod, {}).get("clearing") == entry
     if has_begun or _has_old_store_or_refuse(ctx, step, directory):
         _update_replacement_in_journal(ctx, step.pod, clearing=entry)
@@ -244,9 +245,9 @@ def archive_or_erase_old_store(ctx: Context, step: ReplaceStep) -> None:
     _update_replacement_in_journal(ctx, step.pod, clearing={**entry, "done": True})
 
 
-def _update_replacement_in_journal(ctx: Context, pod: str, **fields: t.Any) -> None:
+def _update_replacement_in_journal(ctx: Context, pod: str, **fields: t.Unpack[ReplacementProgress]) -> None:
     journal = ctx.observed.journal
-    entry = {**journal.replacing.get(pod, {}), **fields}
+    entry = journal.replacing.get(pod, {}) | fields
     ctx.write_journal(replace(journal, replacing={**journal.replacing, pod: entry}))
 
 

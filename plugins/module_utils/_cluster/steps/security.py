@@ -11,7 +11,6 @@ StatefulSet and its pods to the requested template.
 
 from __future__ import annotations
 
-import typing as t
 from dataclasses import replace
 
 from ..._common.errors import TaskError
@@ -29,6 +28,7 @@ from ..spec.names import OPTIONS, STOPPED, Manifest, annotations_of
 from ..state import pods, releases, verdict
 from ..state.journal import Outcome
 from ..state.pods import find_database_container
+from ..state.records import Failure, FullRestart
 from . import durability, health, objects, sleep, sql_objects, streams
 from .part import Part
 from .rollout import release_gates, restart_gates, statefulset
@@ -113,16 +113,16 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     _roll_back_and_raise(ctx, step, failed)
 
 
-def describe_present_template(ctx: Context, kind: Kind, operation: str, *, is_offline: bool) -> dict[str, t.Any]:
+def describe_present_template(ctx: Context, kind: Kind, operation: str, *, is_offline: bool) -> FullRestart:
     """Return the journal's field `switching` for a restart that begins now."""
     live = ctx.observed.statefulset_or_raise
-    return {
+    record: FullRestart = {
         "kind": kind,
         "operation": operation,
         "template": live["spec"]["template"],
         "options": live["metadata"]["annotations"][OPTIONS],
-        **({"offline": True} if is_offline else {}),
     }
+    return {**record, "offline": True} if is_offline else record
 
 
 def build_earlier_statefulset(ctx: Context) -> Manifest:
@@ -134,7 +134,7 @@ def build_earlier_statefulset(ctx: Context) -> Manifest:
     return desired
 
 
-def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: t.Mapping[str, t.Any]) -> None:
+def _roll_back_and_raise(ctx: Context, step: RestartStep, failed: Failure) -> None:
     """Restart all pods with the earlier template, then raise TaskError with the failure that caused the rollback."""
     _restart_all_pods(ctx, step, build_earlier_statefulset(ctx))
     security = ctx.observed.stored_options.get("security")

@@ -16,6 +16,7 @@ from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...spec.spec import NEW_CLUSTER_ADVICE, Spec
 from ...state.observed import Observed
+from ...state.records import VolumeMigration
 from ...state.volumes import claim_template_of, claim_template_size, is_smaller, requested_size, storage_class_of
 from ..step import Step
 from ..step_kinds import Trait
@@ -62,7 +63,7 @@ def must_migrate(spec: Spec, observed: Observed, claim: Object | None) -> bool:
     return is_smaller(spec.storage_size, size) or spec.storage_class not in (None, storage_class_of(claim))
 
 
-def build_journal_entry(spec: Spec) -> dict[str, t.Any]:
+def build_journal_entry(spec: Spec) -> VolumeMigration:
     return {"class": spec.storage_class, "size": spec.storage_size}
 
 

@@ -16,6 +16,7 @@ from ...plan.maintenance import STORE_DEAD_SETTING
 from ...plan.step import ReleaseVersionStep, SettingStep
 from ...plan.step_kinds import Kind
 from ...state import verdict
+from ...state.records import VersionHold
 from ..part import Part
 
 
@@ -37,7 +38,7 @@ def hold_back_cluster_version(ctx: Context, step: ReleaseVersionStep) -> None:
     The journal is written before and after, so that a killed run leaves a note.
     """
     version, noted = ctx.engine.read_setting("version"), ctx.observed.journal.unfinalized
-    held = {"version": version, "image": ctx.observed.image, "since": format_utc(), "who": ctx.call.who}
+    held = VersionHold(version=version, image=ctx.observed.image, since=format_utc(), who=ctx.call.who)
     # A note about another cluster version is obsolete: the version has risen since, and cannot go back.
     if noted.get("version") == version:
         held.update(noted)

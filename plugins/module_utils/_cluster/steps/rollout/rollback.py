@@ -17,6 +17,7 @@ from ...spec.options import OPTIONS
 from ...spec.spec import Spec
 from ...state.journal import INTERRUPTING_OPERATIONS, UNFINISHED_OUTCOMES, Journal, Operation
 from ...state.observed import Observed
+from ...state.records import EarlierCluster, Rollback
 from . import release_gates
 
 # Reasons for which a rollback begins: the pod failed to start with its new image or options. A rollback does not help
@@ -28,7 +29,7 @@ ROLLBACK_REASONS = (
 
 def find_image_and_options_for_rollback(
     observed: Observed, journal: Journal, operation_name: str, spec: Spec
-) -> t.Mapping[str, t.Any]:
+) -> EarlierCluster:
     """Return the image and options to which a rollback of this operation returns.
 
     They were in force when it began, perhaps in an earlier run. Secrets in environment variables are only included if
@@ -52,12 +53,14 @@ def _operation_to_roll_back(journal: Journal) -> Operation:
     return operation.within if operation.within and operation.name in INTERRUPTING_OPERATIONS else operation
 
 
-def find_rollback_of_this_run(ctx: Context) -> dict[str, t.Any]:
+def find_rollback_of_this_run(ctx: Context) -> Rollback:
     """Return the journal's note about the rollback that this run is doing; {} if it is doing none."""
     noted = _operation_to_roll_back(ctx.observed.journal).undoing
     if not noted or noted.get("run") not in (ctx.call.run_id, ctx.resumed_rollback_id):
         return {}
-    return {**{key: value for key, value in noted.items() if key != "paused"}, "run": ctx.call.run_id}
+    resumed: Rollback = {**noted, "run": ctx.call.run_id}
+    resumed.pop("paused", None)
+    return resumed
 
 
 def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Spec | None:
@@ -70,11 +73,11 @@ def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Sp
     is_failed_restart = step.has(Trait.RESTARTS_PODS) and step.pod and error.reason in ROLLBACK_REASONS
     if ctx.spec.on_failure != "rollback" or not is_failed_restart or not origin or journal.operation.undoing:
         return None
-    if obstacle := release_gates.explain_impossible_rollback(ctx, origin["image"]):
+    if obstacle := release_gates.explain_impossible_rollback(ctx, origin["image"] or ctx.spec.image):
         error.add_remedy(f"Correct the cause and run the upgrade again. It was not rolled back: {obstacle}")
         return None
     ctx.report_progress(f"{step.id} failed ({error.reason}): rolling back to {origin['image']}")
-    cause = {
+    cause: Rollback = {
         "run": ctx.call.run_id,
         "reason": error.reason,
         "msg": error.msg,
@@ -93,7 +96,7 @@ def _requested_image_and_options(spec: Spec) -> dict[str, t.Any]:
     return {"image": spec.image, **{name: value for name, value in options.items() if name in requested}}
 
 
-def find_rollback_to_continue(spec: Spec, observed: Observed, run_id: str) -> t.Mapping[str, t.Any]:
+def find_rollback_to_continue(spec: Spec, observed: Observed, run_id: str) -> Rollback:
     """Return the journal's note of the rollback that this run continues; {} if there is none.
 
     A run continues the rollback that one of its earlier calls began. It also continues that of an earlier run that ran
@@ -112,7 +115,7 @@ def find_rollback_to_continue(spec: Spec, observed: Observed, run_id: str) -> t.
 def record_rollback_ran_out_of_time(ctx: Context) -> None:
     """Note in the journal that a rollback ran out of time, so that a later run can continue it."""
     journal = ctx.observed.journal
-    undoing = {**journal.operation.undoing, "paused": True}
+    undoing: Rollback = {**journal.operation.undoing, "paused": True}
     ctx.write_journal(replace(journal, operation=replace(journal.operation, undoing=undoing)))
 
 

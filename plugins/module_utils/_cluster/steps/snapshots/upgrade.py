@@ -15,6 +15,7 @@ from ...._kube.errors import KubeError
 from ...context.context import Context
 from ...plan.step import RestartStep, SnapshotStep, Step
 from ...plan.step_kinds import Kind
+from ...state.records import Failure
 from ...state.snapshot import Method, Stage
 from .. import durability, security, streams
 from ..part import Part
@@ -68,7 +69,7 @@ def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
 def _undo_and_raise(ctx: Context, step: Step, error: TaskError, stage: Stage) -> None:
     if error.reason in security.NO_ROLLBACK_REASONS:
         raise error
-    failure = {"reason": error.reason, "msg": error.msg, "node": error.facts.get("node")}
+    failure = Failure(reason=error.reason, msg=error.msg, node=error.facts.get("node"))
     update_snapshot(ctx, stage=stage, failure=failure)
     ctx.report_progress(f"{step.id} failed ({error.reason}): going back to {get_snapshot(ctx).image}")
     ctx.refresh_objects()
