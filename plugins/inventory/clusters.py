@@ -116,7 +116,7 @@ from ..module_utils._cluster.state import cluster_list
 from ..module_utils._common.errors import TaskError
 from ..module_utils._kube.client import Client
 from ..module_utils._kube.errors import KubeError
-from ..plugin_utils import contexts
+from ..plugin_utils import contexts, screen
 from ..plugin_utils.contexts import Cluster, KubeContext
 
 GROUP = "kaiwudb"
@@ -131,6 +131,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):  # type: i
     def verify_file(self, path: str) -> bool:
         return bool(super().verify_file(path)) and path.endswith(("kaiwudb.yml", "kaiwudb.yaml"))
 
+    @screen.show_log("inventory")
     def parse(self, inventory: InventoryData, loader: DataLoader, path: str, cache: bool = True) -> None:
         super().parse(inventory, loader, path, cache)
         self._refuse_unknown_options(self._read_config_data(path))

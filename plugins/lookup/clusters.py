@@ -56,7 +56,7 @@ from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
 
-from ..plugin_utils import awx, inventory_files
+from ..plugin_utils import awx, inventory_files, screen
 
 GROUP = "kaiwudb"
 NODES = "kaiwudb_kubernetes_nodes"
@@ -64,6 +64,7 @@ NAMESPACE = "kaiwudb_namespace"
 
 
 class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
+    @screen.show_log("lookup")
     def run(self, terms: list[t.Any], variables: dict[str, t.Any] | None = None, **_options: t.Any) -> list[str]:
         play_vars = variables or {}
         groups = play_vars.get("groups", {})

@@ -75,7 +75,8 @@ def query_contexts_in_parallel(
     # Not a thread pool: at exit, Python would wait for its threads, and one may hang in a program that fetches
     # credentials.
     threads = {
-        context: threading.Thread(target=query_and_store_answer, args=(context,), daemon=True) for context in contexts
+        context: threading.Thread(target=query_and_store_answer, args=(context,), name=context.name, daemon=True)
+        for context in contexts
     }
     for thread in threads.values():
         thread.start()

@@ -27,10 +27,11 @@ from ansible.utils.vars import load_extra_vars
 from ..module_utils._cluster.plan import deferred
 from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Reason, Refusal
-from ..module_utils._common.log import log_ignored_error, suppress
+from ..module_utils._common.log import LOG_SWITCH, is_log_on, log_ignored_error, suppress
 from ..module_utils._common.paths import parse_local_path
 from ..module_utils._kube.errors import KubeError
 from ..module_utils._kube.kubeconfig import read_kubeconfig
+from ..module_utils._modules.discreet_module import RETURNED_LOG
 from ..module_utils._modules.module import Module
 from ..module_utils._page.files import load_page_files
 from . import (
@@ -69,6 +70,11 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         host = str(self._variables.get("inventory_hostname") or "")
         # The inventory host, unless it is only the machine on which the play runs.
         self._host = "" if host in constants.LOCALHOST else host
+        self._log_name = self._choose_line_prefix() or host
+        with screen.show_log(self._log_name, no_log=self._task.no_log):
+            return self._check_and_run(result)
+
+    def _check_and_run(self, result: Result) -> Result:
         given = self._collect_module_arguments()
         if self._variable_names:
             # With these, messages name the variables that the user typed, and give commands to paste.
@@ -202,12 +208,14 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         """Run the module in this process if possible, else in a process of its own, and return its result."""
         if self._can_run_in_process():
             return self._run_in_process()
+        if is_log_on():
+            self._task.environment = [*(self._task.environment or ()), {LOG_SWITCH: "1"}]
         if "page_files" in self.MODULE.arguments:
             self._task.args["page_files"] = load_page_files()
         if self._task.async_val:
-            return dict(self._execute_module(task_vars=self._variables, wrap_async=self._task.async_val))
+            return self._call_module(wrap_async=self._task.async_val)
         if not self.MODULE.long:
-            return dict(self._execute_module(task_vars=self._variables))
+            return self._call_module()
         run_id = uuid.uuid4().hex[:8]
         try:
             return self._run_in_several_calls(run_id)
@@ -215,7 +223,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             if not isinstance(error, Exception):  # a signal, or the task's own timeout
                 # If this happens between two calls, no module runs that could release the cluster's lock.
                 last = {**self._task.args, "remote_call": {"run_id": run_id, "over": True}}
-                self._execute_module(module_args=last, task_vars=self._variables)
+                self._call_module(module_args=last)
             raise
 
     # ---- in this process
@@ -251,6 +259,15 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
 
     # ---- as a module
 
+    def _call_module(self, **how: t.Any) -> Result:
+        """Run the module once in a process of its own, print its log, and return the rest of its result."""
+        answer = dict(self._execute_module(task_vars=self._variables, **how))
+        lines = answer.pop(RETURNED_LOG, ())
+        if is_log_on():
+            for line in lines:
+                screen.print_log_line(self._log_name, line)
+        return answer
+
     def _run_in_several_calls(self, run_id: str) -> Result:
         """Call the remote module again and again until the run is complete, and print its progress after each call."""
         start = time.monotonic()
@@ -265,8 +282,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                 "again": left > seconds,
                 "handover": handover,
             }
-            arguments = {**self._task.args, "remote_call": call}
-            answer = dict(self._execute_module(module_args=arguments, task_vars=self._variables))
+            answer = self._call_module(module_args={**self._task.args, "remote_call": call})
             if handover is None:  # this was the first call
                 self._show_plan_in_check_mode(answer)
             handover = answer.pop("handover", None)

@@ -8,11 +8,13 @@ from __future__ import annotations
 import os
 import re
 import select
+import typing as t
+from contextlib import contextmanager
 
 from ansible import constants
 from ansible.utils.display import Display
 
-from ..module_utils._common.log import suppress
+from ..module_utils._common.log import send_log_to, suppress
 from . import awx
 
 _JSON_CALLBACKS = re.compile(r"(?:^|\.)jsonl?$")  # they print one JSON document, such as ansible.posix.json
@@ -29,6 +31,18 @@ def print_immediately(text: str) -> None:
     if not _is_output_closed():
         for part in awx.split_into_events(text) if awx.is_job() else [text]:
             Display().display(part, stderr=bool(_JSON_CALLBACKS.search(constants.DEFAULT_STDOUT_CALLBACK)))
+
+
+@contextmanager
+def show_log(name: str, *, no_log: bool = False) -> t.Iterator[None]:
+    """Print the log of the block if the user has given -vvv. Each line begins with the name."""
+    with send_log_to(lambda line: print_log_line(name, line), is_wanted=Display().verbosity >= 3 and not no_log):
+        yield
+
+
+def print_log_line(name: str, line: str) -> None:
+    if not _is_output_closed():
+        Display().vvv(line, host=name)
 
 
 def _is_output_closed() -> bool:

@@ -23,7 +23,7 @@ from pathlib import Path
 
 from .._common import identity_secrets
 from .._common.errors import Reason, TaskError
-from .._common.log import suppress
+from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
 from .._kube.client import Client
@@ -195,6 +195,11 @@ def format_termination_message(result: t.Mapping[str, t.Any]) -> str:
     return json.dumps({**result, "failed": result["failed"][: _MAX_MESSAGE_BYTES // 4]}, ensure_ascii=False)
 
 
+def _print_line(line: str) -> None:
+    sys.stdout.write(f"{line}\n")  # in one piece, because several threads log
+    sys.stdout.flush()
+
+
 def main() -> int:
     """Make a backup or do a share, and write the result to the termination message. Return the exit code."""
     with suppress(OSError):  # so that messages name the Ansible variables that set the options
@@ -207,10 +212,11 @@ def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_signal: sys.exit(143))  # the next pod continues this backup
     try:
         work = do_share if "order" in settings else make_scheduled_backup
-        result = work(settings, lambda line: print(line, flush=True))  # pylint: disable=ansible-bad-function
+        with send_log_to(_print_line, is_wanted=is_switch_set()):
+            result = work(settings, _print_line)
     except TaskError as error:
         result = {"failed": error.msg, "reason": error.reason}
-    print(json.dumps(result, ensure_ascii=False), flush=True)  # pylint: disable=ansible-bad-function
+    _print_line(json.dumps(result, ensure_ascii=False))
     with suppress(OSError):
         TERMINATION_LOG.write_text(format_termination_message(result), encoding="utf-8")
     return 1 if "failed" in result else 0

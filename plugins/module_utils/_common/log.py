@@ -17,8 +17,8 @@ import time
 import traceback
 import typing as t
 
-SWITCH = "KAIWUDB_LOG"  # environment variable; 1 turns the log on in a module's own process and in a backup pod
-LINE = re.compile(r"\d\d:\d\d:\d\d\.\d{3} ")  # how each line begins
+LOG_SWITCH = "KAIWUDB_LOG"  # environment variable; 1 turns the log on in a module's own process and in a backup pod
+LOG_LINE = re.compile(r"\d\d:\d\d:\d\d\.\d{3} ")  # how each line begins
 SLOW_SECONDS = 5.0  # then a request is logged before its end, which may never come
 LOGGER = logging.getLogger("kaiwudb.kubernetes")
 LOGGER.setLevel(logging.INFO)
@@ -56,7 +56,7 @@ def is_log_on() -> bool:
 
 
 def is_switch_set() -> bool:
-    return os.environ.get(SWITCH) == "1"
+    return os.environ.get(LOG_SWITCH) == "1"
 
 
 class LoggedRequest(contextlib.AbstractContextManager["LoggedRequest"]):

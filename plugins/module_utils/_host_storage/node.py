@@ -16,7 +16,7 @@ import tempfile
 import typing as t
 
 from .._common.errors import Reason, TaskError
-from .._common.log import log_ignored_error, suppress
+from .._common.log import LoggedRequest, log_ignored_error, suppress
 from .._common.store_files import ARCHIVE_DIRECTORY
 from .._common.wording import user_option_name
 from . import parse
@@ -128,7 +128,9 @@ class Node:
         if program is None:
             advice = "Install it (util-linux, e2fsprogs, xfsprogs) and run again."
             raise TaskError(f"the program {program_name} is not on this node", Reason.NO_TOOL, advice)
-        exit_code, out, err = self._run_command([program, *args[1:]], **options)
+        with LoggedRequest(f"run {program_name}") as logged:
+            exit_code, out, err = self._run_command([program, *args[1:]], **options)
+            logged.outcome = f"exit code {exit_code}"
         if exit_code not in allowed_exit_codes:
             command, output = " ".join(args), (err or out).strip()
             raise TaskError(f"{command} failed ({exit_code}): {output}", Reason.COMMAND_FAILED)

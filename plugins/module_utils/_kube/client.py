@@ -16,7 +16,8 @@ from functools import partial
 from typing import Any, Literal
 from urllib.parse import urlencode
 
-from .._common.log import log_retry
+from .._common.log import LoggedRequest, log_retry
+from .._common.log_subjects import describe_command
 from .._common.types import Object
 from . import answers, stream
 from .connection import build_connection_from_options
@@ -316,7 +317,10 @@ class Client:
 
         def exec_once() -> ExecResult:
             self.counts["execs"] += 1
-            return stream.run_in_container(self._sender.transport, (pod, namespace), container, command, timeout)
+            with LoggedRequest(f"exec {namespace}/{pod} {describe_command(command)}") as logged:
+                result = stream.run_in_container(self._sender.transport, (pod, namespace), container, command, timeout)
+                logged.outcome = f"exit code {result.rc}"
+            return result
 
         return self._sender.call_with_retries(exec_once, "unsent")
 
@@ -338,7 +342,8 @@ class Client:
 
     def _open_port_websocket(self, namespace: str, pod: str, port: int) -> Any:
         self.counts["execs"] += 1
-        return stream.open_port_websocket(self._sender.transport, (pod, namespace), port)
+        with LoggedRequest(f"port-forward {namespace}/{pod} {port}"):
+            return stream.open_port_websocket(self._sender.transport, (pod, namespace), port)
 
     # ---- requests by kind and name
 

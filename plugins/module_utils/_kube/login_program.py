@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit, urlunsplit
 
-from .._common.log import log_ignored_error
+from .._common.log import LoggedRequest, log_ignored_error
 from .kubeconfig import KubeconfigEntry, build_config_error
 from .masking import mask_text
 
@@ -45,14 +45,16 @@ def run_credential_plugin(plugin: Mapping[str, Any], cluster: KubeconfigEntry) -
     info = {"apiVersion": version, "kind": "ExecCredential", "spec": spec}
     variables = {str(item["name"]): str(item.get("value") or "") for item in plugin.get("env") or ()}
     try:
-        done = subprocess.run(
-            [command, *map(str, plugin.get("args") or ())],
-            env={**os.environ, **variables, "KUBERNETES_EXEC_INFO": json.dumps(info)},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            timeout=_TIMEOUT,
-            check=False,
-        )
+        with LoggedRequest("login program of the kubeconfig") as logged:
+            done = subprocess.run(
+                [command, *map(str, plugin.get("args") or ())],
+                env={**os.environ, **variables, "KUBERNETES_EXEC_INFO": json.dumps(info)},
+                stdin=subprocess.DEVNULL,
+                capture_output=True,
+                timeout=_TIMEOUT,
+                check=False,
+            )
+            logged.outcome = f"exit code {done.returncode}"
     except subprocess.TimeoutExpired:
         raise build_config_error(f"{program} gave no credentials within {_TIMEOUT} s") from None
     except (OSError, ValueError) as error:

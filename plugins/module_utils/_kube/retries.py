@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any, Literal, TypeVar
 
 from .._common import interruption
-from .._common.log import log_retry
+from .._common.log import LoggedRequest, log_retry
 from . import answers, errors
 from .connection import Connection
 from .errors import KubeError
@@ -116,7 +116,21 @@ class RequestSender:
                 raise answers.build_error_from_response(response, request)
             return response
 
-        return self.call_with_retries(send_once, retry)
+        def send_and_log() -> Any:
+            with LoggedRequest(_describe_request(url, request)) as logged:
+                response = send_once()
+                logged.outcome = str(response.status)
+            return response
+
+        return self.call_with_retries(send_and_log, retry)
+
+
+def _describe_request(url: str, request: answers.Request) -> str:
+    """Return the verb and path of a request. Its query may have values."""
+    verb, _kind, name, _namespace = request
+    path, _mark, query = url.partition("?")
+    new_name = f" {name}" if verb == "create" and name else ""
+    return f"{verb} {path}{new_name}{' as a dry run' if 'dryRun=' in query else ''}"
 
 
 def _is_retryable(failure: KubeError, retry: Retry) -> bool:

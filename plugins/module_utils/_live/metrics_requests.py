@@ -12,7 +12,7 @@ import time
 import typing as t
 
 from .._cluster.spec.monitoring import PATH
-from .._common.log import log_retry
+from .._common.log import LoggedRequest, log_retry
 from .._common.types import Object
 from .._common.unverified_tls import build_unverified_context
 from .._kube.client import Client
@@ -77,8 +77,10 @@ class MetricsReader:
             self._connections[target] = self._open_http_connection(target)
         connection = self._connections[target]
         try:
-            connection.request("GET", PATH)
-            answer = connection.getresponse()
+            with LoggedRequest(f"http {self._namespace}/{target.pod} {PATH}") as logged:
+                connection.request("GET", PATH)
+                answer = connection.getresponse()
+                logged.outcome = str(answer.status)
         except (OSError, http.client.HTTPException):
             # A proxy may have closed an idle connection, so a failure of an old one is retried with a new one.
             self._connections.pop(target).close()

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 import typing as t
+from collections import deque
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -25,6 +26,8 @@ try:
 except ImportError:  # before ansible-core 2.22, a module hides its no_log_values
     register_secrets = None
 
+RETURNED_LOG = "kaiwudb_log"  # key of a result, which the action plugin prints and removes
+_MAX_RETURNED_LINES = 2000
 _HIDDEN = "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"
 _NAME = re.compile(r"[\w.-]+")  # of a user that is declared by its name alone; other texts may contain a password
 # For each option that is a dictionary: a function that returns whether an entry may be shown.
@@ -40,6 +43,7 @@ class DiscreetModule(AnsibleModule):  # type: ignore[misc]  # Ansible ships no t
 
     def __init__(self, argument_spec: ArgumentSpec, **rules: t.Any) -> None:
         self._mixed_options = [name for name, facts in argument_spec.items() if _is_mixed(facts)]
+        self._log_lines: deque[str] = deque(maxlen=_MAX_RETURNED_LINES)
         super().__init__(argument_spec=without_no_log_for_mixed_options(argument_spec), **rules)
         self.hide(find_secrets(self.params))
 
@@ -49,16 +53,27 @@ class DiscreetModule(AnsibleModule):  # type: ignore[misc]  # Ansible ships no t
             register_secrets(secrets)
 
     def log(self, msg: str, log_args: t.Any = None) -> None:
-        """Write nothing to the system log. It would get all arguments before their secrets are known."""
+        """Keep Ansible's message out of the system log. It has all arguments, before their secrets are known."""
+
+    def keep_log_line(self, line: str) -> None:
+        """Keep a line for the result. The system log gets it at once, because a module that hangs returns nothing."""
+        self._log_lines.append(line)
+        super().log(f"<{self.params.get('name') or ''}> {line}")
+
+    def _build_returned_log(self) -> dict[str, list[str]]:
+        lines = list(self._log_lines)
+        if len(lines) == _MAX_RETURNED_LINES:
+            lines[0] = "earlier lines are only in the system log"
+        return {RETURNED_LOG: lines} if lines else {}
 
     def exit_json(self, **result: t.Any) -> None:
         self._remove_mixed_options()
-        super().exit_json(**self._mask_result(result))
+        super().exit_json(**self._mask_result(result | self._build_returned_log()))
 
     def fail_json(self, msg: str, **result: t.Any) -> None:
         self.hide(find_secrets(self.params))  # Ansible also calls this while it checks the arguments
         self._remove_mixed_options()
-        super().fail_json(**self._mask_result({"msg": msg, **result}))
+        super().fail_json(**self._mask_result({"msg": msg, **result, **self._build_returned_log()}))
 
     def _mask_result(self, result: dict[str, t.Any]) -> dict[str, t.Any]:
         """Mask the secrets as ansible-core did before 2.22. Since then it masks only what it prints."""

@@ -9,6 +9,7 @@ import os
 import socket
 import sys
 import time
+import traceback
 import typing as t
 from dataclasses import dataclass, field
 
@@ -21,7 +22,7 @@ from .._common import interruption, values
 from .._common.awx_job import read_awx_job_id
 from .._common.call import Handover, ModuleCall
 from .._common.errors import TaskError
-from .._common.log import suppress
+from .._common.log import is_log_on, is_switch_set, send_log_to, suppress
 from .._common.types import StrEnum
 from .._engine.errors import EngineError
 from .._kube.errors import KubeError
@@ -55,11 +56,13 @@ class Module:
         """Run the module, and exit with its result or error. `show` prints a line of progress for the user."""
         spec = {**self.arguments, **(REMOTE_CALL if self.long else {})}
         module = module_class(argument_spec=spec, supports_check_mode=True, **self.rules)
+        returns_log = is_switch_set() and not is_log_on()  # in Ansible's process, the action plugin prints it
         try:
             refuse_empty_name_or_namespace(
                 {name: module.params[name] for name, facts in spec.items() if facts.get("required")}
             )
-            result = self.work(module, _build_module_call(module, show))
+            with send_log_to(module.keep_log_line, is_wanted=returns_log):
+                result = self.work(module, _build_module_call(module, show))
         except (TaskError, EngineError, KubeError, SqlError) as error:
             failure = error.to_task_error() if isinstance(error, SqlError) else convert_to_task_error(error)
             # Short modules do one thing, which has failed, so their message need not say that nothing was changed.
@@ -67,6 +70,10 @@ class Module:
             result = {**failure.result(), **plain_message}
             _pop_and_show_warnings(module, result)
             module.fail_json(**_replace_enums(result))
+        except Exception as error:
+            if returns_log:  # Ansible's own report of the crash would lack the log
+                module.fail_json(f"{type(error).__name__}: {error}", exception=traceback.format_exc())
+            raise
         if not module._diff:
             result.pop("diff", None)
         _pop_and_show_warnings(module, result)

@@ -23,7 +23,7 @@ from .._cluster.state import look
 from .._cluster.state.ownership import is_own
 from .._cluster.state.workers import WorkerState, parse_order, read_worker_state
 from .._common.errors import Reason, Refusal
-from .._common.log import suppress
+from .._common.log import LOG_LINE, LOG_SWITCH, LOGGER, is_log_on, suppress
 from .._common.stored_format import parse_json_dict
 from .._common.types import Object
 from .._common.wording import pluralize
@@ -98,12 +98,23 @@ class WorkerJob:
         if state.is_complete:
             self._delete()
         else:
+            if is_log_on():
+                self._copy_log_of_failed_worker()
             self._give_up(state.problem or f"Job {self.names.workers} has made no progress")
 
     def explain_work_without_workers(self, problem: str) -> None:
         warning = f"this run moves rows itself, because workers could not: {problem}"
         self.say(warning)
         self.warn(warning)
+
+    def _copy_log_of_failed_worker(self) -> None:
+        """Add the end of one worker's log to that of the run, because it is deleted with the Job."""
+        with suppress(KubeError):
+            pods = self.client.list("Pod", self.names.namespace, labels=self.names.worker_selector)[0]
+            failed = [pod["metadata"]["name"] for pod in pods if pod["status"].get("phase") == "Failed"]
+            output = self.client.logs(self.names.namespace, failed[0], workers.CONTAINER) if failed else ""
+            for line in filter(LOG_LINE.match, output.splitlines()):
+                LOGGER.debug("pod %s: %s", failed[0], line)
 
     def _give_up(self, problem: str) -> None:
         self.explain_work_without_workers(problem)
@@ -129,6 +140,8 @@ class WorkerJob:
         schedule = client.get("Secret", names.scheduled_backups, names.namespace)
         scheduled = parse_json_dict(decode_secret(schedule).get(backup_schedule.SETTINGS)) if schedule else {}
         options = {"env": scheduled.get("options", {}).get("env", {}), **self.options}
+        if is_log_on():
+            options["env"] = {**options["env"], LOG_SWITCH: "1"}
         for manifest in workers.build_worker_objects(spec, order, options, worker_count, has_account=has_account):
             # Without the cluster's labels, because a deployment would take them for its own objects.
             client.create(

@@ -18,7 +18,7 @@ from .._cluster.state.journal import Journal
 from .._cluster.state.observed import Observed
 from .._cluster.state.pods import is_pod_ready
 from .._common.errors import Reason, Refusal
-from .._common.log import suppress
+from .._common.log import LoggedRequest, suppress
 from .._common.wording import format_playbook_command
 from .._kube.client import Client
 from .._kube.errors import fallback_if_forbidden
@@ -79,7 +79,11 @@ def _is_running(client: Client, names: Names, cluster_id: str) -> bool:
 
 def _does_database_answer(host: str, port: int) -> bool:
     """Return whether a database is behind the address. A load balancer alone also accepts connections."""
-    with suppress(OSError), socket.create_connection((host, port), _ANSWER_SECONDS) as connection:
+    with (
+        suppress(OSError),
+        LoggedRequest(f"connect {host}:{port}"),
+        socket.create_connection((host, port), _ANSWER_SECONDS) as connection,
+    ):
         connection.sendall(_TLS_REQUEST)
         return connection.recv(2) in (b"S", b"N")
     return False

@@ -17,7 +17,8 @@ from dataclasses import replace
 from typing import Any
 
 from .._common.errors import Reason
-from .._common.log import suppress
+from .._common.log import LoggedRequest, suppress
+from .._common.log_subjects import describe_statement
 from .._common.wording import user_option_name
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
@@ -77,7 +78,8 @@ class WireSession:
         bind = None if self._target.insecure else ("127.0.0.1", 0)
         self._relay = self._client.port_forward(self._namespace, self.pod, self._target.port, bind=bind)
         with ExitStack() as stack:
-            self._connection = self._connect(*stack.enter_context(self._relay))
+            with LoggedRequest(f"sql {self._namespace}/{self.pod} login"):
+                self._connection = self._connect(*stack.enter_context(self._relay))
             stack.callback(self._close_connection)
             for convert, type_names in ((str, _TEXT_TYPES), (to_iso_time, _TIME_TYPES)):
                 for name in type_names:
@@ -170,7 +172,7 @@ class WireSession:
 
     @contextmanager
     def _watch_for_errors_and_timeout(self, statement: Statement) -> Iterator[None]:
-        """Convert psycopg's errors in the block to SqlError, and close the connection if the server stops answering.
+        """Log the statement, convert its errors to SqlError, and close the connection if the server stops answering.
 
         A server that still answers enforces the statement timeout itself, some seconds earlier.
         """
@@ -179,7 +181,8 @@ class WireSession:
         if self._statement_timeout:
             watchdog.start()
         try:
-            yield
+            with LoggedRequest(f"sql {self._namespace}/{self.pod} {describe_statement(statement.text)}"):
+                yield
         except self._psycopg.Error as error:
             raise self._build_statement_error(error, statement) from None
         finally:
@@ -193,8 +196,11 @@ class WireSession:
             self.rollback()
 
     def read_syntax(self, statement: Statement, arguments: Arguments) -> Row:
-        with self._watch_for_errors_and_timeout(statement), self._psycopg.ClientCursor(self._connection) as cursor:
-            text = cursor.mogrify(statement.text, _map_arguments(arguments, lambda _secret: ""))
+        try:
+            with self._psycopg.ClientCursor(self._connection) as cursor:
+                text = cursor.mogrify(statement.text, _map_arguments(arguments, lambda _secret: ""))
+        except self._psycopg.Error as error:
+            raise self._build_statement_error(error, statement) from None
         return parse_in_engine(text, self.read_text_rows)
 
     def begin(self) -> None:

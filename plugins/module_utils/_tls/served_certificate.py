@@ -7,6 +7,7 @@ from __future__ import annotations
 import socket
 from hashlib import sha256
 
+from .._common.log import LoggedRequest
 from .._common.unverified_tls import build_unverified_context
 
 _TIMEOUT = 10.0  # seconds
@@ -19,5 +20,9 @@ def read_served_fingerprint(address: tuple[str, int]) -> str:
     connection.
     """
     context = build_unverified_context()
-    with socket.create_connection(address, _TIMEOUT) as plain, context.wrap_socket(plain) as connection:
+    with (
+        LoggedRequest("tls handshake"),
+        socket.create_connection(address, _TIMEOUT) as plain,
+        context.wrap_socket(plain) as connection,
+    ):
         return sha256(connection.getpeercert(binary_form=True) or b"").hexdigest()

@@ -16,7 +16,7 @@ from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 from ..._common.errors import InputError, Reason, TaskError
-from ..._common.log import log_ignored_error, log_retry, suppress
+from ..._common.log import LoggedRequest, log_ignored_error, log_retry, suppress
 from ..._common.wording import user_option_name
 
 S3_ARGS: dict[str, dict[str, t.Any]] = {
@@ -146,6 +146,8 @@ class Bucket:
                 verify=ca_file,
                 config=_build_boto_config(store.style, is_impatient=IMPATIENT in options),
             )
+        self._client.meta.events.register("request-created.s3", _begin_logged_request)
+        self._client.meta.events.register("response-received.s3", _end_logged_request)
         for operation in ("PutObject", "UploadPart"):
             self._client.meta.events.register(f"before-call.s3.{operation}", _add_md5_header)
             self._client.meta.events.register(f"before-sign.s3.{operation}", _remove_expect_header)
@@ -364,6 +366,18 @@ def _build_boto_config(addressing_style: str | None, *, is_impatient: bool = Fal
             request_checksum_calculation="when_required", response_checksum_validation="when_required", **common
         )
     return Config(**common)
+
+
+def _begin_logged_request(request: t.Any, operation_name: str, **_more: t.Any) -> None:
+    """Begin to time a request. botocore calls this for each attempt, with the same context."""
+    retry = "retry of " if "logged" in request.context else ""
+    request.context["logged"] = LoggedRequest(f"{retry}s3 {operation_name} {urlsplit(request.url).path}")
+
+
+def _end_logged_request(context: t.Any, response_dict: t.Any, exception: Exception | None, **_more: t.Any) -> None:
+    if response_dict:
+        context["logged"].outcome = str(response_dict["status_code"])
+    context["logged"].end(exception)
 
 
 def _add_md5_header(params: dict[str, t.Any], **_more: t.Any) -> None:

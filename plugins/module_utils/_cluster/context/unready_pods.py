@@ -5,8 +5,9 @@
 from __future__ import annotations
 
 import http.client
+from contextlib import closing
 
-from ..._common.log import suppress
+from ..._common.log import LoggedRequest, suppress
 from ..._common.unverified_tls import build_unverified_context
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
@@ -59,8 +60,8 @@ def _read_health_endpoint(address: tuple[str, int], *, secure: bool) -> bytes:
     if secure:
         context = build_unverified_context()
         connection = http.client.HTTPSConnection(*address, timeout=_REQUEST_TIMEOUT, context=context)
-    try:
+    with closing(connection), LoggedRequest("http /health") as logged:
         connection.request("GET", "/health?ready=1")
-        return connection.getresponse().read()
-    finally:
-        connection.close()
+        answer = connection.getresponse()
+        logged.outcome = str(answer.status)
+        return answer.read()

@@ -13,7 +13,7 @@ from dataclasses import asdict, dataclass, replace
 
 from ..._backup.format.predecessors import explain_hidden_cluster
 from ..._common import stored_format
-from ..._common.log import suppress
+from ..._common.log import LOG_LINE, suppress
 from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration, format_utc, to_unix_time
 from ..._common.types import Object
@@ -82,8 +82,14 @@ def read_backup_state(client: Client, names: Names, cronjob: Object | None, now:
             if not any(map(_is_pending_or_running, pods)):
                 refused_job = _read_job_whose_pod_is_refused(client, names)
             if busy := next(filter(is_making_backup, pods), None):
-                log = client.logs(names.namespace, busy["metadata"]["name"], CONTAINER, tail=1)
-    return replace(build_backup_state(lease, cronjob, pods, now, refused_job), progress=log.strip())
+                log = read_last_message(client, names, busy, CONTAINER)
+    return replace(build_backup_state(lease, cronjob, pods, now, refused_job), progress=log)
+
+
+def read_last_message(client: Client, names: Names, pod: Object, container: str) -> str:
+    """Return the last line of a backup pod's output that is not from its log of requests."""
+    lines = client.logs(names.namespace, pod["metadata"]["name"], container).splitlines()
+    return next((line.strip() for line in reversed(lines) if not LOG_LINE.match(line)), "")
 
 
 def _read_job_whose_pod_is_refused(client: Client, names: Names) -> tuple[str, str] | None:

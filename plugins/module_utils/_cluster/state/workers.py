@@ -81,7 +81,7 @@ def read_worker_state(client: Client, names: Names, order: WorkOrder) -> WorkerS
     progress = ""
     if running and order.work is Work.BACKUP:
         with suppress(KubeError):  # the pod may have ended just now
-            line = client.logs(names.namespace, running[0]["metadata"]["name"], CONTAINER, tail=1).strip()
+            line = backups.read_last_message(client, names, running[0], CONTAINER)
             progress = line and f"first of {pluralize(order.shares, 'worker')}: {line}"
     warning = " ".join(filter(None, (report.get("warning") for report in reports)))
     return WorkerState(order, has_ended, whole, len(running), problem, status.get("failed", 0), progress, warning)

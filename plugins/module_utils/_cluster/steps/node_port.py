@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import socket
 
-from ..._common.log import log_ignored_error
+from ..._common.log import LoggedRequest, log_ignored_error
 from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..plan.step import Step
@@ -36,7 +36,8 @@ def wait_until_node_port_answers(ctx: Context, step: Step) -> None:
         refused = []
         for address in addresses:
             try:
-                socket.create_connection((address, port), _CONNECT_TIMEOUT).close()
+                with LoggedRequest(f"connect {address}:{port}"):
+                    socket.create_connection((address, port), _CONNECT_TIMEOUT).close()
             except ConnectionRefusedError:
                 log_ignored_error()
                 refused.append(address)
