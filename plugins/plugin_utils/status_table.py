@@ -11,8 +11,8 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ..module_utils._cluster.run.condition import State
 from ..module_utils._cluster.spec.names import Names
+from ..module_utils._cluster.status.condition import State
 from ..module_utils._common.tables import format_table
 from ..module_utils._common.times import format_utc, to_unix_time
 from ..module_utils._common.values import parse_boolean

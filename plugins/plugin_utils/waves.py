@@ -10,7 +10,7 @@ import os
 import re
 import typing as t
 
-from ..module_utils._cluster.run.condition import judge_cluster_health
+from ..module_utils._cluster.status.condition import judge_cluster_health
 from ..module_utils._common import values
 from ..module_utils._common.tables import format_table
 from . import awx, freeze

@@ -18,7 +18,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import backup_schedule as schedule_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.objects import plan_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ScheduleStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values, diff
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.backup_schedule import (
     OPTIONS,
@@ -27,6 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.b
     parse_backup_options,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import EXCERPT, PROGRAM
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import backup_schedule
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError

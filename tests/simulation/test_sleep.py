@@ -16,11 +16,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     plan_cluster_stop,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import PAUSED, STOPPED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.sleep import (
     describe_costs_of_stopped_cluster,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.sleep import (
     gates_before_stop,
     raise_if_pod_has_other_cluster_id,

@@ -12,11 +12,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     StoreSpace,
     explain_lack_of_room,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.snapshot_lines import (
-    format_snapshot_lines,
-)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.growth import DiskForecast
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.snapshot import Method, Snapshot, Stage
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.snapshot_lines import (
+    format_snapshot_lines,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING

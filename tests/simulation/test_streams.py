@@ -3,7 +3,7 @@
 """Streams run on all nodes after every operation, also a killed one, and the status reports those that do not."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import SleepTask

@@ -13,7 +13,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import older_formats
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context import lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CertificateStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.certificates import CA_DAYS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import (
     growth,
@@ -22,6 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state 
     transfers,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import profiles
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._host_storage.plan import MIN_DEVICE_BYTES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import (

@@ -17,7 +17,7 @@ LAYERS = (
     "_common", "_kube", "_tls", "_engine", "_host_storage", "_sql",
     "_backup.storage", "_backup.schema", "_backup.format", "_backup.restoring", "_backup.saving",
     "_cluster.spec", "_cluster.state", "_cluster.gates", "_cluster.plan", "_cluster.context", "_cluster.steps", "_cluster.run",
-    "_page", "_support", "_live", "_recovery", "_modules",
+    "_cluster.status", "_cluster.account", "_page", "_support", "_live", "_recovery", "_modules",
 )  # fmt: skip
 TALKERS = {"ansible", "kubernetes", "psycopg", "boto3", "requests", "socket", "subprocess", "urllib3", "websocket"}
 

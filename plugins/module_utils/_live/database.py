@@ -7,10 +7,10 @@ from __future__ import annotations
 import typing as t
 from collections import defaultdict
 
-from .._cluster.run.figures import Figures
 from .._cluster.state.engine_health import EngineHealth
 from .._cluster.state.observed import Observed
 from .._cluster.state.ranges import Range
+from .._cluster.status.figures import Figures
 from .._common.times import format_utc
 from .._engine.parse import Row
 from .._page.model import DatabaseJob, SlowStatement, Table

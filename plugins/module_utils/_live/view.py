@@ -12,8 +12,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from .._cluster.context.context import Context
-from .._cluster.run import status
-from .._cluster.run.figures import Figures
 from .._cluster.spec.names import Names
 from .._cluster.spec.spec import Spec
 from .._cluster.state.backups import BackupState
@@ -22,6 +20,8 @@ from .._cluster.state.kube_nodes import zones_by_kube_node
 from .._cluster.state.observed import Observed
 from .._cluster.state.run_progress import RunProgress
 from .._cluster.state.series import SeriesReport, SilenceLimits
+from .._cluster.status import status
+from .._cluster.status.figures import Figures
 from .._common.call import ModuleCall
 from .._common.times import format_utc
 from .._common.types import Object

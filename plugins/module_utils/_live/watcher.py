@@ -17,13 +17,13 @@ from types import MappingProxyType
 
 from .._cluster.context import lock
 from .._cluster.context.context import Context
-from .._cluster.run import status
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.spec.spec import Spec, resolve_spec
 from .._cluster.state import backups, look, series
 from .._cluster.state.journal import Journal
 from .._cluster.state.run_progress import RunProgress
 from .._cluster.state.series import SilenceLimits
+from .._cluster.status import status
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
 from .._common.log import log_ignored_error, suppress

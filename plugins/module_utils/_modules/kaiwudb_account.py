@@ -13,8 +13,8 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.run import account_file, account_roles, account_tokens
-from .._cluster.run.account_ownership import DEFAULT_ACCOUNT, Pair, belongs_to_account
+from .._cluster.account import account_file, account_roles, account_tokens
+from .._cluster.account.account_ownership import DEFAULT_ACCOUNT, Pair, belongs_to_account
 from .._cluster.spec.login_secrets import split_address
 from .._cluster.spec.names import NAMESPACE
 from .._common import times

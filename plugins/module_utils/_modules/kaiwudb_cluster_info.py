@@ -8,11 +8,11 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.run import status
-from .._cluster.run.watch import ensure_stays_healthy
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import DESCRIBING, argument_spec
 from .._cluster.state.series import parse_silence_limits
+from .._cluster.status import status
+from .._cluster.status.watch import ensure_stays_healthy
 from .._common.call import ModuleCall
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options

@@ -7,9 +7,9 @@ from __future__ import annotations
 import typing as t
 from shlex import quote
 
-from .._cluster.run.condition import ClusterInfo, State
 from .._cluster.state.engine_health import MAX_FILL_PERCENT
 from .._cluster.state.journal import Operation
+from .._cluster.status.condition import ClusterInfo, State
 from .._tls import expiry
 from .model import Concern, Sentence
 

@@ -8,8 +8,8 @@ import re
 import time
 import typing as t
 
-from .._cluster.run.condition import ClusterInfo, State
 from .._cluster.spec.names import Names
+from .._cluster.status.condition import ClusterInfo, State
 from .._common.times import format_utc
 from . import report
 from .attention import build_concern, build_sentence

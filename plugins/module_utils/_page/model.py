@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._cluster.run.condition import State
+from .._cluster.status.condition import State
 
 Report = t.Mapping[str, t.Any]  # result of `report.build_report`
 

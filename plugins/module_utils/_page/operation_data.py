@@ -7,9 +7,9 @@ from __future__ import annotations
 import typing as t
 
 from .._cluster.run.result import format_replicas_left_to_move
-from .._cluster.run.status_lines import format_operation_change
 from .._cluster.state.journal import Operation
 from .._cluster.state.run_progress import RunProgress
+from .._cluster.status.status_lines import format_operation_change
 from .._common.times import to_unix_time
 from .model import CurrentOperation, StepProgress
 

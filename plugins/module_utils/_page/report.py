@@ -7,13 +7,13 @@ from __future__ import annotations
 import typing as t
 from collections import defaultdict
 
-from .._cluster.run.condition import ClusterInfo, Condition, State, judge_cluster_health
-from .._cluster.run.status_lines import format_operation_change
 from .._cluster.spec.names import Names
 from .._cluster.state.journal import Operation, Outcome
 from .._cluster.state.kube_nodes import zones_by_kube_node
 from .._cluster.state.pods import find_condition, restart_count_of
 from .._cluster.state.scheduling import is_kube_node_ready
+from .._cluster.status.condition import ClusterInfo, Condition, State, judge_cluster_health
+from .._cluster.status.status_lines import format_operation_change
 from .._common.quantities import format_bytes
 from .._common.times import to_unix_time
 from .._common.types import Object

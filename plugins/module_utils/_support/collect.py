@@ -9,11 +9,11 @@ import typing as t
 from dataclasses import dataclass
 from functools import partial
 
-from .._cluster.run import status
 from .._cluster.spec import cert_manager
 from .._cluster.spec.names import Names, ordinal_in_name
 from .._cluster.state.look import NAMESPACED_KINDS
 from .._cluster.state.run_progress import RunProgress
+from .._cluster.status import status
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
 from .._common.log import log_ignored_error, suppress

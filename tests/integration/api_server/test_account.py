@@ -181,7 +181,7 @@ def test_account_can_renew_its_own_token(accounts, monkeypatch):
 
     young = renew_token(first)
     assert not young["changed"] and "was not replaced" in young["msg"]
-    monkeypatch.setattr(f"{UTILS}._cluster.run.account_tokens.token_age_seconds", lambda _secret: 31 * 86400.0)
+    monkeypatch.setattr(f"{UTILS}._cluster.account.account_tokens.token_age_seconds", lambda _secret: 31 * 86400.0)
     assert renew_token(first)["objects"] == ["Secret/kaiwudb-ansible-token-2"]
     shutil.copy(accounts.file, second)
     assert accounts.tokens()["eu"] not in first.read_text()

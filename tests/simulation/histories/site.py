@@ -10,7 +10,6 @@ from types import SimpleNamespace
 from unittest import mock
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_option,
     parse_requested_options,
@@ -27,6 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.o
     DESCRIBING,
     argument_spec,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc

@@ -14,8 +14,8 @@ from typing import Any
 from unittest.mock import ANY
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError

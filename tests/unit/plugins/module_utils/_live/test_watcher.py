@@ -12,12 +12,12 @@ from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.lock import build_lock_lease
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine

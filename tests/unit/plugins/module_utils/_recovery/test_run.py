@@ -12,13 +12,13 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.identity import Identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.rebuild import (
     Phase,
     Rebuild,
     omit_options_that_wait,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.attention import find_problems_and_hints

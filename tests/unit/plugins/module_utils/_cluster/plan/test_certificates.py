@@ -13,9 +13,9 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import certificates as planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import sleep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import format_status_lines
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates, manifests, names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import Verdict
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status_lines import format_status_lines
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import certificates as steps
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import UTC_FORMAT
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES

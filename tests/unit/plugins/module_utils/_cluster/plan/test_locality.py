@@ -16,11 +16,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.n
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import format_volume_table
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, pod_template
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.kube_nodes import (
     localities_by_kube_node,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 

@@ -4,11 +4,11 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import IDENTITY, PROGRAM
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import build_drift_report
 

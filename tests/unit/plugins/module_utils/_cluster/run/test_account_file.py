@@ -5,7 +5,7 @@
 import base64
 import json
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import account_file
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.account import account_file
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import kubeconfig
 
 from tests.support.cluster.runs import refused

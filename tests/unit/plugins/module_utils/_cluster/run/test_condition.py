@@ -3,7 +3,7 @@
 """The condition of a cluster in one word, and why."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.condition import judge_cluster_health
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.condition import judge_cluster_health
 
 
 @pytest.mark.parametrize(

@@ -5,11 +5,11 @@
 from dataclasses import replace
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import failed_statements, growth, series
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.each_node import NodeSessions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import DAY, HOUR, SeriesTable
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import to_unix_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
 

@@ -5,8 +5,10 @@
 import re
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.memory_maps import read_memory_map_warning
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.memory_maps import (
+    read_memory_map_warning,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 
 from tests.support.cluster.factories import spec

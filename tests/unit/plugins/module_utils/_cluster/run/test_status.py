@@ -14,13 +14,13 @@ from unittest.mock import Mock
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.lock import build_lock_lease
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status_lines as status_text
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.result import classify_replication_state
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, names, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups, store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status_lines as status_text
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError

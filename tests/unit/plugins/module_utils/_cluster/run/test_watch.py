@@ -5,7 +5,7 @@
 import copy
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import watch
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import watch
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 
 from tests.support.cluster.fakes import Clock

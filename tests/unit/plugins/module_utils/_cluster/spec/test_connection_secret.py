@@ -5,9 +5,9 @@
 import json
 from urllib.parse import parse_qs, unquote, urlsplit
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.connection_secret import AppConnection
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 

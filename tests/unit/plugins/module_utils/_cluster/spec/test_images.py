@@ -4,8 +4,8 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.images import keep_spelling_of_image
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.images import qualify_image
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 
 from tests.support.cluster.factories import OLD, live, spec

@@ -9,10 +9,10 @@ import subprocess
 from contextlib import suppress
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import copied_namespace
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import find_crash_cause

@@ -3,11 +3,11 @@
 """Nodes that crash on their own files are told from other crashes, and get the cure that keeps most data."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.damaged_stores import (
     describe_cure,
     has_damaged_store,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import find_crash_cause
 

@@ -10,12 +10,12 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.unready_pods import (
     list_pods_without_data,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_majority import (
     check_majority,
     explain_lost_majority,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask

@@ -7,13 +7,13 @@ and lost data.
 import re
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import status
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.status_lines import _format_node_note
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.not_serving import (
     describe_pods_that_lost_their_data,
     describe_start_failure_and_restarts,
     explain_pod_outage,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status_lines import _format_node_note
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 

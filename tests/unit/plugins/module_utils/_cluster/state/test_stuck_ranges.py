@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption, scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import result, status
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import result
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.stuck_ranges import (
@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     find_stuck_ranges,
     list_tables_sharing_range,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, wait_for_replicas
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import attention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language import Translator

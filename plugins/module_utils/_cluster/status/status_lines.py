@@ -17,6 +17,8 @@ from ..context.context import Context
 from ..plan import single_replica
 from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_certificates
 from ..plan.volumes import claims
+from ..run import connection_commands
+from ..run.result import classify_replication_state, list_standing_warnings, summarize_cluster, summarize_ranges
 from ..state import backups, sleep, workers, zone_loss
 from ..state.damaged_stores import describe_cure
 from ..state.engine_health import EngineHealth
@@ -25,9 +27,7 @@ from ..state.lost_majority import explain_lost_majority
 from ..state.not_serving import describe_pods_that_lost_their_data
 from ..state.observed import Observed
 from ..state.way_back import describe_kube_node_remedy
-from . import connection_commands
 from .condition import judge_cluster_health
-from .result import classify_replication_state, list_standing_warnings, summarize_cluster, summarize_ranges
 
 NodeEntry = t.Mapping[str, t.Any]  # a node in the result of `kaiwudb_cluster_info`
 _NODE_COLUMNS = ("pod", "id", "kubernetes_node", "zone", "volume", "size", "build", "live", "replicas", "started_at")

@@ -23,6 +23,10 @@ from ..context.context import Context
 from ..plan import backup_schedule, kept_options
 from ..plan.images import keep_spelling_of_image
 from ..plan.volumes import growth, placement
+from ..run import lost_cluster, planning
+from ..run.growth import increase_storage_size_if_nearly_full
+from ..run.result import classify_replication_state, summarize_cluster, summarize_ranges
+from ..run.task import Options, Result
 from ..spec.names import RETIRED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import resolve_spec
 from ..state import backups, copied_namespace, look, pods, releases, sleep, store_identity
@@ -35,12 +39,9 @@ from ..state.observed import Observed
 from ..state.rebuild import omit_options_that_wait
 from ..state.series import SilenceLimits
 from ..state.volumes import kube_node_of
-from . import figures, lost_cluster, memory_maps, planning
-from .growth import increase_storage_size_if_nearly_full
-from .result import classify_replication_state, summarize_cluster, summarize_ranges
+from . import figures, memory_maps
 from .snapshot_lines import format_snapshot_lines
 from .status_lines import format_data_kept_after_removal, format_status_lines
-from .task import Options, Result
 
 NO_PLAN: Result = {"steps": [], "remaining": [], "gates": [], "kept": []}
 

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from ..._common.types import Object
 from ..._kube.resources import KINDS
-from . import missing_rights
+from ..run import missing_rights
 
 API = "rbac.authorization.k8s.io/v1"
 _OBJECT_VERBS = "get list create patch delete"
