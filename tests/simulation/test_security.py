@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import security
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import full_restart
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
@@ -222,7 +223,7 @@ def test_full_restart_ends_its_sql_session_and_waits_for_replicas_with_a_new_tim
     world.apply, ctx.sql_session.close = apply_with_mirror, lambda: closed.append(True)
     ctx.refresh_observed_state()
     ctx.handover.timers.ranges_whole[""] = 0.0
-    security.restart_all_pods_or_roll_back(ctx, FULL_STOP)
+    full_restart.restart_all_pods_or_roll_back(ctx, FULL_STOP)
     assert world.journal.rewritten == {f"mirror/{NEW}": NEW} and closed
     verbs = [write.split()[0] for write in world.writes if "StatefulSet" in write]
     assert verbs == ["patch", "apply", "patch"], "OnDelete, the template, RollingUpdate"
@@ -238,17 +239,17 @@ def test_rollback_of_a_full_restart_is_continued_by_the_next_call(clock):
     ctx = context(world, options=spec(image=BROKEN))
     ctx.refresh_observed_state()
     with killed(world, after=lambda: "failed" in world.journal.switching):
-        security.restart_all_pods_or_roll_back(ctx, FULL_STOP)
+        full_restart.restart_all_pods_or_roll_back(ctx, FULL_STOP)
     ctx.refresh_observed_state()
     with refused("container_crash", rolled_back=True):
-        security.restart_all_pods_or_roll_back(ctx, FULL_STOP)
+        full_restart.restart_all_pods_or_roll_back(ctx, FULL_STOP)
     assert world.images() == {OLD} and sum("(container_crash)" in line for line in ctx.handover.lines) == 1
 
 
 @pytest.mark.parametrize(("is_single_replica", "checks_nodes"), [(False, True), (True, False)])
 def test_offline_upgrade_needs_live_nodes_unless_the_cluster_keeps_a_single_copy(is_single_replica, checks_nodes):
     ctx = context_with_settings(live(options=spec(single_replica=is_single_replica)), image=NEW, upgrade_offline=True)
-    gates = security.gates_before_full_restart(ctx, FULL_STOP)
+    gates = full_restart.gates_before_full_restart(ctx, FULL_STOP)
     assert ("nodes_live" in gate_names(gates)) is checks_nodes
 
 

@@ -38,7 +38,7 @@ from . import (
     sync_settings,
 )
 from .additions import restore_additions
-from .rollout import cluster_version, pre_pull, restart
+from .rollout import cluster_version, full_restart, pre_pull, restart
 from .snapshots import rollback, upgrade
 from .volumes import claims, identity, lost_volumes, make, old_stores, resize
 
@@ -52,6 +52,7 @@ PARTS = {
     **cluster_version.PARTS,
     **decommission.PARTS,
     **durability.PARTS,
+    **full_restart.PARTS,
     **health.PARTS,
     **identity.PARTS,
     **initialize.PARTS,

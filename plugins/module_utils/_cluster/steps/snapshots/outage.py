@@ -16,8 +16,8 @@ from ...plan.step import ObjectStep
 from ...spec.names import MANAGER, OPTIONS, STOPPED, Manifest, annotations_of
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
-from .. import objects, security, sleep
-from ..rollout import statefulset
+from .. import objects, sleep
+from ..rollout import full_restart, statefulset
 from .record import get_snapshot, update_snapshot
 
 _GATE = {"name": f"{MANAGER}/snapshot"}
@@ -107,12 +107,12 @@ def start_all_pods(ctx: Context, step_id: str, desired: Manifest | None) -> None
         ctx.report_progress(f"all nodes start with {image}")
         released = {"replicas": replicas, "template": {"spec": {"schedulingGates": _list_other_gates(live) or None}}}
         statefulset.patch_statefulset(ctx, {"metadata": {"annotations": {STOPPED: None}}, "spec": released})
-    security.wait_until_all_pods_serve(ctx, step_id)
+    full_restart.wait_until_all_pods_serve(ctx, step_id)
 
 
 def end_outage(ctx: Context, step_id: str, stage: Stage) -> None:
     """Let clients write to the pods that serve. The stage is recorded before, because it forbids a plain return."""
     update_snapshot(ctx, stage=stage)
     let_writers_in(ctx, step_id)
-    security.complete_full_restart(ctx, step_id)
+    full_restart.complete_full_restart(ctx, step_id)
     ctx.write_journal(replace(ctx.observed.journal, switching={}))

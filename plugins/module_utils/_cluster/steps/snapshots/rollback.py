@@ -20,10 +20,10 @@ from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Kind
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
-from .. import certificates, durability, security, sql_objects
+from .. import certificates, durability, sql_objects
 from ..part import Part
 from ..remove import check_no_backup_runs
-from ..rollout import restart_gates
+from ..rollout import full_restart, restart_gates
 from ..wait_for_replicas import wait_for_replicas
 from . import outage, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
@@ -66,7 +66,7 @@ def _save_or_raise(ctx: Context) -> None:
         rows = open_newer_rows(ctx)
         update_snapshot(ctx, backup=rows.save(is_read_only=get_snapshot(ctx).sealed), location=rows.location)
     except TaskError as error:
-        if error.reason in security.NO_ROLLBACK_REASONS:
+        if error.reason in full_restart.NO_ROLLBACK_REASONS:
             raise
         if GATE not in ctx.spec.waive:
             waiver = f"{user_option_name('waive')}={GATE}"
@@ -109,7 +109,7 @@ def _begin(ctx: Context, step: Step) -> None:
                 durability.restore_settings(ctx)
             outage.resume_scheduled_backups(ctx)
             raise
-    before = security.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
+    before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
     write_snapshot(ctx, replace(get_snapshot(ctx), stage=Stage.CHECKING), switching=before)
 
 
@@ -166,7 +166,7 @@ def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Collect
         if declared.parse_declared_objects(ctx.spec.values) != declared.DeclaredObjects():
             sql_objects.apply_sql_changes(ctx, [step], omitted_options)
     except TaskError as error:
-        if error.reason in security.NO_ROLLBACK_REASONS:
+        if error.reason in full_restart.NO_ROLLBACK_REASONS:
             raise
         return error
     return None

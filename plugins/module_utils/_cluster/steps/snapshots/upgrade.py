@@ -17,9 +17,9 @@ from ...plan.step import RestartStep, SnapshotStep, Step
 from ...plan.step_kinds import Kind
 from ...state.records import Failure
 from ...state.snapshot import Method, Stage
-from .. import durability, security, streams
+from .. import durability, streams
 from ..part import Part
-from ..rollout import statefulset
+from ..rollout import full_restart, statefulset
 from ..wait_for_replicas import wait_for_replicas
 from . import outage, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
@@ -62,12 +62,12 @@ def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
     )
     write_snapshot(ctx, replace(snapshot, stage=Stage.SPENT))  # after a kill, the next run begins anew
     outage.shut_out_writers(ctx)
-    before = security.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
+    before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
     write_snapshot(ctx, replace(snapshot, since=format_utc()), switching=before)
 
 
 def _undo_and_raise(ctx: Context, step: Step, error: TaskError, stage: Stage) -> None:
-    if error.reason in security.NO_ROLLBACK_REASONS:
+    if error.reason in full_restart.NO_ROLLBACK_REASONS:
         raise error
     failure = Failure(reason=error.reason, msg=error.msg, node=error.facts.get("node"))
     update_snapshot(ctx, stage=stage, failure=failure)
@@ -136,8 +136,8 @@ def open_database(ctx: Context, step: Step) -> None:
 
 
 PARTS = {
-    Kind.SNAPSHOT: [Part(take_snapshot, gates=security.gates_before_full_restart)],
-    Kind.TRIAL: [Part(try_new_release, gates=security.gates_before_full_restart)],
+    Kind.SNAPSHOT: [Part(take_snapshot, gates=full_restart.gates_before_full_restart)],
+    Kind.TRIAL: [Part(try_new_release, gates=full_restart.gates_before_full_restart)],
     Kind.OPEN: [Part(open_database)],
     Kind.DISCARD: [Part(way_back.delete_snapshot)],
 }

@@ -14,8 +14,8 @@ from ...context.context import Context
 from ...plan.step import Step
 from ...state.journal import Outcome
 from ...state.snapshot import Method, Stage
-from .. import security, streams
-from ..rollout import statefulset
+from .. import streams
+from ..rollout import full_restart, statefulset
 from . import file_copies, outage, volume_snapshots
 from .record import get_snapshot, update_snapshot, write_snapshot
 
@@ -49,7 +49,7 @@ def start_old_release(ctx: Context, step: Step) -> None:
         ctx.report_progress(f"all stores are back as of {snapshot.since}")
         ctx.refresh_objects()
     if ctx.observed.journal.switching:
-        build = security.build_earlier_statefulset if snapshot.failure else statefulset.build_updated_statefulset
+        build = full_restart.build_earlier_statefulset if snapshot.failure else statefulset.build_updated_statefulset
         outage.start_all_pods(ctx, step.id, build(ctx))
 
 
