@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         python: ["3.11", "3.13"] # tests/requirements.txt gives them ansible-core 2.19 and the newest
-        command: [pytest -n auto, ruff check, mypy, ansible-lint, ansible-test sanity --local, nox]
+        command: [pytest -n auto --part=local, ruff check, mypy, ansible-lint, ansible-test sanity --local, nox]
     steps:
       - uses: actions/checkout@v4
         with: {path: ansible_collections/kaiwudb/kubernetes, fetch-depth: 0}
@@ -24,7 +24,7 @@ jobs:
       - run: pip install -r tests/requirements.txt
       - run: ${{ matrix.command }}
 
-  plan: # a commit runs one part of the long tests, Sunday all of them
+  plan: # a commit runs the long tests that concern it, Sunday all that need no AWX
     runs-on: ubuntu-24.04
     outputs: {targets: "${{ steps.list.outputs.targets }}"}
     steps:
@@ -32,8 +32,8 @@ jobs:
         with: {path: ansible_collections/kaiwudb/kubernetes}
       - id: list
         run: |
-          if [ "$GITHUB_EVENT_NAME" = schedule ]; then parts=$(make -s parts | awk '{print $2}'); else parts=commit; fi
-          echo "targets=$(jq -Rnc '["test", "e2e", "demo", "molecule", "thorough PART=" + inputs]' <<<"$parts")" >>"$GITHUB_OUTPUT"
+          if [ "$GITHUB_EVENT_NAME" = schedule ]; then parts=$(make -s parts | awk '!/AWX/ {print $2}'); else parts=changed; fi
+          echo "targets=$(jq -Rnc '["test checks", "e2e", "demo", "molecule", "thorough PART=" + inputs]' <<<"$parts")" >>"$GITHUB_OUTPUT"
 
   cluster: # demo, molecule and the parts that need it pull the product's image, kwdb/kwdb; the others inject faults into the stand-in
     needs: plan
@@ -42,7 +42,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix: {target: "${{ fromJSON(needs.plan.outputs.targets) }}"}
-    env: {KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING: "true"}
+    env: {KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING: "true", BASE: "${{ github.event.pull_request.base.sha || github.event.before }}"}
     steps:
       - uses: actions/checkout@v4
         with: {path: ansible_collections/kaiwudb/kubernetes, fetch-depth: 0} # tests run earlier releases

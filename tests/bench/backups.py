@@ -19,9 +19,14 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import STATEMENT_TIMEOUT
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
+
 from tests.bench.bench import Bench
 from tests.bench.measure import Unmeasured
 from tests.bench.table import Figure
+from tests.integration.backup.conftest import ClusterUnderTest
+from tests.integration.backup.test_backup import Traffic, bank
 from tests.lab.runner import workspace as ws
 from tests.support.local_cluster import Cluster, Node
 
@@ -33,29 +38,19 @@ VALUES = (
 
 
 def require_product() -> Path:
-    """Return the real database's program, and make the collection importable."""
+    """Return the real database's program."""
     if not os.environ.get("KAIWUDB_KWBASE"):
         raise Unmeasured("needs the product: KAIWUDB_KWBASE=PATH names its binary")
-    ws.sync_tree()
-    sys.path.insert(0, str(ws.TREE))
     return Path(os.environ["KAIWUDB_KWBASE"])
 
 
 def connect(cluster: Cluster) -> Any:
-    """Return the backup tests' shortcuts for a cluster. They can be imported only after `require_product`."""
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
-        STATEMENT_TIMEOUT,
-    )
-
-    from tests.integration.backup.conftest import ClusterUnderTest
-
+    """Return the backup tests' shortcuts for a cluster."""
     return ClusterUnderTest(cluster, statement_timeout=STATEMENT_TIMEOUT)
 
 
 def back_up(side: Any, folder: Path) -> int:
     """Back up the database `big`, and return the bytes that this has added to the folder."""
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
-
     return side.back_up(Directory(str(folder)), databases=("big",)).size_of_new_files
 
 
@@ -72,8 +67,6 @@ def create_table(side: Any, rows: int) -> None:
 def backup(bench: Bench) -> list[Figure]:
     """Compare a backup of one table with the database's EXPORT, and measure how much it slows down an application."""
     program = require_product()
-    from tests.integration.backup.test_backup import Traffic, bank
-
     processors = sorted(os.sched_getaffinity(0))
     half = len(processors) // 2
     with Cluster(program, bench.home / "backup") as cluster, contextlib.ExitStack() as after:
@@ -155,8 +148,8 @@ def hourly(bench: Bench) -> list[Figure]:
             """Return the bytes that a backup adds, and its duration in seconds."""
             folder = bench.home / _IMPLEMENTATION[how]
             before = size_of(folder)
-            command = [sys.executable, __file__, cluster.nodes[1].sql, str(folder)]
-            environment = {**os.environ, "PSYCOPG_IMPL": _IMPLEMENTATION[how], "PYTHONPATH": os.pathsep.join(sys.path)}
+            command = [sys.executable, "-m", __name__, cluster.nodes[1].sql, str(folder)]
+            environment = {**os.environ, "PSYCOPG_IMPL": _IMPLEMENTATION[how]}
             seconds = time_of(lambda: subprocess.run(command, env=environment, check=True))
             return size_of(folder) - before, seconds
 
@@ -259,12 +252,12 @@ def history(bench: Bench) -> list[Figure]:
     def run(days: int, action: str) -> dict[str, float]:
         command = [
             sys.executable,
-            Path(__file__).with_name("generated_plant.py"),
+            "-mtests.bench.generated_plant",
             bench.home / f"{days}.db",
             str(days),
             action,
         ]
-        return json.loads(subprocess.check_output(command, env=os.environ | {"PYTHONPATH": str(ws.TREE)}))
+        return json.loads(subprocess.check_output(command))
 
     costs = {}
     for days in (9, 90, 900):

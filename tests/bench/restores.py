@@ -15,11 +15,23 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
+    loading,
+    restore,
+    restore_plan,
+    table_parts,
+    worker,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
+
 from tests.bench.backups import back_up, connect, create_series, import_minutes, require_product, time_of
 from tests.bench.bench import Bench
 from tests.bench.measure import Unmeasured
 from tests.bench.table import Figure
-from tests.support.kind.kindlab import STANDIN, Place, explain_unusable_cluster, until
+from tests.lab.runner.workspace import explain_unusable_cluster
+from tests.support.kind.kindlab import STANDIN, Place, until
 from tests.support.kind.plant import Plant
 from tests.support.local_cluster import Cluster, Node
 
@@ -54,16 +66,13 @@ def restore(bench: Bench) -> list[Figure]:
 
 def _measure_load(cluster: Cluster, way: str, folder: Path) -> tuple[float, float]:
     """Return the seconds and the peak memory in KiB of a process that loads a backup."""
-    command = [sys.executable, __file__, cluster.nodes[1].sql, way, str(folder)]
-    output = subprocess.check_output(command, env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}, text=True)
+    command = [sys.executable, "-m", __name__, cluster.nodes[1].sql, way, str(folder)]
+    output = subprocess.check_output(command, text=True)
     seconds, memory = map(float, output.split()[-2:])
     return seconds, memory
 
 
 def _load_in_subprocess(address: str, way: str, folder: str) -> None:
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
-    from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
-
     cluster = Cluster(Path("/bin/true"), Path(folder))
     cluster.nodes[1] = Node(1, address, "", "", Path(folder), starts=1)
     side = connect(cluster)
@@ -85,15 +94,6 @@ def _read_peak_kib() -> int:
 def devices(bench: Bench) -> list[Figure]:
     """Compare the CPU of three nodes for a restore of 3,000 devices with IMPORT, and that of four workers with one."""
     with Cluster(require_product(), bench.home / "devices") as cluster:
-        from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
-            loading,
-            restore,
-            restore_plan,
-            table_parts,
-            worker,
-        )
-        from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
-
         cluster.form(1, 2, 3)
         side, place = connect(cluster), Directory(str(bench.home / "devices-backup"))
         columns = ", ".join(f"v{number} FLOAT8" for number in range(10))
@@ -152,8 +152,6 @@ def tables(bench: Bench) -> list[Figure]:
     seconds, creation = {}, {}
     for count in (20, 200):
         with Cluster(require_product(), bench.home / f"tables-{count}", join=(1,)) as cluster:
-            from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
-
             cluster.form(1)
             side, place = connect(cluster), destination.Directory(str(bench.home / f"tables-{count}-backup"))
             side.run("CREATE TS DATABASE big")

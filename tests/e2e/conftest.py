@@ -38,13 +38,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items[:] = completed
 
 
-@pytest.fixture(scope="module")
-def place(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
-    """Yield a namespace of the kind cluster with an account. Everything in it is deleted afterwards."""
-    with temporary_place(tmp_path_factory.mktemp("place")) as mine:
-        yield mine
-
-
 @pytest.fixture(scope="session")
 def bank(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Place]:
     """Yield a cluster of three nodes with rows, for tests that lose or remove nodes."""

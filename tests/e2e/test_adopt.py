@@ -6,7 +6,6 @@ One cluster was created from plain manifests, and one has the objects of a typic
 """
 
 import copy
-import shutil
 import socket
 from contextlib import contextmanager
 from datetime import datetime, timezone
@@ -37,6 +36,8 @@ from tests.support.kind.kindlab import (
     workers,
 )
 from tests.support.workload import Options, Workload
+
+pytestmark = [pytest.mark.subjects("adoption"), pytest.mark.part("fleets")]
 
 HELM = program("helm")
 ADOPT = "kaiwudb.kubernetes.kaiwudb_cluster_adopt"
@@ -244,10 +245,8 @@ def test_cluster_from_manifests_is_adopted(place):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("by", ["kubectl", "helm"])
+@pytest.mark.parametrize("by", ["kubectl", pytest.param("helm", marks=pytest.mark.needs("helm"))])
 def test_cluster_from_a_helm_chart_is_adopted(place, by):
-    if by == "helm" and not shutil.which(HELM):
-        pytest.skip("needs Helm: go install helm.sh/helm/v3/cmd/helm@latest")
     create_unmanaged_cluster(place, CHART, release="orders" if by == "helm" else "")
     before = read_restart_markers(place)
 

@@ -27,6 +27,12 @@ from tests.support.background import output_of, serving
 from tests.support.backup.bucket import served
 from tests.support.kind.kindlab import ACCOUNT, IMAGE, KWBASE, REPO, UPGRADE_IMAGE, admin_kubeconfig, kubectl
 
+pytestmark = [
+    pytest.mark.subjects("awx", "fleets", "controller"),
+    pytest.mark.part("fleets"),
+    pytest.mark.needs("versitygw"),
+]
+
 EXAMPLES = REPO / "examples" / "awx"
 DATA = yaml.safe_load((EXAMPLES / "job-templates.yml").read_text())
 RENEWAL = DATA["kaiwudb_awx_renewal"]

@@ -12,6 +12,8 @@ import pytest
 
 from tests.support.kind.kindlab import NEXT_IMAGE, SQL, until
 
+pytestmark = [pytest.mark.subjects("backups", "restores"), pytest.mark.part("security")]
+
 NAME = "kw"
 
 

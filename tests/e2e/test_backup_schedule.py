@@ -25,7 +25,12 @@ OWNER = {
     "volumes": [{"name": "night", "persistentVolumeClaim": {"claimName": "night"}}],
 }
 
-pytestmark = pytest.mark.thorough
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("buckets", "backups"),
+    pytest.mark.part("security"),
+    pytest.mark.needs("busybox", "psql"),
+]
 
 
 def count_succeeded_pods(place):

@@ -9,7 +9,12 @@ import pytest
 
 from tests.support.kind.kindlab import KUBECONFIG, REPO
 
-pytestmark = [pytest.mark.thorough, pytest.mark.independent]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.independent,
+    pytest.mark.subjects("fleets", "controller"),
+    pytest.mark.part("fleets"),
+]
 
 # The first two have no brake. rollout has waves instead of batches, and prepare_nodes works on machines.
 WITHOUT_BATCHES = ("drift", "size", "rollout", "prepare_nodes")

@@ -15,16 +15,24 @@ from contextlib import contextmanager
 import psycopg
 import pytest
 
+from tests.support.cert_manager import run_cert_manager
 from tests.support.kind.kindlab import KUBECONFIG, program, until
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("security"),
+    pytest.mark.part("cert-manager"),
+    pytest.mark.needs("cert-manager"),
+]
 
 NAME = "issued"
 SECURITY = {"security": "cert_manager"}
 
 
 @pytest.fixture(scope="module")
-def running_cert_manager(cert_manager, place):
+def running_cert_manager(place):
     """Yield a cert-manager that works only in the tests' namespace."""
-    with cert_manager(KUBECONFIG, place.home / "cert-manager.log", place.namespace) as found:
+    with run_cert_manager(KUBECONFIG, place.home / "cert-manager.log", place.namespace) as found:
         yield found
 
 

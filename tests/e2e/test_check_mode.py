@@ -7,7 +7,9 @@ Each test continues where the last one ended. "Killed" means SIGKILL to ansible 
 
 import pytest
 
-from tests.support.kind.kindlab import UPGRADE_IMAGE, VOLUMES, needs_stand_in, until
+from tests.support.kind.kindlab import UPGRADE_IMAGE, VOLUMES, until
+
+pytestmark = [pytest.mark.subjects("core", "scaling", "lock"), pytest.mark.part("lost-pods")]
 
 A, B = "ka", "kb"  # two clusters, because this is the fastest way to reach all states
 # Allow more database nodes than Kubernetes nodes, so that a scale-out has two steps and can stop between them.
@@ -53,7 +55,7 @@ def test_3_check_mode_predicts_the_initialization(place):
     assert place.ready(A, 3)
 
 
-@needs_stand_in
+@pytest.mark.needs("simulated")
 @pytest.mark.thorough
 def test_4_check_mode_predicts_the_steps_after_a_killed_initialization(place):
     """The run was killed after `init` and before the journal was updated."""
@@ -78,7 +80,7 @@ def test_6_check_mode_predicts_the_steps_after_a_killed_scale_out(place):
     assert place.ready(A, 5)
 
 
-@needs_stand_in
+@pytest.mark.needs("simulated")
 @pytest.mark.thorough
 def test_7_check_mode_predicts_the_steps_after_a_killed_decommission(place):
     """The run was killed while the first of two nodes was moving its replicas."""

@@ -6,7 +6,6 @@ import json
 import os
 import pty
 import re
-import shutil
 import socket
 import subprocess
 import sys
@@ -21,6 +20,8 @@ import yaml
 from tests.support.background import output_of
 from tests.support.kind.kindlab import INFO, KWBASE, LAB, REPO, UPGRADE_IMAGE, until
 from tests.support.local_cluster import reserve_port
+
+pytestmark = [pytest.mark.subjects("connections"), pytest.mark.needs("psql")]
 
 ALONE, NAME = "alone", "orders"
 SINGLE = {"single_node": "true", "replicas": "1"}
@@ -164,8 +165,6 @@ def test_sql_shell_command_printed_by_status_works(commands):
 
 
 def test_client_commands_printed_by_status_work_through_the_port_forward(commands, running_port_forward):
-    if not shutil.which("psql"):
-        pytest.skip("psql is missing; `make e2e` installs it")
     assert "42" in commands.run("psql", "SELECT 40 + 2;\n")
     address = commands.printed["HTTP"].split()[0]
     with urllib.request.urlopen(address, timeout=20) as answer:

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.kind.kindlab import INFO, temporary_place, until
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("volumes", "core")]
 NAME = "kw"
 
 

@@ -7,13 +7,14 @@ import shlex
 
 import pytest
 
-from tests.support.kind.kindlab import STANDIN, needs_docker, on_node, until
+from tests.support.kind.kindlab import on_node, until
 from tests.support.kind.plant import NAME, Plant
 
 pytestmark = [
     pytest.mark.thorough,
-    pytest.mark.skipif(STANDIN, reason="run make thorough PART=damaged-stores"),
-    needs_docker,
+    pytest.mark.subjects("replacement", "series"),
+    pytest.mark.part("damaged-stores"),
+    pytest.mark.needs("docker", "real"),
 ]
 # What a power failure can leave of a file that was never synced. Both 3.2.1 and 3.2.2 crash on it at every start.
 EMPTY_A_FILE = ': > "$1/kwbase.start_mode"'

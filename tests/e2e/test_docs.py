@@ -11,7 +11,12 @@ import pytest
 from tests.support.kind.kindlab import REPO
 from tests.support.kind.manual import BLOCK, adapt_to_lab
 
-pytestmark = pytest.mark.thorough
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("manual"),
+    pytest.mark.part("manual"),
+    pytest.mark.needs("psql"),
+]
 PAGES = re.findall(r"docs/en/(\S+\.md)", (REPO / "docs" / "mkdocs.yml").read_text(encoding="utf-8"))
 PAGES.sort(key=lambda page: page == "uninstall.md")  # it removes everything, so it must be the last one
 

@@ -17,7 +17,6 @@ from tests.support.kind.kindlab import (
     bind_to_node,
     default_class,
     kubectl,
-    needs_docker,
     node_of,
     on_node,
     store_identity_of,
@@ -30,7 +29,11 @@ OUT = {"replicas": "4", "operations": ["scale_out"]}
 # Kubernetes node and directory of every volume that a test has read, for the cleanup.
 LEFT = set()
 
-pytestmark = needs_docker
+pytestmark = [
+    pytest.mark.subjects("volumes", "removal", "replacement"),
+    pytest.mark.part("volumes"),
+    pytest.mark.needs("docker"),
+]
 
 
 @pytest.fixture(scope="module")

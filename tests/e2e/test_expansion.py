@@ -20,7 +20,7 @@ CLAIMS = [f"datadir-{NAME}-{ordinal}" for ordinal in range(3)]
 EXPAND = f"expand/{NAME}"
 NO_ROOM = "rpc error: code = OutOfRange desc = no disk is that large"
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("volumes"), pytest.mark.part("volumes")]
 
 
 @pytest.fixture(scope="module")

@@ -8,8 +8,14 @@ Each test continues where the last one ended.
 import pytest
 
 from tests.support.devices import Devices
-from tests.support.kind.kindlab import IMAGE, INFO, needs_stand_in, temporary_place, until
+from tests.support.kind.kindlab import IMAGE, INFO, temporary_place, until
 from tests.support.kind.releases import EARLIER_OPTIONS, unpack_release
+
+pytestmark = [
+    pytest.mark.subjects("upgrades", "series"),
+    pytest.mark.part("connections", "failing-pair"),
+    pytest.mark.needs("pair"),
+]
 
 NAME = "plant"
 OLD, NEW = (f"{IMAGE.rpartition(':')[0]}:{release}" for release in ("3.2.1", "3.2.2"))
@@ -81,7 +87,7 @@ def test_way_back_is_refused_without_a_write(place, devices):
 
 
 @pytest.mark.thorough
-@needs_stand_in  # in the product, a checkpoint may come just in time; make pair rules that out
+@pytest.mark.needs("simulated")  # in the product, a checkpoint may come just in time; make pair rules that out
 def test_way_back_of_an_earlier_release_loses_values(place, devices, released):
     place.good(NAME, image=OLD, upgrade_offline=True, collections=released)
     assert devices.compare()[1] > 0

@@ -8,13 +8,13 @@ changed directories.
 
 import pytest
 
-from tests.support.kind.kindlab import FINGERPRINT, kubectl, needs_docker, on_node, store_identity_of, until
+from tests.support.kind.kindlab import FINGERPRINT, kubectl, on_node, store_identity_of, until
 
 NAME = "kw"
 FILE = "kaiwudb.kubernetes.json"
 OTHER = "00000000-0000-4000-8000-000000000000"
 
-pytestmark = needs_docker
+pytestmark = [pytest.mark.subjects("volumes", "removal"), pytest.mark.part("volumes"), pytest.mark.needs("docker")]
 
 
 def locate_volume(place, ordinal):

@@ -18,6 +18,13 @@ from tests.support.kind.controller_image import build_ansible_image
 from tests.support.kind.kindlab import IMAGE, KUBECONFIG, LAB, REPO, kubectl, until
 from tests.support.local_cluster import reserve_port
 
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("fleets"),
+    pytest.mark.part("flux"),
+    pytest.mark.needs("busybox", "source-controller", "kustomize-controller"),
+]
+
 ANSIBLE_IMAGE = "kaiwudb-ansible:flux"
 GIT = ["git", "-c", "user.name=test", "-c", "user.email=test@example.com"]
 

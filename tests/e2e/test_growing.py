@@ -8,7 +8,8 @@ A plain run continues a killed one.
 import pytest
 
 NAME = "kw"
-pytestmark = pytest.mark.thorough  # each test continues where the last one ended
+# Each test continues where the last one ended.
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("volumes"), pytest.mark.part("volumes")]
 
 
 def read_sizes(place):

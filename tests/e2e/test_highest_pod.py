@@ -7,7 +7,7 @@ Each test continues where the last one ended.
 
 import pytest
 
-from tests.support.kind.kindlab import DECOMMISSION, IMAGE, REPLACE, UPGRADE_IMAGE, kubectl, needs_docker, until
+from tests.support.kind.kindlab import DECOMMISSION, IMAGE, REPLACE, UPGRADE_IMAGE, kubectl, until
 
 NAME = "kd"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(4)]
@@ -15,7 +15,12 @@ DOWN = PODS[3]
 UPGRADE = {"image": UPGRADE_IMAGE, "replicas": "4", "operations": ["upgrade"]}
 UPGRADED = {"image": UPGRADE_IMAGE, "replicas": "4"}
 
-pytestmark = [pytest.mark.thorough, needs_docker]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("upgrades", "scaling"),
+    pytest.mark.part("lost-pods"),
+    pytest.mark.needs("docker"),
+]
 
 
 @pytest.fixture(scope="module")

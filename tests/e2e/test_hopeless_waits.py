@@ -18,7 +18,7 @@ import pytest
 
 from tests.support.kind.kindlab import CRASH_IMAGE, VOLUMES, Place, kubectl
 
-pytestmark = pytest.mark.independent
+pytestmark = [pytest.mark.independent, pytest.mark.subjects("core"), pytest.mark.part("lost-pods")]
 LIMIT = 20 + 1  # seconds; one more, because Kubernetes' timestamps have whole seconds
 NO_IMAGE = "localhost:1/none:1.2.3"  # no server listens there, so the pull fails at once
 IDLE = "idle"  # a storage class without a provisioner

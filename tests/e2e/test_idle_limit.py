@@ -10,7 +10,7 @@ import yaml
 from tests.support.idle_relay import idle_relay
 from tests.support.kind.kindlab import SQL
 
-pytestmark = [pytest.mark.thorough, pytest.mark.independent]
+pytestmark = [pytest.mark.thorough, pytest.mark.independent, pytest.mark.subjects("kubernetes", "sql")]
 
 
 @pytest.mark.parametrize("transport", ["wire", "exec"])

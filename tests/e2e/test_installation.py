@@ -10,13 +10,20 @@ from pathlib import Path
 
 import pytest
 
+from tests.lab.runner.workspace import find_pythons
 from tests.support.background import output_of
 from tests.support.backup.bucket import served
 from tests.support.kind.controller_image import build_python_image
-from tests.support.kind.kindlab import REPO, needs_docker, temporary_place, until
+from tests.support.kind.kindlab import REPO, temporary_place, until
 from tests.support.kind.manual import BLOCK, adapt_to_lab
 
-pytestmark = [pytest.mark.thorough, pytest.mark.independent, needs_docker]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.independent,
+    pytest.mark.subjects("manual", "buckets"),
+    pytest.mark.part("installation"),
+    pytest.mark.needs("docker", "busybox", "psql", "versitygw"),
+]
 BLOCKS = BLOCK.findall((REPO / "README.md").read_text(encoding="utf-8"))
 INSTALLATION, QUICK_START = (block for language, _title, block in BLOCKS if language == "bash")
 (INVENTORY,) = (block for _language, title, block in BLOCKS if title == "inventory.yml")
@@ -69,7 +76,7 @@ def place(age, tmp_path_factory):
 @pytest.fixture(scope="module")
 def reader(age, place):
     """Install the oldest ansible-core with this machine's oldest Python, or the newest one with its newest."""
-    pythons, home = output_of(REPO / "tests/lab/runner/venv.py", "pythons").splitlines(), place.home
+    pythons, home = list(find_pythons().values()), place.home
     output_of(pythons[0 if age == "oldest" else -1], "-m", "venv", home / "venv")
     (home / "constraints.txt").write_text("ansible-core<2.17" if age == "oldest" else "")
     (home / "inventory.yml").write_text(

@@ -15,10 +15,15 @@ from tests.e2e.test_workers import JOB, has_job_succeeded, list_workers
 from tests.support.background import in_background, output_of
 from tests.support.backup.bucket import served
 from tests.support.kind.controller_image import build_python_image
-from tests.support.kind.kindlab import STANDIN, until, workers
+from tests.support.kind.kindlab import until, workers
 from tests.support.kind.plant import NAME, Plant
 
-pytestmark = [pytest.mark.thorough, pytest.mark.skipif(STANDIN, reason="run make thorough PART=large-backups")]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("workers", "backups"),
+    pytest.mark.part("large-backups"),
+    pytest.mark.needs("real", "busybox", "psql", "versitygw"),
+]
 IMAGE = "python-psycopg:3.13"
 DEVICES, COLUMNS, TIMES_PER_INSERT = 500, 40, 2500
 TIMES = int(os.environ.get("BENCH_VALUES", "100_000_000")) // DEVICES // COLUMNS

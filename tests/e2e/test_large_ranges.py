@@ -4,9 +4,9 @@
 
 import pytest
 
-from tests.support.kind.kindlab import needs_stand_in, until
+from tests.support.kind.kindlab import until
 
-pytestmark = [pytest.mark.thorough, needs_stand_in]
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("scaling", "upgrades"), pytest.mark.needs("simulated")]
 NAME = "kw"
 
 

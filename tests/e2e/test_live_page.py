@@ -16,6 +16,8 @@ from tests.support.kind.browser import Browser
 from tests.support.kind.kindlab import UPGRADE_IMAGE, is_ready, until
 from tests.support.workload import Options, Workload
 
+pytestmark = [pytest.mark.subjects("pages"), pytest.mark.needs("chromium")]
+
 NAME = "klp"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
 RATE = 20.0  # statements a second that the workload sends

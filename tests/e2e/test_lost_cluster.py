@@ -11,7 +11,7 @@ import yaml
 from tests.support.kind.kindlab import REPO
 from tests.support.kind.plant import NAME, Plant
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("rebuilds", "backups"), pytest.mark.part("long-names")]
 DAILY_TEMPLATE = "KaiwuDB renew certificates"
 LOST = "(1 row in 1 table"
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from tests.support.kind.kindlab import is_ready, kubectl, needs_docker, on_node, read, runs_alone, start_worker, until
+from tests.support.kind.kindlab import is_ready, kubectl, on_node, read, start_worker, until
 from tests.support.kind.lostnodes import (
     NAME,
     assert_all_rows_exist,
@@ -19,7 +19,7 @@ from tests.support.kind.lostnodes import (
     replace_node,
 )
 
-pytestmark = [needs_docker, runs_alone]
+pytestmark = [pytest.mark.subjects("replacement"), pytest.mark.part("nodes"), pytest.mark.needs("alone", "docker")]
 
 
 @pytest.fixture

@@ -8,13 +8,18 @@ higher ordinal mattered.
 
 import pytest
 
-from tests.support.kind.kindlab import DECOMMISSION, REPLACE, UPGRADE_IMAGE, needs_docker
+from tests.support.kind.kindlab import DECOMMISSION, REPLACE, UPGRADE_IMAGE
 
 NAME = "kl"
 DOWN = f"{NAME}-1"
 UPGRADE = {"image": UPGRADE_IMAGE, "replicas": "4", "operations": ["upgrade"]}
 
-pytestmark = [pytest.mark.thorough, needs_docker]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("upgrades"),
+    pytest.mark.part("lost-pods"),
+    pytest.mark.needs("docker"),
+]
 
 
 def test_upgrade_restarts_the_other_pods_and_then_fails_if_one_is_down(place):

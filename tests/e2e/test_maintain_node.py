@@ -9,14 +9,14 @@ whatever has failed.
 
 import pytest
 
-from tests.support.kind.kindlab import REPLACE, kubectl, read, runs_alone, until, workers
+from tests.support.kind.kindlab import REPLACE, kubectl, read, until, workers
 from tests.support.kind.lostnodes import NAME
 from tests.support.workload import Options, Workload
 
 MAINTENANCE = "kaiwudb.kubernetes.kaiwudb_node_maintenance"
 SETTING = "server.time_until_store_dead"
 
-pytestmark = runs_alone
+pytestmark = [pytest.mark.subjects("maintenance"), pytest.mark.part("nodes"), pytest.mark.needs("alone")]
 
 
 @pytest.fixture(scope="module")

@@ -10,9 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.kind.kindlab import SQL, STANDIN, until
+from tests.support.kind.kindlab import SQL, until
 
-pytestmark = [pytest.mark.thorough, pytest.mark.skipif(STANDIN, reason="needs the product")]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("migrations", "sql"),
+    pytest.mark.part("migrations"),
+    pytest.mark.needs("real"),
+]
 
 CLUSTERS = ("eu", "us", "cn")
 TABLES = """CREATE DATABASE shop; CREATE TABLE shop.orders (id INT PRIMARY KEY, customer STRING);

@@ -9,7 +9,6 @@ Debian's Prometheus has no discovery of pods, so the test lists them, with the l
 
 import base64
 import re
-import shutil
 from pathlib import Path
 
 import pytest
@@ -18,7 +17,12 @@ from tests.lab.apiserver.custom_kinds import PROMETHEUS_OPERATOR, custom_kinds
 from tests.support.kind.kindlab import admin_kubeconfig, kubectl, until
 from tests.support.prometheus import monitoring, run_prometheus
 
-pytestmark = [pytest.mark.thorough, pytest.mark.independent]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.independent,
+    pytest.mark.subjects("monitoring"),
+    pytest.mark.needs("prometheus", "promtool"),
+]
 NAME = "kw"
 
 
@@ -120,8 +124,6 @@ def build_scrape_job(directory, targets, rules):
 @pytest.fixture(scope="module")
 def operator(place):
     """Install the kinds of the Prometheus Operator for this module."""
-    if not shutil.which("prometheus"):
-        pytest.skip("needs the program prometheus")
     kinds = custom_kinds(*PROMETHEUS_OPERATOR)
     kubectl("apply", "--server-side", "--filename=-", stdin=kinds)
     yield

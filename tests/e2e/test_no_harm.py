@@ -14,7 +14,11 @@ from tests.e2e.test_adopt import BY_HAND, create_unmanaged_cluster
 from tests.e2e.wishes import SINGLE, STREAM, TAGS, WISHES, WRITES
 from tests.support.kind.kindlab import REPO, SQL, STANDIN, UPGRADE_IMAGE, on_node, workers
 
-pytestmark = pytest.mark.independent
+pytestmark = [
+    pytest.mark.independent,
+    pytest.mark.subjects("lock", "migrations", "sql", "controller"),
+    pytest.mark.part("no-harm"),
+]
 
 MODULES = sorted(path.stem for path in REPO.glob("plugins/modules/kaiwudb_*.py"))
 PLAYBOOKS = sorted(path.stem for path in REPO.glob("playbooks/*.yml"))

@@ -19,6 +19,8 @@ import yaml
 
 from tests.support.background import repeating
 
+pytestmark = [pytest.mark.subjects("security", "controller"), pytest.mark.part("security")]
+
 NAME = "quiet"
 HIDDEN = ("PRIVATE KEY-----",)  # no private key may appear, not even a generated one
 # All options that accept a secret, as module arguments. Some runs with them succeed, others fail.

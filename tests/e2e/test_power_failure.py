@@ -14,16 +14,16 @@ from contextlib import ExitStack, suppress
 import psycopg
 import pytest
 
-from tests.support.kind.kindlab import IMAGE, STANDIN, UPGRADE_IMAGE, needs_docker, runs_alone, temporary_place, until
+from tests.support.kind.kindlab import IMAGE, UPGRADE_IMAGE, temporary_place, until
 from tests.support.kind.plant import NAME, Plant
 from tests.support.kind.power import Writers, disks_for_volumes, without_power
 
 pytestmark = [
     pytest.mark.thorough,
     pytest.mark.independent,
-    pytest.mark.skipif(STANDIN, reason="run make thorough PART=power"),
-    needs_docker,
-    runs_alone,
+    pytest.mark.subjects("series"),
+    pytest.mark.part("power"),
+    pytest.mark.needs("alone", "docker", "real"),
 ]
 SEEDS = int(os.environ.get("KAIWUDB_POWER_SEEDS", "2"))
 LATEST_MOMENT = 75  # seconds; the database writes a checkpoint every minute

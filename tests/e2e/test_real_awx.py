@@ -30,7 +30,9 @@ from tests.support.local_cluster import reserve_port
 
 pytestmark = [
     pytest.mark.thorough,
-    pytest.mark.skipif("KAIWUDB_AWX_URL" not in os.environ, reason="needs a real AWX: see this file"),
+    pytest.mark.subjects("awx"),
+    pytest.mark.part("real-awx"),
+    pytest.mark.needs("real_awx", "real", "versitygw"),
 ]
 
 MANUAL = (REPO / "docs/en/awx.md").read_text()

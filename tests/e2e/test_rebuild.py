@@ -8,7 +8,7 @@ import pytest
 from tests.support.kind.kindlab import KUBECONFIG, until
 from tests.support.kind.plant import NAME, Plant
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("rebuilds", "security"), pytest.mark.part("rebuild-logins")]
 
 
 @pytest.fixture(scope="module")

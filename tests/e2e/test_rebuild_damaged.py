@@ -7,7 +7,7 @@ import pytest
 
 from tests.support.kind.plant import NAME, Plant
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("rebuilds", "restores"), pytest.mark.part("rebuild-logins")]
 
 
 @pytest.fixture(scope="module")

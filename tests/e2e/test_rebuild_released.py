@@ -6,12 +6,12 @@ import shutil
 
 import pytest
 
-from tests.support.kind.kindlab import REPO, STANDIN
+from tests.support.kind.kindlab import REPO
 from tests.support.kind.plant import Plant
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("rebuilds", "releases"), pytest.mark.part("rebuild-logins")]
 KEY = "a key with enough 字符 in it"  # of the backups that have an identity
-NEEDS_PRODUCT = pytest.mark.skipif(STANDIN, reason="the stand-in has no sequences, foreign keys and views")
+NEEDS_PRODUCT = pytest.mark.needs("real")  # the stand-in has no sequences, foreign keys and views
 
 
 def lose_cluster(place, commit, folder):

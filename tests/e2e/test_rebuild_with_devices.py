@@ -19,7 +19,7 @@ from tests.support.background import output_of
 from tests.support.backup.bucket import served
 from tests.support.gateway import Gateway
 from tests.support.kind.controller_image import build_python_image
-from tests.support.kind.kindlab import INFO, STANDIN, until, workers
+from tests.support.kind.kindlab import INFO, until, workers
 from tests.support.kind.plant import EXAMPLES, NAME, Plant
 
 BROKER = ("127.0.0.1", 28184)
@@ -41,7 +41,12 @@ GRANT SELECT ON shop.pumps TO ann;
 ALTER DATABASE shop CONFIGURE ZONE USING gc.ttlseconds = 123456
 """
 
-pytestmark = [pytest.mark.thorough, pytest.mark.skipif(STANDIN, reason="run make thorough PART=rebuild-devices")]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("rebuilds", "series"),
+    pytest.mark.part("rebuild-devices"),
+    pytest.mark.needs("real", "busybox", "psql", "mosquitto", "telegraf", "versitygw"),
+]
 
 
 @pytest.fixture(scope="module")

@@ -7,9 +7,9 @@ import shlex
 
 import pytest
 
-from tests.support.kind.kindlab import SQL, bind_to_node, kubectl, needs_docker, on_node, until, workers
+from tests.support.kind.kindlab import SQL, bind_to_node, kubectl, on_node, until, workers
 
-pytestmark = [pytest.mark.thorough, needs_docker]
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("volumes"), pytest.mark.needs("docker")]
 NAME = "kw"
 
 

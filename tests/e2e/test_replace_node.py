@@ -8,10 +8,16 @@ directory away while the pod uses it.
 
 import pytest
 
-from tests.support.kind.kindlab import REPLACE, needs_docker, on_node, until
+from tests.support.kind.kindlab import REPLACE, on_node, until
 from tests.support.kind.lostnodes import NAME, assert_node_was_replaced, expect_refused_replacement, replace_node
 
-pytestmark = [pytest.mark.thorough, needs_docker]  # not in `make e2e`: test_lost_worker.py replaces a node, too
+# Not in `make e2e`: test_lost_worker.py replaces a node, too.
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("replacement"),
+    pytest.mark.part("lost-pods"),
+    pytest.mark.needs("docker"),
+]
 
 
 @pytest.fixture

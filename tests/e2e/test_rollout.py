@@ -9,12 +9,17 @@ import re
 
 import pytest
 
-from tests.support.kind.kindlab import CRASH_IMAGE, IMAGE, UPGRADE_IMAGE, needs_stand_in
+from tests.support.kind.kindlab import CRASH_IMAGE, IMAGE, UPGRADE_IMAGE
 from tests.support.workload import Options, Workload
 
 NAMES = ("canary", "north", "south", "west")
 
-pytestmark = [pytest.mark.thorough, needs_stand_in]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("fleets", "upgrades"),
+    pytest.mark.part("fleets"),
+    pytest.mark.needs("simulated"),
+]
 
 
 def rollout(place, waves, image, fails=False, **images):

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """examples/eda works with the real Alertmanager and ansible-rulebook: alerts start their playbooks at most once a day.
 
-KAIWUDB_RULEBOOK is the path of ansible-rulebook. The Ansible beside it runs the playbooks.
+The Ansible beside ansible-rulebook runs the playbooks.
 """
 
 import json
@@ -33,9 +33,17 @@ from tests.support.kind.disks import growing_disks
 from tests.support.kind.kindlab import IMAGE, INFO, temporary_place, until
 from tests.support.local_cluster import reserve_port
 
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("awx", "monitoring"),
+    pytest.mark.part("automation"),
+    pytest.mark.needs("ansible-rulebook", "java", "prometheus-alertmanager"),
+]
+
 EXAMPLE = REPO / "examples" / "eda"
 RULES = yaml.safe_load((REPO / "examples" / "monitoring" / "rules.yml").read_text())["groups"][0]["rules"]
-RULEBOOK, ALERTMANAGER = os.environ.get("KAIWUDB_RULEBOOK", ""), shutil.which("prometheus-alertmanager")
+RULEBOOK = os.path.realpath(shutil.which("ansible-rulebook") or "")
+ALERTMANAGER = "prometheus-alertmanager"
 NAME, GROWING, TOKEN = "orders", "meters", secrets.token_hex(8)
 
 
@@ -106,8 +114,6 @@ class Lab(ExitStack):
 
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory):
-    if not (RULEBOOK and ALERTMANAGER):
-        pytest.skip("ansible-rulebook and prometheus-alertmanager are needed")
     with temporary_place(tmp_path_factory.mktemp("place")) as place, Lab(place, tmp_path_factory.mktemp("eda")) as mine:
         mine.begin()
         yield mine

@@ -11,7 +11,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
 
 from tests.support.background import repeating
-from tests.support.kind.kindlab import IMAGE, SQL, needs_stand_in, until
+from tests.support.kind.kindlab import IMAGE, SQL, until
+
+pytestmark = [pytest.mark.subjects("security", "connections", "sql"), pytest.mark.part("security")]
 
 NAME = "safe"
 SECURE = {"security": "generated", "service_type": "NodePort"}
@@ -157,7 +159,7 @@ def test_invalid_provided_certificates_are_refused_before_pods_get_them(place, l
     assert place.good(NAME, **own).writes == [] and place.uids(NAME) == pods
 
 
-@needs_stand_in
+@pytest.mark.needs("simulated")
 def test_network_policy_protects_the_unencrypted_port(place, login):
     """Another pod of the namespace tries to connect.
 

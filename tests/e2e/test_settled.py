@@ -11,6 +11,8 @@ import pytest
 
 from tests.support.kind.kindlab import DECOMMISSION, UPGRADE_IMAGE
 
+pytestmark = pytest.mark.subjects("core", "controller")
+
 NAME = "kw"
 GOING = {"state": "absent", "confirm": NAME}
 

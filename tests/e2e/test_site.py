@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.kind.kindlab import REPO, UPGRADE_IMAGE
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("roles", "manual")]
 
 
 def test_five_roles_follow_the_inventory(place):

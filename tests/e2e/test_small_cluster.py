@@ -15,12 +15,17 @@ from pathlib import Path
 import pytest
 
 from tests.support.background import output_of
-from tests.support.kind.kindlab import IMAGE, REPO, collections_tree, needs_docker, program
+from tests.support.kind.kindlab import IMAGE, REPO, program
 
 KIND = REPO / "tests" / "lab" / "kind"
 NAME = "kaiwudb-single"
 
-pytestmark = [pytest.mark.thorough, needs_docker]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("manual"),
+    pytest.mark.part("nodes"),
+    pytest.mark.needs("docker", "laptop"),
+]
 
 
 @pytest.fixture(scope="module")
@@ -45,7 +50,7 @@ def play(kubeconfig, tmp_path_factory):
     inventory = home / "inventory.yml"
     inventory.write_text(next(text for text in blocks if "kaiwudb_namespace" in text))
     env = os.environ | {
-        "ANSIBLE_COLLECTIONS_PATH": str(collections_tree(home / "collections")), "ANSIBLE_HOME": str(home / "ansible"), "ANSIBLE_NOCOLOR": "1",
+        "ANSIBLE_COLLECTIONS_PATH": os.environ["ANSIBLE_COLLECTIONS_PATH"], "ANSIBLE_HOME": str(home / "ansible"), "ANSIBLE_NOCOLOR": "1",
         "K8S_AUTH_KUBECONFIG": kubeconfig,
     }  # fmt: skip
 

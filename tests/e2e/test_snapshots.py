@@ -24,9 +24,19 @@ find /kaiwudb/deploy/kaiwudb-container -name 'kaiwudb.kubernetes.*' -prune -o -t
 echo "F261230 panic: the new format is broken" >&2; exit 2
 """
 STORAGE = {"plain copy": plain_disks, "reflinks": xfs_disks, "VolumeSnapshots": disks_with_snapshots}
+REFLINKS = pytest.param("reflinks", marks=[pytest.mark.thorough, pytest.mark.needs("mkfs.xfs")])
+VOLUME_SNAPSHOTS = pytest.param(
+    "VolumeSnapshots",
+    marks=[pytest.mark.thorough, pytest.mark.needs("mkfs.xfs", "snapshot-driver", "snapshot-controller")],
+)
 ROLL_BACK = {"image": OLD, "confirm": NAME}
 
-pytestmark = pytest.mark.independent
+pytestmark = [
+    pytest.mark.independent,
+    pytest.mark.subjects("snapshots", "upgrades"),
+    pytest.mark.part("snapshots-product"),
+    pytest.mark.needs("pair"),
+]
 
 
 @pytest.fixture(scope="module")
@@ -85,9 +95,7 @@ def read_pumps(plant, database="shop"):
     return [row["state"] for row in plant.sql(f"SELECT state FROM {database}.pumps")]
 
 
-@pytest.mark.parametrize(
-    "method", [method if method == "plain copy" else pytest.param(method, marks=pytest.mark.thorough) for method in STORAGE]
-)  # fmt: skip
+@pytest.mark.parametrize("method", ["plain copy", REFLINKS, VOLUME_SNAPSHOTS])
 def test_failed_upgrade_returns_and_a_later_rollback_keeps_every_value(method, damaging_image, tmp_path):
     with plant_with_devices(tmp_path, STORAGE[method]) as (plant, devices):
         assert "No row is lost" in plant.play("upgrade", image=damaging_image, upgrade_snapshot=True, fails=True)
@@ -140,7 +148,8 @@ def assert_no_pod_starts_if_scaled(place):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("method", ["plain copy", "VolumeSnapshots"])
+@pytest.mark.parametrize("method", ["plain copy", VOLUME_SNAPSHOTS])
+@pytest.mark.part("snapshots-kills")
 def test_run_that_is_killed_in_each_stage_continues(method, tmp_path):
     with plant_with_devices(tmp_path, STORAGE[method]) as (plant, devices):
         upgrade = {"image": NEW, "upgrade_snapshot": True}
@@ -160,6 +169,7 @@ def test_run_that_is_killed_in_each_stage_continues(method, tmp_path):
 
 
 @pytest.mark.thorough
+@pytest.mark.part("snapshots-kills")
 def test_damaged_snapshot_is_refused_and_a_new_node_ends_it(tmp_path):
     with plant_with_devices(tmp_path) as (plant, devices):
         place = plant.place
@@ -178,7 +188,7 @@ def test_damaged_snapshot_is_refused_and_a_new_node_ends_it(tmp_path):
 
 
 @pytest.mark.thorough
-@pytest.mark.skipif(STANDIN, reason="run make thorough PART=snapshots-product")
+@pytest.mark.needs("real")
 def test_logins_streams_and_changed_time_series_come_back(tmp_path):
     with temporary_place(tmp_path) as place:
         plant = Plant(place, image=OLD, waive=["ranges_steady"])

@@ -9,6 +9,8 @@ import pytest
 from tests.support.kind.disks import growing_disks
 from tests.support.kind.kindlab import until
 
+pytestmark = [pytest.mark.subjects("volumes"), pytest.mark.part("volumes")]
+
 NAME = "kw"
 EXPAND = [f"template/{NAME}", f"expand/{NAME}"]
 DATA = "/kaiwudb/deploy/kaiwudb-container"

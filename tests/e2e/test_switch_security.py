@@ -8,7 +8,7 @@ from tests.support.kind.kindlab import SQL, until
 
 NAME = "sw"
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("security"), pytest.mark.part("security")]
 
 
 def read_rows(place):

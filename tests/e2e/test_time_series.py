@@ -8,12 +8,14 @@ from datetime import datetime, timedelta, timezone
 import pytest
 
 from tests.support.devices import Devices
-from tests.support.kind.kindlab import INFO, REPLACE, STANDIN, UPGRADE_IMAGE, until
+from tests.support.kind.kindlab import INFO, REPLACE, UPGRADE_IMAGE, until
 
 pytestmark = [
     pytest.mark.thorough,
     pytest.mark.independent,
-    pytest.mark.skipif(STANDIN, reason="the stand-in has no streams, and no write-ahead log"),
+    pytest.mark.subjects("series"),
+    pytest.mark.part("streams-restarts"),
+    pytest.mark.needs("real"),
 ]
 NAME = "plant"
 TAGS = "TAGS (device INT NOT NULL) PRIMARY TAGS (device)"
@@ -87,13 +89,16 @@ def test_stream_that_is_created_right_after_a_restart_has_the_earlier_rows(place
     assert_summary_equals_raw_rows(place, devices)
 
 
-@pytest.mark.parametrize("name", OPERATIONS)
+@pytest.mark.parametrize(
+    "name", ["restart", "upgrade", pytest.param("node_added_and_removed", marks=pytest.mark.part("streams-nodes"))]
+)
 def test_summary_has_no_hole_after_an_operation(place, devices, name):
     for options in OPERATIONS[name]:
         assert place.good(NAME, seconds=900, **options).steps[-1] == "streams"
         assert_summary_equals_raw_rows(place, devices)
 
 
+@pytest.mark.part("streams-nodes")
 def test_summary_has_no_hole_after_a_lost_node_was_reported_and_replaced(place, devices):
     place.lose_disk(NAME, 2)
     until("the status reports the stream", lambda: place.good(NAME, module=INFO).data["streams"][0]["trouble"], 600, 5)

@@ -15,7 +15,8 @@ NAME = "kw"
 JOB = {"AWX_JOB_ID": "4711"}
 TAKEOVER = 30  # seconds; the lock expires after 20
 
-pytestmark = pytest.mark.thorough  # not in `make e2e`: test_cluster_modules.py tests that a second run is refused
+# Not in `make e2e`: test_cluster_modules.py tests that a second run is refused.
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("lock"), pytest.mark.part("lost-pods")]
 
 
 @pytest.fixture(scope="module")

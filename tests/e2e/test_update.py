@@ -9,7 +9,7 @@ import pytest
 from tests.support.kind.kindlab import REPO, UPGRADE_IMAGE, temporary_place
 from tests.support.kind.releases import EARLIER_OPTIONS, unpack_release
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("releases", "accounts"), pytest.mark.part("fleets")]
 NAME = "orders"
 ROWS = 100
 # Tasks that also work with the last release, as module and arguments. All but the last four run in check mode.

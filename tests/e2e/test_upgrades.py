@@ -6,18 +6,9 @@ import time
 
 import pytest
 
-from tests.support.kind.kindlab import (
-    CRASH_IMAGE,
-    IMAGE,
-    INFO,
-    NEXT_IMAGE,
-    UPGRADE_IMAGE,
-    needs_docker,
-    needs_stand_in,
-    on_node,
-    until,
-    workers,
-)
+from tests.support.kind.kindlab import CRASH_IMAGE, IMAGE, INFO, NEXT_IMAGE, UPGRADE_IMAGE, on_node, until, workers
+
+pytestmark = pytest.mark.subjects("upgrades")
 
 NAME = "ku"
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
@@ -55,7 +46,7 @@ def test_upgrade_held_after_one_pod_can_be_undone(cluster, place):
     assert back.steps == ["prepull", f"upgrade/{NAME}-2"] and place.images(NAME) == [IMAGE] * 3
 
 
-@needs_stand_in
+@pytest.mark.needs("simulated")
 def test_crashing_release_is_rolled_back_automatically(cluster, place):
     before = place.uids(NAME)
     result = place.refused(NAME, "container_crash", image=CRASH_IMAGE, on_failure="rollback", **UPGRADE)
@@ -85,8 +76,7 @@ def image_missing_on_one_node(cluster, place):
 
 
 @pytest.mark.thorough
-@needs_docker
-@needs_stand_in
+@pytest.mark.needs("docker", "simulated")
 def test_upgrade_that_fails_at_the_second_pod_can_be_reverted(image_missing_on_one_node, place):
     """The gates do not allow a restart of the first pod while the second is down, so the second is reverted first."""
     asked = {"image": PARTIAL, "pre_pull": "false", "image_pull_policy": "IfNotPresent", **UPGRADE}
@@ -133,7 +123,7 @@ def test_paused_cluster_is_not_changed(cluster, place):
 
 
 @pytest.mark.thorough
-@needs_stand_in
+@pytest.mark.needs("simulated")
 def test_downgrade_is_possible_before_finalize(cluster, place):
     old = read_cluster_version(place)
     up = place.good(NAME, image=NEXT_IMAGE, **UPGRADE)
@@ -145,7 +135,7 @@ def test_downgrade_is_possible_before_finalize(cluster, place):
 
 
 @pytest.mark.thorough
-@needs_stand_in
+@pytest.mark.needs("simulated")
 def test_downgrade_is_refused_after_finalize(cluster, place):
     old = read_cluster_version(place)
     both = place.good(NAME, image=NEXT_IMAGE, operations=["upgrade", "finalize"])

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from tests.support.kind.kindlab import needs_docker, on_node, store_identity_of, until
+from tests.support.kind.kindlab import on_node, store_identity_of, until
 
 NAME = "kw"
 LAST = 3
@@ -20,7 +20,12 @@ FILE = "kaiwudb.kubernetes.json"
 ASIDE = "kaiwudb.kubernetes.archive"
 
 # Not in `make e2e`: test_fingerprints.py and `make demo` cover retain and wipe, too.
-pytestmark = [pytest.mark.thorough, needs_docker]
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("volumes", "removal", "scaling"),
+    pytest.mark.part("volumes"),
+    pytest.mark.needs("docker"),
+]
 
 
 @pytest.fixture(scope="module")

@@ -13,7 +13,12 @@ from tests.support.kind.controller_image import build_python_image
 from tests.support.kind.kindlab import until, workers
 from tests.support.kind.plant import NAME, Plant
 
-pytestmark = pytest.mark.thorough
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("workers", "restores", "backups"),
+    pytest.mark.part("workers"),
+    pytest.mark.needs("busybox", "psql", "versitygw"),
+]
 IMAGE, JOB = "python:3.13", "plant-workers"
 HOURS = 4
 

@@ -8,13 +8,13 @@ The test changes the workers' zone labels. Run it alone, because clusters of oth
 
 import pytest
 
-from tests.support.kind.kindlab import INFO, STANDIN, kubectl, node_of, read, runs_alone, until, workers
+from tests.support.kind.kindlab import INFO, kubectl, node_of, read, until, workers
 from tests.support.workload import Options, Workload
 
 NAME = "kw"
 ZONE = "topology.kubernetes.io/zone"
 
-pytestmark = runs_alone
+pytestmark = [pytest.mark.subjects("zones"), pytest.mark.part("nodes"), pytest.mark.needs("alone")]
 
 
 @pytest.fixture(scope="module")
@@ -72,7 +72,7 @@ def test_restarted_pod_reports_its_zone_again(zones, place):
     assert read_localities(place) == before
 
 
-@pytest.mark.skipif(not STANDIN, reason="the product needs minutes to spread its replicas")
+@pytest.mark.needs("simulated")  # the product needs minutes to spread its replicas
 def test_pods_of_a_zone_restart_together_and_no_row_is_lost(zones, place):
     place.good(NAME, replicas="4", service_type="NodePort")
     load = Workload(Options(place.addresses(f"{NAME}-public"), connections=2, tables=3, rate=10, verify_seconds=60))

@@ -66,21 +66,3 @@ def run_cert_manager(kubeconfig: Path, log: Path, namespace: str = "") -> Iterat
     finally:
         manager.stop()
         manager.kubectl("delete", "crd", f"--selector={OURS}")
-
-
-@pytest.fixture(scope="session")
-def plain_api() -> Iterator[lab.PlainApi]:
-    """Yield an API server with the garbage collector.
-
-    The CertificateRequests of a deleted Certificate must be deleted, because its successor uses the same names.
-    """
-    with lab.PlainApi(controllers=("garbage-collector-controller",)) as api:
-        yield api
-
-
-@pytest.fixture(scope="session")
-def cert_manager() -> Any:
-    """Return the function run_cert_manager, or skip the tests if cert-manager was not built."""
-    if not PROGRAM.exists():
-        pytest.skip("no .lab/bin/cert-manager: tests/lab/runner/run.py cert-manager builds it")
-    return run_cert_manager

@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Any
 
 from tests import REPO
+from tests.lab.runner import database, programs
 
 ENGINE_DIR = REPO / "tests" / "lab" / "engine"
 PR_SET_PDEATHSIG = 1
@@ -58,6 +59,7 @@ def build_binary(target: Path) -> Path:
 
     It is always built at the same place and with the flags of its image, so that Go can use its cache.
     """
+    programs.install(["go"])
     built = ENGINE_DIR.parents[2] / ".lab" / "bin" / "kwbase"
     built.parent.mkdir(parents=True, exist_ok=True)
     command = ["go", "build", "-trimpath", "-o", str(built), "."]
@@ -71,6 +73,31 @@ def build_binary(target: Path) -> Path:
             raise ClusterError(f"go build: {done.stderr.strip()}")
         shutil.copy(built, target)
     return target
+
+
+def extract_binary(image: str, target: Path) -> Path:
+    """Copy the database and its libraries out of an image. `target` becomes a script that runs it on this machine."""
+    if not database.have(image):
+        raise ClusterError(f"Docker cannot get {image}; KAIWUDB_KWBASE=PATH names a program instead")
+    folder = target.with_name("image")
+    folder.mkdir()
+    pack = 'tar -ch "$0" $(ldd "$0" | grep -o "/[^ ]*")'
+    container = ["docker", "run", "--rm", "--network=none", "--entrypoint=sh", image, "-c", pack, "/kaiwudb/bin/kwbase"]
+    subprocess.run(
+        ["tar", "-x", "--transform=s,.*/,,"], input=subprocess.check_output(container), cwd=folder, check=True
+    )
+    loader = next(folder.glob("ld-*"))  # this machine's own may not fit the image's C library
+    target.write_text(f'#!/bin/sh\nexec "{loader}" --library-path "{folder}" "{folder}/kwbase" "$@"\n')
+    target.chmod(0o755)
+    return target
+
+
+def find_binary(target: Path) -> Path:
+    """Make `target` the program that KAIWUDB_KWBASE names, or that of KAIWUDB_IMAGE, or else the stand-in."""
+    if given := os.environ.get("KAIWUDB_KWBASE"):
+        target.symlink_to(Path(given).resolve())
+        return target
+    return extract_binary(database.list_images()[0], target) if database.is_real() else build_binary(target)
 
 
 def die_with_parent() -> None:

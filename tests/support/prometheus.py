@@ -4,9 +4,7 @@
 
 from __future__ import annotations
 
-import importlib.util
 import json
-import sys
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -16,18 +14,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tests import REPO
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
+
 from tests.support.background import running
 from tests.support.local_cluster import reserve_port, until
 
 NAMESPACE, NAME = "db", "orders"
 CLUSTER = {"namespace": NAMESPACE, "app_kubernetes_io_instance": NAME}
-
-# Import monitoring.py from this checkout, because the collection may not be installed.
-_PATH = REPO / "plugins/module_utils/_cluster/spec/monitoring.py"
-_SPEC: Any = importlib.util.spec_from_file_location("_monitoring", _PATH)
-monitoring = sys.modules[_SPEC.name] = importlib.util.module_from_spec(_SPEC)  # dataclasses need it in sys.modules
-_SPEC.loader.exec_module(monitoring)
 
 
 def target_labels(instance: str) -> dict[str, str]:

@@ -14,6 +14,13 @@ from tests.support.admission import find_host_address
 from tests.support.kind.controller_image import build_python_image
 from tests.support.kind.kindlab import IMAGE, INFO, REPO, until, workers
 
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("providers"),
+    pytest.mark.part("cloud-services"),
+    pytest.mark.needs("cloud", "local-path-provisioner", "busybox", "psql"),
+]
+
 NAME = "orders"
 PAGE = (REPO / "docs" / "en" / "cloud.md").read_text(encoding="utf-8")
 PROVIDERS = dict(re.findall(r"^### (\w+)[^#]*?```yaml\n(.*?)```", PAGE, re.MULTILINE | re.DOTALL))

@@ -4,11 +4,20 @@
 
 import json
 
+import pytest
+
 from tests.e2e.cloud.restricted_v2 import IDS, make_project
 from tests.e2e.cloud.zonal_disks import CLASS
 from tests.lab.demo.lab import Place, check
 from tests.lab.demo.walk import Walk
 from tests.support.kind.kindlab import IMAGE
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("providers"),
+    pytest.mark.part("cloud-walk"),
+    pytest.mark.needs("cloud", "local-path-provisioner"),
+]
 
 
 class CloudWalk(Walk):

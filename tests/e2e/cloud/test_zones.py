@@ -4,10 +4,19 @@
 
 from collections import Counter
 
+import pytest
+
 from tests.e2e.cloud.machines import power_on
 from tests.support.background import output_of
 from tests.support.kind.kindlab import INFO, kubectl, read, until
 from tests.support.workload import Options, Workload
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("providers", "zones"),
+    pytest.mark.part("cloud-zones"),
+    pytest.mark.needs("cloud", "local-path-provisioner"),
+]
 
 NAME = "orders"
 

@@ -6,17 +6,13 @@ The namespace has a quota, limits, an image policy, and a webhook that adds an i
 and a toleration to each pod and changes its images. All requests of the playbooks go through a proxy, which is
 configured in three ways in turn. Only the proxy knows the API server's name, so a request that bypasses it fails.
 
-This needs the test cluster with nodes that are containers of this machine, its images, and the installed collection
-(see ``make thorough``). Everything is removed at the end, but if a step fails, the namespace is kept for inspection.
+Everything is removed at the end, but if a step fails, the namespace is kept for inspection.
 """
 
 from __future__ import annotations
 
 import json
 import os
-import subprocess
-import sys
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from itertools import cycle
@@ -25,12 +21,16 @@ from typing import Any
 from unittest import mock
 from urllib.parse import urlsplit
 
+import pytest
+
 from tests.e2e.crowd import rules
 from tests.e2e.crowd.proxy import Proxy
 from tests.e2e.crowd.webhook import VOLUME, mutate_spec
-from tests.lab.demo.lab import LAB, Failed, Kubernetes, Place, check
+from tests.lab.demo.lab import LAB, Kubernetes, Place, check
 from tests.lab.demo.walk import Walk
 from tests.support.admission import Webhook
+
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("providers", "kubernetes"), pytest.mark.part("crowd")]
 
 HOST = "kubernetes.crowd.test"  # no DNS server knows it
 NAMESPACE = "kaiwudb-crowd"
@@ -100,7 +100,7 @@ def apply_objects(kubernetes: Kubernetes, objects: list[dict[str, Any]], home: P
     return lambda: print(kubernetes("delete", f"--filename={path}", "--ignore-not-found"), end="", flush=True)
 
 
-def main() -> int:
+def test_demo_passes_among_others():
     home = LAB / NAMESPACE
     home.mkdir(parents=True, exist_ok=True)
     place = Place("orders", NAMESPACE, f"/var/lib/{NAMESPACE}", str(home / "inventory.yml"))
@@ -108,38 +108,23 @@ def main() -> int:
         del os.environ[name]
     write_inventory(place, home)
     walk = Crowded(place)
-    kubernetes, began = walk.kubernetes, time.monotonic()
+    kubernetes = walk.kubernetes
     proxy, walk.ways = start_proxy(kubernetes, home)
     with ExitStack() as stack:
-        try:
-            webhook = Webhook(mutate_spec)
-            walk.clear()
-            kinds = kubernetes("api-resources", "--api-group=admissionregistration.k8s.io", "--output=name")
-            around = rules.build_cluster_restrictions(
-                place.namespace, webhook.configuration, policies="validatingadmissionpolicies" in kinds
-            )
-            stack.callback(apply_objects(kubernetes, around, home))
-            apply_objects(kubernetes, rules.build_namespace_restrictions(place.namespace), home)
-            walk.others = kubernetes.left_over(place.name)
-        except (Failed, OSError, subprocess.SubprocessError) as error:
-            print(f"crowd: {error}")
-            return 1
+        webhook = Webhook(mutate_spec)
+        walk.clear()
+        kinds = kubernetes("api-resources", "--api-group=admissionregistration.k8s.io", "--output=name")
+        around = rules.build_cluster_restrictions(
+            place.namespace, webhook.configuration, policies="validatingadmissionpolicies" in kinds
+        )
+        stack.callback(apply_objects(kubernetes, around, home))
+        apply_objects(kubernetes, rules.build_namespace_restrictions(place.namespace), home)
+        walk.others = kubernetes.left_over(place.name)
         whole = walk.whole()
     walk.tell()
-    took = f"{time.monotonic() - began:.0f} s"
     print(f"\nthe webhook changed {', '.join(f'{count} × {kind}' for kind, count in webhook.changed.items())}")
-    print(f"{proxy.connections} connections through the proxy; asked for anything else: {proxy.refused or 'nothing'}")
-    if not whole or proxy.refused or not proxy.connections:
-        print(f"\ncrowd: failed at step {len(walk.rows)} after {took}; namespace {place.namespace} is left for a look")
-        return 1
+    assert whole, f"step {len(walk.rows)} failed; namespace {place.namespace} is left for a look"
+    assert proxy.connections
+    assert not proxy.refused
     kubernetes("delete", "namespace", place.namespace)
     kubernetes.on_nodes("rmdir", place.directory)
-    print(f"\ncrowd: {len(walk.rows)} steps, every check held, {took}")
-    return 0
-
-
-if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except KeyboardInterrupt:
-        sys.exit(130)

@@ -9,10 +9,12 @@ import pytest
 
 from tests.e2e.faults.control.patches import PATCHES, copy_without_guards
 from tests.e2e.faults.control.rows import ROWS, assess_damage
-from tests.e2e.faults.figures import REPO, Row, record
+from tests.e2e.faults.figures import Row, record
 from tests.e2e.faults.misoperations import Stage
 
-INSTALLED = Path(os.environ.get("KAIWUDB_COLLECTIONS") or REPO / ".lab" / "collections").resolve()
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("scaling", "lock")]
+
+INSTALLED = Path(os.environ["ANSIBLE_COLLECTIONS_PATH"])
 
 
 @pytest.mark.quick
@@ -22,7 +24,7 @@ def test_every_patch_that_disables_a_safety_check_still_applies(name, tmp_path):
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.row)
-def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(row, kind_cluster, tmp_path):
+def test_operator_mistake_loses_nothing_with_safety_checks_and_is_recorded_without_them(row, tmp_path):
     """With its guards the collection loses nothing. Without them, the rows marked `harms` do damage."""
     bare = copy_without_guards(row.guards, INSTALLED, tmp_path / "bare")
     stage = Stage(row.shape, tmp_path / "stage", INSTALLED)

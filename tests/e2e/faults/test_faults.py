@@ -11,6 +11,8 @@ import pytest
 from tests.e2e.faults import injectors, network
 from tests.e2e.faults.bed import OPERATIONS, Bed, Kind
 
+pytestmark = [pytest.mark.thorough, pytest.mark.needs("faketime")]
+
 KINDS = (
     Kind("409", network.conflicts),
     Kind("429", network.busy, smooth=True),
@@ -39,7 +41,7 @@ QUICK = {("reset", "deploy"), ("pod-0-deleted", "scale_out")}
 
 
 @pytest.fixture(scope="session")
-def beds(kind_cluster):
+def beds():
     """Keep the cluster of the previous test, as the only item of a list."""
     kept = []
     yield kept
@@ -47,11 +49,20 @@ def beds(kind_cluster):
         bed.place.clean()
 
 
+def mark_fault(kind):
+    if kind.whole:
+        part = "faults-api-server" if kind.name == "whole-api-server" else "faults-workers"
+        return [pytest.mark.subjects("replacement", "kubernetes"), pytest.mark.part(part), pytest.mark.needs("alone")]
+    if kind.injectors:
+        return [pytest.mark.subjects("scaling", "upgrades"), pytest.mark.part("faults-pods")]
+    return [pytest.mark.subjects("kubernetes"), pytest.mark.part("faults-network")]
+
+
 def list_cases():
     """Yield every operation for each kind of fault. The state after one operation is the state before the next."""
     for kind in KINDS:
         for operation in OPERATIONS:
-            marks = [pytest.mark.xdist_group(kind.name)]
+            marks = [pytest.mark.xdist_group(kind.name), *mark_fault(kind)]
             marks += [pytest.mark.quick] if (kind.name, operation) in QUICK else []
             yield pytest.param(kind, operation, id=f"{kind.name}-{operation}", marks=marks)
 

@@ -10,9 +10,15 @@ import pytest
 from tests.e2e.faults.figures import record
 from tests.e2e.faults.misoperations import ROWS, SHAPES, Stage
 
+pytestmark = pytest.mark.thorough
+MARKS = {
+    "scaling": [pytest.mark.subjects("scaling"), pytest.mark.part("faults-scaling")],
+    "upgrading": [pytest.mark.subjects("upgrades"), pytest.mark.part("faults-upgrading")],
+}
+
 
 @pytest.fixture(scope="module")
-def stage(request, kind_cluster, tmp_path_factory):
+def stage(request, tmp_path_factory):
     """Create the cluster for a group of rows."""
     mine = Stage(SHAPES[request.param], tmp_path_factory.mktemp(request.param))
     yield mine
@@ -22,7 +28,8 @@ def stage(request, kind_cluster, tmp_path_factory):
 def _list_cases():
     for row in sorted(ROWS.values(), key=lambda row: list(SHAPES).index(row.stage)):
         name = row.row if row.stage == row.row else f"{row.stage}/{row.row}"
-        yield pytest.param(row.stage, row, id=name)
+        marks = MARKS.get(row.stage, [pytest.mark.subjects("removal", "core"), pytest.mark.part("faults-mistakes")])
+        yield pytest.param(row.stage, row, id=name, marks=marks)
 
 
 @pytest.mark.parametrize(("stage", "row"), list(_list_cases()), indirect=["stage"], scope="module")

@@ -1,17 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Fixtures that run modules and playbooks against an API server without nodes.
-
-Modules run in the process of the tests, from their arguments to the JSON that they print. This saves the start of a
-Python for each call.
-"""
+"""Fixtures that run modules and playbooks against an API server without nodes."""
 
 from __future__ import annotations
 
-import contextlib
 import functools
-import importlib
-import io
 import json
 import os
 import subprocess
@@ -22,37 +15,13 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 
 from tests import REPO
 from tests.lab.apiserver import plain_api as lab
 
 Call = Callable[..., dict[str, Any]]
-UTILS = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils"
-
-
-@pytest.fixture(scope="session")
-def call() -> Call:
-    """Return `call(module, arguments, check=False)`, which runs a module and returns its result.
-
-    Arguments that are None are left out.
-    """
-    testing = pytest.importorskip(
-        "ansible.module_utils.testing", reason="ansible-core 2.17 or newer gives modules their arguments"
-    )
-
-    def run(module: str, arguments: dict[str, Any], *, check: bool = False) -> dict[str, Any]:
-        given = {key: value for key, value in arguments.items() if value is not None}
-        given |= {"_ansible_check_mode": check, "_ansible_diff": True}
-        main = importlib.import_module(f"ansible_collections.kaiwudb.kubernetes.plugins.modules.{module}").main
-        with (
-            testing.patch_module_args(given),
-            contextlib.redirect_stdout(io.StringIO()) as printed,
-            pytest.raises(SystemExit),
-        ):
-            main()
-        return dict(json.loads(printed.getvalue()))
-
-    return run
 
 
 @pytest.fixture(scope="session")
@@ -126,14 +95,13 @@ def deploy_with_example_role(as_far: Call, api_user: Any, api_namespace: str) ->
 
 @pytest.fixture(scope="module")
 def admin(plain_api: Any) -> Any:
-    return importlib.import_module(f"{UTILS}._kube.client").Client({"kubeconfig": str(plain_api.kubeconfig)})
+    return Client({"kubeconfig": str(plain_api.kubeconfig)})
 
 
 @pytest.fixture
 def secret(admin: Any, api_namespace: str) -> Call:
     """Return `secret(name)`, which returns the texts of a Secret in the test's namespace; {} if it does not exist."""
-    decode = importlib.import_module(f"{UTILS}._kube.secrets").decode_secret
-    return lambda name: decode(admin.get("Secret", name, api_namespace))
+    return lambda name: decode_secret(admin.get("Secret", name, api_namespace))
 
 
 @pytest.fixture(scope="module")

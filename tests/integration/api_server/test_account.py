@@ -16,6 +16,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client im
 
 from tests.lab.apiserver.plain_api import PlainApi
 
+pytestmark = pytest.mark.subjects("accounts")
+
 UTILS = "ansible_collections.kaiwudb.kubernetes.plugins.module_utils"
 
 

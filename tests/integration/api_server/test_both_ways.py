@@ -8,6 +8,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.subjects("controller")
+
 PLAY = """
 - hosts: localhost
   gather_facts: false

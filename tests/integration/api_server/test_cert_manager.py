@@ -8,6 +8,7 @@ The test issues the certificates instead of cert-manager's controller.
 from datetime import datetime, timezone
 from functools import partial
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret, encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateAndKey,
@@ -16,6 +17,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 )
 
 from tests.lab.apiserver.custom_kinds import CERT_MANAGER, custom_kinds
+
+pytestmark = pytest.mark.subjects("security")
 
 CERTIFICATES = ["kw-ca", "kw-node", "kw-root"]
 

@@ -12,10 +12,30 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import encode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, parse_certificates
 
+from tests.lab.apiserver.plain_api import PlainApi
+from tests.support.cert_manager import run_cert_manager
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("security"),
+    pytest.mark.part("cert-manager"),
+    pytest.mark.needs("cert-manager"),
+]
+
 
 @pytest.fixture(scope="module")
-def running_cert_manager(cert_manager, plain_api, tmp_path_factory):
-    with cert_manager(plain_api.kubeconfig, tmp_path_factory.mktemp("cert-manager") / "log") as found:
+def plain_api():
+    """Yield an API server with the garbage collector.
+
+    The CertificateRequests of a deleted Certificate must be deleted, because its successor uses the same names.
+    """
+    with PlainApi(controllers=("garbage-collector-controller",)) as api:
+        yield api
+
+
+@pytest.fixture(scope="module")
+def running_cert_manager(plain_api, tmp_path_factory):
+    with run_cert_manager(plain_api.kubeconfig, tmp_path_factory.mktemp("cert-manager") / "log") as found:
         yield found
 
 

@@ -27,6 +27,8 @@ from tests import REPO
 from tests.support.background import repeating
 from tests.unit.plugins.module_utils._cluster.spec.test_spec import BAD
 
+pytestmark = pytest.mark.subjects("core", "lock", "removal")
+
 IMAGE = "kwdb/kwdb:3.2.1"
 OBJECTS = [
     "create/ServiceAccount/kw",

@@ -11,6 +11,8 @@ import pytest
 
 from tests.lab.apiserver import plain_api as lab
 
+pytestmark = pytest.mark.subjects("fleets")
+
 IMAGE = "kwdb/kwdb:3.2.1"
 
 

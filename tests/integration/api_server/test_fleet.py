@@ -5,7 +5,7 @@
 A job is split over several execution nodes, one of them fails, and the job is launched again. As in AWX, a slice is
 every n-th host by name (Inventory.get_script_data), and its job runs as `ansible-runner transmit` on the controller,
 `worker` on the execution node and `process` on the controller (awx/main/tasks). They communicate over receptor, with a
-process for each machine, or over a pipe if its binary (KAIWUDB_RECEPTOR) is missing. KAIWUDB_SLICES sets the numbers of
+process for each machine. KAIWUDB_SLICES sets the numbers of
 clusters and slices, such as 200/4.
 """
 
@@ -21,16 +21,16 @@ from pathlib import Path
 
 import pytest
 
-pytest.importorskip("ansible_runner")
 from tests import REPO
 from tests.bench.fleet import NAME, Fleet, namespace
 from tests.lab.apiserver.plain_api import kubectl
 from tests.support.background import kill_process_tree, running
 from tests.support.local_cluster import reserve_port, until
 
+pytestmark = pytest.mark.subjects("awx", "replacement")
+
 CLUSTERS, SLICES = map(int, os.environ.get("KAIWUDB_SLICES", "8/2").split("/"))
 RUNNER = Path(sys.executable).with_name("ansible-runner")
-RECEPTOR = os.environ.get("KAIWUDB_RECEPTOR")
 
 
 class Mesh(contextlib.ExitStack):
@@ -63,8 +63,7 @@ class Mesh(contextlib.ExitStack):
 
         AWX also gives up such a job, after some missed heartbeats.
         """
-        if self.nodes:
-            kill_process_tree(self.nodes.popitem()[1])
+        kill_process_tree(self.nodes.popitem()[1])
         kill_process_tree(job.worker)
 
     def _reachable_nodes(self):
@@ -73,7 +72,7 @@ class Mesh(contextlib.ExitStack):
         return set(json.loads(told)["RoutingTable"] or ()) if told else set()
 
     def _start(self, name, *words):
-        argv = [str(RECEPTOR), "--node", f"id={name}", f"datadir={self.home / name}", "--log-level", "error"]
+        argv = ["receptor", "--node", f"id={name}", f"datadir={self.home / name}", "--log-level", "error"]
         argv += ["--control-service", "service=control", *words]
         return self.enter_context(running(argv, self.home / f"{name}.log", env=self.env))
 
@@ -119,6 +118,8 @@ def fleet(tmp_path_factory):
 
 
 @pytest.mark.thorough
+@pytest.mark.part("automation")
+@pytest.mark.needs("receptor")
 def test_relaunched_awx_job_changes_every_cluster_only_once(fleet, tmp_path):
     inventory = json.loads(fleet.inventory(CLUSTERS).read_text())["all"]
     # This restarts nothing and writes one Service of each cluster.
@@ -130,8 +131,7 @@ def test_relaunched_awx_job_changes_every_cluster_only_once(fleet, tmp_path):
         return Counter(item.namespace for item in requests if (item.kind, item.resource) == ("write", "services"))
 
     with Mesh(tmp_path, fleet.env) as mesh:
-        if RECEPTOR:
-            mesh.form()
+        mesh.form()
         *others, lost = slices = [Slice(number, mesh, inventory) for number in range(SLICES)]
         assert set().union(*(each.hosts for each in slices)) == namespaces
         while lost.done() < len(lost.hosts) // 3:

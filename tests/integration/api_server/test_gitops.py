@@ -19,6 +19,8 @@ import yaml
 from tests import REPO
 from tests.support.background import output_of, serving
 
+pytestmark = [pytest.mark.subjects("fleets"), pytest.mark.needs("jq")]
+
 EXAMPLE = REPO / "examples" / "gitops"
 PASSWORD, TOKEN = "a-password-of-the-store", "a-token-of-the-store"
 
@@ -91,7 +93,6 @@ def comments():
         yield url, posted
 
 
-@pytest.mark.skipif(not shutil.which("jq"), reason="jq is needed, as in the examples")
 @pytest.mark.parametrize(
     ("job", "path"),
     [

@@ -22,6 +22,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 
+pytestmark = pytest.mark.subjects("fleets")
+
 PLUGIN = "plugin: kaiwudb.kubernetes.clusters\n"
 SECONDS = 5
 MARK = secrets.token_hex(2)  # a unique mark, because other tests leave clusters on the same server

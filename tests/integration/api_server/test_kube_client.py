@@ -16,6 +16,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from tests.support.failures import fails_with
 from tests.support.kind.kindlab import ACCOUNT, IMAGE, KUBECONFIG
 
+pytestmark = pytest.mark.subjects("kubernetes")
+
 
 def build_config_map(namespace, name="a", **data):
     metadata = {"name": name, "namespace": namespace, "labels": {"app": "t"}}
@@ -146,20 +148,24 @@ def execute(lab, place):
     return lambda *argv, timeout=30: lab.exec(place.namespace, "kw-0", "kaiwudb", list(argv), timeout=timeout)
 
 
+@pytest.mark.needs("cluster")
 def test_exec_returns_exit_code_stdout_and_stderr(execute):
     done = execute("sh", "-c", "echo out; echo err >&2; exit 7")
     assert (done.rc, done.stdout, done.stderr) == (7, "out\n", "err\n")
 
 
+@pytest.mark.needs("cluster")
 def test_exec_returns_large_unicode_output_unchanged(execute):
     done = execute("sh", "-c", "yes é雪 | head -n 200000")
     assert done.rc == 0 and done.stdout == "é雪\n" * 200000
 
 
+@pytest.mark.needs("cluster")
 def test_exec_ends_after_the_timeout_in_the_container(execute):
     assert execute("timeout", "-s", "KILL", "1", "sleep", "30").rc in (124, 137)
 
 
+@pytest.mark.needs("cluster")
 def test_exec_reports_a_timeout_or_a_missing_program(execute):
     with fails_with("ExecTimeout"):
         execute("sleep", "5", timeout=1)
@@ -168,6 +174,7 @@ def test_exec_reports_a_timeout_or_a_missing_program(execute):
 
 
 @pytest.mark.parametrize("bind", [("127.0.0.1", 0), None], ids=["tcp", "unix"])
+@pytest.mark.needs("cluster")
 def test_port_forward_transfers_data_in_both_directions(lab, place, bind):
     blob = os.urandom(1_000_000)
     with lab.port_forward(place.namespace, "kw-0", 26257, bind=bind) as address:
@@ -185,6 +192,7 @@ def test_port_forward_transfers_data_in_both_directions(lab, place, bind):
     assert got == blob
 
 
+@pytest.mark.needs("cluster")
 def test_port_forward_to_a_closed_port_ends_the_connection(lab, place):
     relay = lab.port_forward(place.namespace, "kw-0", 4444)
     with relay as address, socket.create_connection(address) as connection:

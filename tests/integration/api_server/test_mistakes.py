@@ -11,6 +11,8 @@ import time
 
 import pytest
 
+pytestmark = pytest.mark.subjects("controller")
+
 SECONDS = 5  # time limit for each mistake
 GOOD = {
     "kaiwudb_image": "kwdb/kwdb:3.2.1", "kaiwudb_security": "insecure", "kaiwudb_local_path": "/data",

@@ -4,7 +4,11 @@
 
 from functools import partial
 
+import pytest
+
 from tests.lab.apiserver.custom_kinds import PROMETHEUS_OPERATOR, custom_kinds
+
+pytestmark = pytest.mark.subjects("monitoring")
 
 NAMES = ["ConfigMap/kw-dashboard", "PrometheusRule/kw", "PodMonitor/kw"]
 

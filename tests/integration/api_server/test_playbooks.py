@@ -9,6 +9,8 @@ import yaml
 
 from tests import REPO
 
+pytestmark = pytest.mark.subjects("roles", "controller")
+
 MIXED = """
 all:
   vars: {kaiwudb_image: "kwdb/kwdb:3.2.1"}

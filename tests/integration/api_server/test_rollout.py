@@ -7,6 +7,8 @@ import re
 
 import pytest
 
+pytestmark = pytest.mark.subjects("fleets")
+
 
 @pytest.fixture
 def inventory(fleet):

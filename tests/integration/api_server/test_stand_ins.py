@@ -9,6 +9,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from tests.support.cluster import fakes
 from tests.support.cluster.world import World
 
+pytestmark = pytest.mark.subjects("kubernetes")
+
 MAP = "ConfigMap"
 
 

@@ -10,6 +10,10 @@ import stat
 import tarfile
 from pathlib import Path
 
+import pytest
+
+pytestmark = pytest.mark.subjects("pages")
+
 PASSWORD = "correct-horse-battery"
 
 

@@ -4,10 +4,13 @@
 
 import re
 
+import pytest
 import yaml
 
 from tests import REPO
 from tests.support.awx import surveys
+
+pytestmark = pytest.mark.subjects("awx")
 
 EXAMPLES = REPO / "examples" / "awx"
 DATA = yaml.safe_load((EXAMPLES / "job-templates.yml").read_text())

@@ -14,6 +14,8 @@ import pytest
 from tests import REPO
 from tests.support.background import output_of
 
+pytestmark = pytest.mark.subjects("awx")
+
 BUILDER = Path(sys.executable).parent / "ansible-builder"
 
 

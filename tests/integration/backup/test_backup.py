@@ -30,6 +30,8 @@ from tests.support.backup.factories import read_all_backups
 from tests.support.failures import fails_with, refuses_option
 from tests.support.local_cluster import until
 
+pytestmark = pytest.mark.subjects("backups", "restores")
+
 ACCOUNTS = 120
 
 

@@ -11,6 +11,7 @@ import itertools
 import os
 from contextlib import suppress
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, lost_files
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import open_destination
@@ -20,6 +21,8 @@ from hypothesis import strategies as st
 
 from tests.integration.backup.conftest import Killed
 from tests.support.backup.company_bucket import ARCHIVE_CLASSES, CompanyBucket
+
+pytestmark = [pytest.mark.subjects("buckets", "backups"), pytest.mark.part("local"), pytest.mark.needs("versitygw")]
 
 RULES = st.sets(st.sampled_from(("no delete", "no overwrite", "cut listings")))
 KEEP = st.sampled_from((None, 1, 2))

@@ -14,6 +14,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage
 from tests.support.backup.bucket import served
 from tests.support.failures import fails_with
 
+pytestmark = [pytest.mark.subjects("buckets"), pytest.mark.needs("versitygw")]
+
 
 @pytest.fixture(scope="session", autouse=True)
 def disable_aws_metadata_service():

@@ -9,6 +9,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 
 from tests.support.local_cluster import until
 
+pytestmark = pytest.mark.subjects("backups")
+
 KEPT = 20  # seconds for which the database keeps old rows; a backup must not take longer
 
 

@@ -23,6 +23,8 @@ from tests.integration.backup.test_series import create_time_series
 from tests.support.backup.factories import read_all_backups
 from tests.support.failures import fails_with
 
+pytestmark = [pytest.mark.subjects("rebuilds", "restores"), pytest.mark.part("backups-rebuilds")]
+
 
 @pytest.fixture
 def plan(other, place, name):

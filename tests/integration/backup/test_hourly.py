@@ -23,7 +23,11 @@ from tests.support.failures import fails_with
 ROWS = 1000  # twenty slices
 _COPIES = itertools.count()
 
-pytestmark = pytest.mark.usefixtures("small_row_groups")
+pytestmark = [
+    pytest.mark.usefixtures("small_row_groups"),
+    pytest.mark.subjects("backups"),
+    pytest.mark.part("backups-hourly"),
+]
 
 
 def create_filled_table(live, name, key="id INT8 PRIMARY KEY", value="i"):

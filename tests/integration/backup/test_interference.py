@@ -10,6 +10,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 
 from tests.integration.backup.lives.life import OPTIONS, InterruptingDirectory
 
+pytestmark = pytest.mark.subjects("backups")
+
 SERIES = "CREATE TABLE plant.{} (ts TIMESTAMPTZ NOT NULL, n INT4) TAGS (k INT4 NOT NULL) PRIMARY TAGS (k)"
 
 

@@ -4,11 +4,14 @@
 The examples are from the documentation of KWDB.
 """
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     restore_plan,
     users_and_settings,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
+
+pytestmark = pytest.mark.subjects("restores", "backups")
 
 KINDS = ("function", "procedure", "trigger", "audit", "stream", "schedule")
 TABLES = """

@@ -32,7 +32,7 @@ _KEYS = {  # by kind of table: its key, and an expression that makes a key of a 
 _TEXTS = ["NULL", "''", "'NULL'", "','", "'\"'", "e'x\\ny'", "'é'", "' '", "'0'"]
 _FAR = [-(1 << 63), (1 << 63) - 1, -1, 0, 1 << 62, -(1 << 62)]
 
-pytestmark = pytest.mark.usefixtures("small_row_groups")
+pytestmark = [pytest.mark.usefixtures("small_row_groups"), pytest.mark.subjects("backups")]
 
 
 class Changes:

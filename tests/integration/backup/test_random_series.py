@@ -10,6 +10,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_literal
 
+pytestmark = [pytest.mark.subjects("series", "backups", "rebuilds"), pytest.mark.part("backups-rebuilds")]
+
 FIRST_SEED = int(os.environ.get("KAIWUDB_SEED", "1"))
 PIECES = ("a", " ", ",", '"', "'", "\\", "\n", "\r", "\0", "温", "😀", "NULL", "%s", "--", ";", ")")
 

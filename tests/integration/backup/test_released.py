@@ -26,6 +26,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations
 
 from tests.support.backup.factories import read_all_backups
 
+pytestmark = [pytest.mark.subjects("releases", "restores"), pytest.mark.part("backups-restores")]
+
 
 def unpack_backups(made_by, folder):
     """Unpack an archive, and return the destination with its backups."""

@@ -21,6 +21,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.ch
 from tests.integration.backup.conftest import Killed
 from tests.support.failures import fails_with
 
+pytestmark = [pytest.mark.subjects("restores"), pytest.mark.part("backups-restores")]
+
 ROWS = 120
 TABLES = ("items", "log")
 

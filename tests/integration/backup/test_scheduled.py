@@ -13,6 +13,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import psy
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
+pytestmark = pytest.mark.subjects("buckets")
+
 
 @pytest.fixture
 def cluster(alone, monkeypatch):

@@ -15,6 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import tags
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
 
+pytestmark = [pytest.mark.subjects("backups", "series"), pytest.mark.part("backups-restores")]
+
 DEVICES = 20
 WRITERS = 4
 ROUNDS = 20

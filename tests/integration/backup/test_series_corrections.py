@@ -10,6 +10,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times i
 
 from tests.support.local_cluster import until
 
+pytestmark = [pytest.mark.subjects("backups", "series"), pytest.mark.part("backups-restores")]
+
 METERS = (
     "meters (ts TIMESTAMPTZ NOT NULL, watt FLOAT8, note VARCHAR(40)) TAGS (device INT4 NOT NULL) PRIMARY TAGS (device)"
 )

@@ -4,8 +4,11 @@
 
 import json
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import restore, restore_plan
+
+pytestmark = [pytest.mark.subjects("restores", "series"), pytest.mark.part("backups-restores")]
 
 TABLES = (
     'CREATE TABLE {0}.meters (ts TIMESTAMPTZ NOT NULL, v FLOAT8, "fill" INT4) TAGS (id INT4 NOT NULL, kw FLOAT8, hall INT2) PRIMARY TAGS (id) WITH HASH(30)',

@@ -14,6 +14,8 @@ import pytest
 from tests import REPO
 from tests.support.local_cluster import Cluster, until
 
+pytestmark = [pytest.mark.subjects("simulator"), pytest.mark.part("conformance")]
+
 FIXTURES = REPO / "tests" / "fixtures"
 NOBODY = 9  # number of a node that is never started
 

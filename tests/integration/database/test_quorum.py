@@ -10,6 +10,8 @@ import pytest
 
 from tests.support.local_cluster import Cluster, ClusterError, until
 
+pytestmark = [pytest.mark.subjects("simulator"), pytest.mark.needs("simulated")]
+
 
 @pytest.fixture(scope="module")
 def formed(kwbase, tmp_path_factory):

@@ -6,6 +6,8 @@ import pytest
 from tests.support.local_cluster import Cluster, until
 from tests.support.workload import Options, Workload
 
+pytestmark = [pytest.mark.subjects("simulator"), pytest.mark.needs("simulated")]
+
 
 def await_full_replication(cluster):
     until("every range is whole", cluster.whole, 60, 0.5)

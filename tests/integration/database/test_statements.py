@@ -16,6 +16,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.tokens imp
 
 from tests import REPO
 
+pytestmark = [pytest.mark.subjects("sql"), pytest.mark.needs("go")]
+
 # Complete tokens, and some that have no end.
 PARTS = (
     *("select", "a.b", "1.5", ".5", "$1", "(", ")", ",", "::INT", "->>", "/", "-", "*"),

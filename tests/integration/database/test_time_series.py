@@ -3,7 +3,11 @@
 copied.
 """
 
+import pytest
+
 from tests.support.local_cluster import Cluster, until
+
+pytestmark = [pytest.mark.subjects("simulator"), pytest.mark.needs("simulated")]
 
 SERIES = "create table plant.{} (ts timestamptz not null, v int) tags (device int not null) primary tags (device)"
 RANGES = "select table_name, start_pretty, end_pretty, replicas from kwdb_internal.ranges where table_name in ('few', 'later', 'many')"

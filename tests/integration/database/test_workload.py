@@ -16,6 +16,8 @@ import pytest
 from tests.support.workload.client import Session
 from tests.support.workload.run import Options, Workload
 
+pytestmark = pytest.mark.subjects("simulator")
+
 
 class Database:
     """A database of dictionaries. `failures` yields for each statement whether it fails."""

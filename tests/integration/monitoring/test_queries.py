@@ -9,6 +9,8 @@ import pytest
 from tests.support.local_cluster import Cluster, until
 from tests.support.prometheus import NAME, NAMESPACE, monitoring, run_prometheus, target_labels
 
+pytestmark = [pytest.mark.subjects("monitoring"), pytest.mark.needs("prometheus")]
+
 # Metrics of Kubernetes, which do not exist here.
 OTHERS = ("kube_statefulset_replicas", "kube_lease_renew_time", "kube_cronjob_")
 

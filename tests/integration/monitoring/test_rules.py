@@ -13,6 +13,8 @@ import pytest
 from tests.support.background import output_of
 from tests.support.prometheus import CLUSTER, NAME, NAMESPACE, monitoring, target_labels
 
+pytestmark = [pytest.mark.subjects("monitoring"), pytest.mark.needs("promtool")]
+
 GB, DAY = 10**9, 86400
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
 HEALTHY = {

@@ -16,7 +16,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.lab.demo.lab import LAB, Failed, Place, check
-from tests.lab.runner import database, preflight, stages
+from tests.lab.runner import database, needs, preflight, stages
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.job import Job
 
@@ -46,7 +46,7 @@ def prepare() -> None:
     job = Job("demo-setup")
     images = [os.environ[name] for name in database.VARIABLES]
     with ThreadPoolExecutor() as pool:
-        others = [pool.submit(stages.make_images, job, images), pool.submit(stages.install, Job("install"))]
+        others = [pool.submit(needs.make_images, job, images), pool.submit(stages.install, Job("install"))]
         try:
             check(subprocess.call([ws.KIND / "up"]) == 0, "Kubernetes could not be made (see above)")
             for other in others:
@@ -54,7 +54,7 @@ def prepare() -> None:
         except BaseException:
             ws.end_all_commands()  # or the pool would wait for them
             raise
-    stages.images(job, *images)
+    needs.load_images(job, *images)
     variables = {**ws.ansible_env(ws.first()), **ws.cluster_env()}
     variables = {name: value for name, value in variables.items() if "COLOR" not in name}  # a terminal may show colours
     (LAB / "env").write_text("".join(f"export {name}={shlex.quote(value)}\n" for name, value in variables.items()))
@@ -69,7 +69,7 @@ def main(began: str = "") -> int:
             print(BEGIN, flush=True)
             prepare()
             sys.stdout.flush()
-            os.execvp("python", ["python", __file__, began])
+            os.execvp("python", ["python", "-m", __spec__.name, began])
         from tests.lab.demo.walk import Walk
 
         demo = Walk(PLACE)

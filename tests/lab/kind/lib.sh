@@ -55,7 +55,7 @@ lock() {
 }
 
 # need PROGRAM...: installs those that are missing, or says why it cannot.
-need() { "$kind_dir/../env/programs.py" "$@" 8>&- 9>&- || exit 1; }
+need() { (cd "$repo" && python3 -m tests.lab.runner.programs "$@") 8>&- 9>&- || exit 1; }
 
 hash_of() { cat "$@" | sha256sum | cut -c1-12; }
 

@@ -5,13 +5,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+import math
+import time
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, NamedTuple
 from xml.etree import ElementTree
 
-from tests.lab.runner import programs
 from tests.lab.runner import workspace as ws
 
 OUTCOMES = PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
@@ -24,6 +25,20 @@ class Check(NamedTuple):
     outcome: str
     why: str = ""
     text: str = ""  # the whole report of a failure
+    ended: float = 0.0  # as a time.monotonic() value
+
+
+class MarkedTest(NamedTuple):
+    """A test with the arguments of its markers."""
+
+    id: str
+    subjects: list[str]
+    needs: list[str]
+    parts: list[str]
+
+    @property
+    def file(self) -> str:
+        return self.id.partition("::")[0]
 
 
 @dataclass
@@ -33,6 +48,8 @@ class Job:
     name: str
     echo: bool = False  # whether to show the output of its commands
     nice: int = 0  # how far their priority is lowered
+    has_cluster: bool = False  # whether an earlier stage has created it
+    end: float = math.inf  # tests that still run at this time.monotonic() are left out, and do not fail
     seconds: float = 0.0
     checks: list[Check] = field(default_factory=list)
 
@@ -42,6 +59,19 @@ class Job:
 
     def count(self, outcome: str) -> int:
         return sum(check.outcome == outcome for check in self.checks)
+
+    def perform(self, stage: Callable[[Job], None]) -> None:
+        """Run the stage and print its counts. An exception becomes a failed check."""
+        self.log.unlink(missing_ok=True)
+        started = time.monotonic()
+        try:
+            stage(self)
+        except Exception as error:
+            self.checks.append(Check(self.name, FAILED, f"{type(error).__name__}: {error}"))
+        self.seconds = time.monotonic() - started
+        if self.count(FAILED) and not self.echo:
+            print(f"--- end of {self.log.relative_to(ws.REPO)}\n{ws.tail_of(self.log)}\n---")
+        print(f"{self.name}: {format_counts(self)} in {format_duration(self.seconds)}", flush=True)
 
     def run(self, *argv: object, **options: Any) -> int:
         """Run a command and return its exit code."""
@@ -61,10 +91,12 @@ class Job:
         if code := self.run(*argv, **options):
             raise ws.StageError(f"{name}: {self._explain(code)}")
 
-    def build_go_program(self, name: str, source: Path, *arguments: str) -> None:
-        programs.install(["go"])
-        argv = ["go", "build", "-trimpath", "-o", ws.BIN / name, *arguments]
-        self.require(f"build {name}", *argv, cwd=source, env={"CGO_ENABLED": "0"}, seconds=2400)
+    def collect(self, *selection: object) -> list[MarkedTest]:
+        """Return the tests that pytest selects with these arguments."""
+        catalogue = self.log.with_suffix(".json")
+        argv = [ws.first().bin / "pytest", "--collect-only", "-qq", f"--catalogue={catalogue}", *selection]
+        ws.require(argv, self.log, env=ws.ansible_env(ws.first()))
+        return [MarkedTest(**test) for test in json.loads(catalogue.read_text(encoding="utf-8"))]
 
     def pytest(
         self,
@@ -75,35 +107,22 @@ class Job:
         seconds: float = 1200,
     ) -> None:
         """Run pytest, with a check for each test. It tests the installed collection, unless ``from_source`` is set."""
-        python, outcomes, lab = python or ws.first(), self.log.with_suffix(".jsonl"), ws.HERE.parent
-        cwd, collections = (ws.sync_tree(), ws.TREE) if from_source else (ws.REPO, ws.COLLECTIONS)
+        python = python or ws.first()
+        variables = {**ws.ansible_env(python), **(env or {})}
         if not from_source:
             ws.install(ws.first(), self.log)
+            variables["KAIWUDB_COLLECTIONS"] = str(ws.COLLECTIONS)
+        outcomes = self.log.with_suffix(".jsonl")
         outcomes.unlink(missing_ok=True)
-        variables = {
-            **ws.ansible_env(python),
-            "PYTHONPATH": f"{collections}:{ws.REPO}:{lab}:{lab / 'apiserver'}:{ws.HERE}",
-            "KAIWUDB_COLLECTIONS": collections,
-            "KAIWUDB_LAB_BIN": ws.BIN,
-            **(env or {}),
-        }
         # With -v the log shows the finished tests, even if the stage is ended early.
-        options = [
-            "-v",
-            "-p",
-            "no:cacheprovider",
-            "--color=no",
-            "-p",
-            "outcomes",
-            f"--outcomes={outcomes}",
-            "--durations=10",
-        ]
-        code = self.run(
-            python.bin / "python", "-m", "pytest", *options, *arguments, cwd=cwd, env=variables, seconds=seconds
-        )
+        options = ["-v", "--color=no", "--durations=10", "-p", "tests.lab.runner.outcomes", f"--outcomes={outcomes}"]
+        code = self.run(python.bin / "python", "-m", "pytest", *options, *arguments, env=variables, seconds=seconds)
         lines = outcomes.read_text(encoding="utf-8").splitlines() if outcomes.exists() else []
         checks = [Check(**json.loads(line)) for line in lines]
-        self._add_checks("pytest", code, checks)
+        if code == ws.TIMED_OUT and time.monotonic() >= self.end:
+            self.checks += [check for check in checks if check.ended < self.end]
+        else:
+            self._add_checks("pytest", code, checks)
         if code not in (0, 1):  # pytest may not have come to its own report
             report = "".join(f"\n___ {check.name}\n{check.text}\n" for check in checks if check.text)
             with self.log.open("a", encoding="utf-8") as log:
@@ -124,6 +143,14 @@ class Job:
     def _explain(self, code: int) -> str:
         cause = "it took too long" if code == ws.TIMED_OUT else f"exit code {code}"
         return f"{cause}: {ws.tail_of(self.log, 6)}"
+
+
+def format_duration(seconds: float) -> str:
+    return f"{round(seconds) // 60} min {round(seconds) % 60:02d} s"
+
+
+def format_counts(*jobs: Job) -> str:
+    return ", ".join(f"{sum(job.count(outcome) for job in jobs)} {outcome}" for outcome in OUTCOMES)
 
 
 def _read_test_case(case: ElementTree.Element) -> Check:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import time
 from pathlib import Path
 
 import pytest
@@ -23,8 +24,9 @@ class Recorder:
         elif crash := getattr(report.longrepr, "reprcrash", None):
             why = crash.message
         text = f"{report.longreprtext}\n{report.capstdout}{report.capstderr}" if report.failed else ""
+        check = {"name": report.nodeid, "outcome": report.outcome, "why": why, "text": text, "ended": time.monotonic()}
         with self.path.open("a", encoding="utf-8") as file:
-            file.write(json.dumps({"name": report.nodeid, "outcome": report.outcome, "why": why, "text": text}) + "\n")
+            print(json.dumps(check), file=file)
 
     pytest_collectreport = pytest_runtest_logreport
 

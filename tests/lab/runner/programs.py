@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The programs that tests on a cluster need, and where they come from. ``programs.py NAME...`` installs missing ones."""
+"""The programs that tests on a cluster need, and where they come from. As a program, it installs those that it is given."""
 
 from __future__ import annotations
 
@@ -118,7 +118,7 @@ def _list_packages(names: list[str], source: Source) -> list[str]:
     return sorted({package for name in names for package in PACKAGES[name][source].split()})
 
 
-def _link_programs(names: list[str], folder: Path) -> None:
+def link_programs(names: list[str], folder: Path) -> None:
     ws.BIN.mkdir(exist_ok=True)
     for name in names:
         (ws.BIN / name).unlink(missing_ok=True)
@@ -138,7 +138,7 @@ def _install_from_conda(names: list[str]) -> None:
     command = "install" if (prefix / "conda-meta").exists() else "create"
     options = ["--yes", "--override-channels", "--channel=conda-forge", f"--prefix={prefix}"]
     ws.require(["micromamba", command, *options, *_list_packages(names, CONDA)], LOG)
-    _link_programs(names, prefix / "bin")
+    link_programs(names, prefix / "bin")
 
 
 def _unpack(names: list[str]) -> None:
@@ -147,7 +147,7 @@ def _unpack(names: list[str]) -> None:
     _run_apt("download", *_list_packages(names, UNPACKED), cwd=root)
     for package in root.glob("*.deb"):
         ws.require(["dpkg-deb", "--extract", package, root], LOG)
-    _link_programs(names, root / "usr" / "bin")
+    link_programs(names, root / "usr" / "bin")
 
 
 def _install_from_debian(names: list[str]) -> None:

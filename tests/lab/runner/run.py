@@ -1,13 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Run stages of the tests.
-
-    run STAGE...               some stages
-    run test                   the stages of `make test`, which need only Python
-    run e2e                    the stages of `make e2e`, which need a cluster or other programs
-    run thorough PART...       parts of the long tests, by number or name; `all`; or `commit`, which lets git's HEAD choose
-    run parts                  the list of these parts
-    run molecule SCENARIO...   Molecule scenarios, by default all, on the real database if its image can be pulled
+"""Runs the stages of the tests for the Makefile, whose head lists them.
 
 A single stage shows its output. Several stages show one line each, and the end of the log of those that failed. Logs
 are in .lab/log. The exit code is 1 if anything failed.
@@ -23,15 +16,17 @@ from collections.abc import Sequence
 
 from tests.lab.runner import database, parts, preflight
 from tests.lab.runner import workspace as ws
-from tests.lab.runner.job import FAILED, OUTCOMES, PASSED, Check, Job
+from tests.lab.runner.changed import run_changed
+from tests.lab.runner.job import FAILED, OUTCOMES, PASSED, Job, format_counts, format_duration
 from tests.lab.runner.stages import ROLE_SCENARIOS, SCENARIOS, STAGES
 
-RUNNABLE = {**STAGES, **{f"part-{part.name}": part for part in parts.PARTS}}
+RUNNABLE = {**STAGES, **{f"part-{part.name}": part for part in parts.PARTS}, "part-changed": run_changed}
 LIMIT = 70 * 60  # seconds for `make test` or `make e2e`; stages that have not ended by then fail
 # Groups run one after the other; in a group, lanes of stages run at the same time, with their priority lowered by the
 # number. Stages that measure times on the cluster have it to themselves.
 Group = Sequence[tuple[int, list[str]]]
-TEST = ([(0, ["units"]), (0, ["typing", "lint"]), (0, ["histories", "sanity"])],)
+TEST = ([(0, ["units"]), (0, ["style", "typing"])],)
+CHECKS = ([(0, ["exhaustive"]), (0, ["lint", "sanity"])],)
 E2E_PROGRAMS = ("actionlint", "faketime", "go", "jq", "openssl", "prometheus", "promtool", "psql", "versitygw")
 E2E = (
     [(0, ["lab"]), (0, ["install", "workflows", "engine"])],
@@ -46,27 +41,10 @@ E2E = (
 )
 
 
-def format_duration(seconds: float) -> str:
-    return f"{round(seconds) // 60} min {round(seconds) % 60:02d} s"
-
-
-def format_counts(*jobs: Job) -> str:
-    return ", ".join(f"{sum(job.count(outcome) for job in jobs)} {outcome}" for outcome in OUTCOMES)
-
-
 def run_jobs(jobs: Sequence[Job]) -> None:
     """Run stages one after the other, also after a failure."""
     for job in jobs:
-        job.log.unlink(missing_ok=True)
-        started = time.monotonic()
-        try:
-            RUNNABLE[job.name](job)
-        except Exception as error:
-            job.checks.append(Check(job.name, FAILED, f"{type(error).__name__}: {error}"))
-        job.seconds = time.monotonic() - started
-        if job.count(FAILED) and not job.echo:
-            print(f"--- end of {job.log.relative_to(ws.REPO)}\n{ws.tail_of(job.log)}\n---")
-        print(f"{job.name}: {format_counts(job)} in {format_duration(job.seconds)}", flush=True)
+        job.perform(RUNNABLE[job.name])
 
 
 def run_groups(groups: Sequence[Group]) -> list[Job]:
@@ -75,7 +53,7 @@ def run_groups(groups: Sequence[Group]) -> list[Job]:
     for group in groups:
         if any(job.name in ("lab", "install") and job.count(FAILED) for job in jobs):
             break  # the other groups need the cluster and the collection
-        lanes = [[Job(name, nice=nice) for name in names] for nice, names in group]
+        lanes = [[Job(name, nice=nice, has_cluster=True) for name in names] for nice, names in group]
         threads = [threading.Thread(target=run_jobs, args=[lane], daemon=True) for lane in lanes]
         for thread in threads:
             thread.start()
@@ -98,7 +76,7 @@ def print_report(jobs: Sequence[Job], seconds: float, may_use_cluster: bool) -> 
     if any(job.name in ("units", "part-modules", "part-local") for job in jobs):
         print(f"units and part-modules ran on {ws.python('newer') or 'the same: no newer Python was found'}")
     if may_use_cluster and (version := ws.kubernetes_version()):
-        print(f"cluster: Kubernetes {version}, {' and '.join(ws.cluster_env()[name] for name in database.VARIABLES)}")
+        print(f"cluster: Kubernetes {version}")
     print(f"took {format_duration(seconds)}\n{format_counts(*jobs)}")
 
 
@@ -107,34 +85,34 @@ def main(names: list[str]) -> int:
     if names == ["parts"]:
         print(parts.format_list())
         return 0
+    if names[:1] == ["venv"]:  # for scripts: the directory of the environment `first` or `newer`
+        print((ws.python(*names[1:]) or ws.first()).venv)
+        return 0
     if names[:1] == ["thorough"]:
-        names = [f"part-{part.name}" for word in names[1:] for part in parts.select(word)]
+        names = [f"part-{part}" for word in names[1:] for part in parts.select(word)]
         print(f"running {', '.join(names)}", flush=True)
     if names[:1] == ["molecule"]:
         print(database.choose(), flush=True)
-        if main(["lab-images"]):
-            return 1
         names = [f"molecule-{name}" for name in names[1:] or SCENARIOS]
-    if names == ["test"]:
+    if names in (["test"], ["checks"]):
         if not ws.find_pythons():
             raise ws.StageError(ws.NO_PYTHON)
-        print("Running linters, mypy, the unit tests and generated histories. Their logs are in .lab/log.", flush=True)
-        jobs = run_groups(TEST)
+        groups = TEST if names == ["test"] else CHECKS
+        stages = ", ".join(name for _nice, lane in groups[0] for name in lane)
+        print(f"Running the stages {stages}. Their logs are in .lab/log.", flush=True)
+        jobs = run_groups(groups)
     elif names == ["e2e"]:
         preflight.prepare_machine(E2E_PROGRAMS)
         print("Running the tests on a cluster and five Molecule scenarios. Their logs are in .lab/log.", flush=True)
+        print(database.describe(), flush=True)
         jobs = run_groups(E2E)
     elif names and all(name in RUNNABLE for name in names):
         jobs = [Job(name, echo=len(names) == 1) for name in names]
         run_jobs(jobs)
     else:
-        print(
-            f"usage: run test | e2e | thorough PART... | parts | molecule SCENARIO... | {' | '.join(STAGES)}",
-            file=sys.stderr,
-        )
-        return 2
+        raise ws.StageError(f"there is no stage {' '.join(names)!r}; there are {', '.join(STAGES)}")
     if names not in (["install"], ["lab-images"]):  # they only prepare other stages
-        print_report(jobs, time.monotonic() - started, may_use_cluster=names != ["test"])
+        print_report(jobs, time.monotonic() - started, may_use_cluster=names not in (["test"], ["checks"]))
     return 1 if any(job.count(FAILED) for job in jobs) else 0
 
 

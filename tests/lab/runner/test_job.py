@@ -2,6 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """``make test`` counts every failure."""
 
+import time
+
 import pytest
 
 from tests.lab.runner import workspace
@@ -45,3 +47,12 @@ def test_stage_that_times_out_keeps_its_counts_and_the_texts_of_its_failures(tmp
     assert "it took too long" in job.checks[3].why
     assert ">       assert 6 * 7 == 41" in job.log.read_text()
     assert "what the pod said" in job.log.read_text()
+
+
+def test_test_that_outlasts_the_time_for_a_change_is_left_out_but_earlier_failures_count(tmp_path, monkeypatch):
+    monkeypatch.setattr(workspace, "LOGS", tmp_path)
+    monkeypatch.setattr(workspace, "GRACE", 0)
+    (tmp_path / "test_it.py").write_text(STUCK)
+    job = Job("trial", end=time.monotonic() + 30)
+    job.pytest(tmp_path / "test_it.py", from_source=True, seconds=30)
+    assert [check.outcome for check in job.checks] == ["passed", "skipped", "failed"]

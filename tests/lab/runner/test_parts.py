@@ -1,34 +1,70 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The parts of the long tests."""
+"""Each long test has a part and a subject, and a change finds its tests."""
+
+import subprocess
 
 import pytest
 
-from tests.lab.runner import parts, stages
+from tests.lab.runner import changed, markers, needs, parts, programs, stages, subjects
 from tests.lab.runner import workspace as ws
+from tests.lab.runner.job import Job
+
+UTILS = "plugins/module_utils"
+
+
+@pytest.fixture(scope="module")
+def tests(worker_id):
+    return Job(f"collected-{worker_id}").collect(*stages.LONG_FOLDERS)
 
 
 def test_part_is_chosen_by_number_or_name():
-    assert parts.select("3") == parts.select("manual") == [parts.PARTS[2]]
-    assert [part.name for part in parts.select("faults-kill")] == [f"faults-kill-{n}" for n in (1, 2, 3, 4)]
-    assert parts.select("all") == list(parts.PARTS)
-
-
-def test_commits_choose_every_part_that_a_new_machine_can_run(monkeypatch):
-    commits = iter(range(100))
-    monkeypatch.setattr(parts.subprocess, "check_output", lambda *_args, **_options: f"{next(commits):040x}\n")
-    chosen = {part.name for _commit in range(100) for part in parts.select("commit")}
-    assert chosen == {part.name for part in parts.PARTS if not part.not_by_commit}
-    assert {"volumes", "faults-kill-4"} <= chosen
-    assert not {"flux", "devices"} & chosen
+    assert parts.select("3") == parts.select("manual") == ["manual"]
+    assert parts.select("faults-kill") == [f"faults-kill-{n}" for n in (1, 2, 3, 4)]
+    assert len(parts.select("all")) == len(parts.PARTS)
+    assert parts.select("commit") == ["changed"]
 
 
 @pytest.mark.parametrize("word", ["0", "99", "", "volume"])
 def test_unknown_part_is_refused_with_the_list_of_parts(word):
-    with pytest.raises(ws.StageError, match=" 1  volumes\n"):
+    with pytest.raises(ws.StageError, match=" 1  volumes"):
         parts.select(word)
 
 
-def test_every_test_file_that_a_part_names_exists():
-    names = [*parts.ELSEWHERE, *(name for names in parts.FILES.values() for name in names)]
-    assert [name for name in names if not (stages.KIND_TESTS / f"test_{name}.py").exists()] == []
+def test_markers_and_tables_agree(tests):
+    with_tests = {name for test in tests for part in test.parts for name in parts.select(part)}
+    without = {*parts.select("ansible-test"), "oldest-kubernetes", "newest-kubernetes"}
+    assert with_tests == set(parts.select("all")) - without
+    assert {name for test in tests for name in test.subjects} == set(subjects.SUBJECTS)
+    assert {name for test in tests for name in test.needs} <= {*markers.NEEDS, *programs.PACKAGES, *needs.BUILDS}
+    assert {test.file for test in tests if not test.subjects and "/simulation/" not in test.file} == set()
+
+
+@pytest.mark.parametrize(
+    ("path", "nearest"),
+    [
+        (f"{UTILS}/_cluster/state/zones.py", ["tests/e2e/test_zones.py"]),
+        (f"{UTILS}/_backup/restoring/restore.py", ["tests/integration/backup/test_restore.py"]),
+        (f"{UTILS}/_kube/client.py", ["tests/integration/api_server/test_kube_client.py"]),
+        ("roles/scale/tasks/main.yml", ["tests/e2e/test_molecule.py"]),
+        ("docs/en/backup.md", ["tests/e2e/test_docs.py"]),
+        ("tests/e2e/test_workers.py", ["tests/e2e/test_workers.py"]),
+        ("CONTRIBUTING.md", []),
+    ],
+)
+def test_change_finds_its_nearest_test(tests, path, nearest):
+    assert [group[0].file for group in changed.group_nearest_first(tests, [path])][:1] == nearest
+
+
+def test_change_is_what_is_not_pushed_or_else_the_last_commit(tmp_path, monkeypatch):
+    def list_after(script, base=""):
+        commit = "commit() { echo 1 > $1; git add $1; git -c user.name=t -c user.email=t@example.com commit -m $1; }"
+        subprocess.run(["sh", "-ec", f"{commit}; {script}"], cwd=tmp_path, check=True)
+        return changed.list_changed_files(base)
+
+    monkeypatch.setattr(ws, "REPO", tmp_path)
+    assert list_after("git init; commit a; commit b; git branch pushed; git branch -u pushed") == ["b"]
+    assert list_after("commit c; commit d; echo 2 > a; touch e") == ["a", "c", "d", "e"]
+    assert list_after("rm e", base="HEAD") == ["a"]
+    with pytest.raises(ws.StageError, match="BASE=nothing"):
+        changed.list_changed_files("nothing")

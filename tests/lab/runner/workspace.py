@@ -29,8 +29,12 @@ LAB = REPO / ".lab"
 BIN = LAB / "bin"
 LOGS = LAB / "log"
 RESULTS = LAB / "results"
-HERE = REPO / "tests" / "lab" / "env"
+HERE = REPO / "tests" / "lab" / "runner"
 KIND = REPO / "tests" / "lab" / "kind"
+# KUBECONFIG alone may name a cluster that a developer uses for other things.
+_OTHER_CLUSTER = os.environ if os.environ.get("KAIWUDB_AUDIT_LOG") else {}
+KUBECONFIG = Path(_OTHER_CLUSTER.get("KUBECONFIG") or LAB / "kubeconfig")
+AUDIT_LOG = Path(_OTHER_CLUSTER.get("KAIWUDB_AUDIT_LOG") or LAB / "audit" / "audit.log")
 COLLECTIONS = LAB / "collections"  # the collection as a user installs it, from its tarball
 TREE = LAB / "tree"  # a copy of the files that git does not ignore, at a path that Ansible's tools accept
 COLLECTION = TREE / "ansible_collections" / "kaiwudb" / "kubernetes"
@@ -217,16 +221,31 @@ def ansible_env(environment: Python, collections: Path = COLLECTIONS) -> dict[st
 def cluster_env(stand_in: Sequence[str] = database.ROLLING_STAND_IN) -> dict[str, str]:
     """Return environment variables for programs that use the test cluster, including the images to test."""
     return {
-        "KUBECONFIG": str(LAB / "kubeconfig"),
-        "K8S_AUTH_KUBECONFIG": str(LAB / "kubeconfig"),
-        "KAIWUDB_AUDIT_LOG": str(LAB / "audit" / "audit.log"),
-        **{name: os.environ.get(name) or image for name, image in zip(database.VARIABLES, stand_in, strict=True)},
+        "KUBECONFIG": str(KUBECONFIG),
+        "K8S_AUTH_KUBECONFIG": str(KUBECONFIG),
+        "KAIWUDB_AUDIT_LOG": str(AUDIT_LOG),
+        **dict(zip(database.VARIABLES, database.list_images(stand_in), strict=True)),
     }
+
+
+@functools.cache
+def explain_unusable_cluster() -> str:
+    """Return why tests cannot use the cluster, or an empty text if they can."""
+    if not KUBECONFIG.exists():
+        return f"{KUBECONFIG} does not exist"
+    if not AUDIT_LOG.exists():
+        return f"there is no audit log at {AUDIT_LOG} (KAIWUDB_AUDIT_LOG names another)"
+    argv = ["kubectl", f"--kubeconfig={KUBECONFIG}", "--request-timeout=60s", "get", "nodes", "--output=name"]
+    try:
+        nodes = subprocess.check_output(argv, stderr=subprocess.DEVNULL).split()
+    except (OSError, subprocess.SubprocessError):
+        return f"the Kubernetes cluster of {KUBECONFIG} does not answer"
+    return "" if len(nodes) >= 4 else f"the cluster has {len(nodes)} nodes, and not a control plane and four workers"
 
 
 def kubernetes_version() -> str:
     """Return the version of the test cluster, such as v1.34.4; "" if there is no cluster."""
-    argv = ["kubectl", f"--kubeconfig={LAB / 'kubeconfig'}", "--request-timeout=10s", "get", "--raw=/version"]
+    argv = ["kubectl", f"--kubeconfig={KUBECONFIG}", "--request-timeout=10s", "get", "--raw=/version"]
     try:
         return json.loads(subprocess.check_output(argv, stderr=subprocess.DEVNULL, timeout=20))["gitVersion"]
     except (OSError, subprocess.SubprocessError):
@@ -280,13 +299,20 @@ def install(environment: Python, log: Path) -> Path:
     This happens only once in a run, so that all stages test the same state. Raise StageError if it fails.
     """
     place = COLLECTIONS / "ansible_collections" / "kaiwudb" / "kubernetes"
-    if os.environ.get(_INSTALLED) == str(COLLECTIONS) and place.is_dir():
-        return place
-    tarball = build(environment, log)
-    galaxy = environment.bin / "ansible-galaxy"
-    argv = [galaxy, "collection", "install", tarball, "-p", COLLECTIONS, "--force", "--no-deps", "--offline"]
-    require(argv, log, env=ansible_env(environment), seconds=120)
-    os.environ[_INSTALLED] = str(COLLECTIONS)
+    with locked("install"):
+        if os.environ.get(_INSTALLED) != str(COLLECTIONS) or not place.is_dir():
+            argv = [
+                "collection",
+                "install",
+                build(environment, log),
+                "-p",
+                COLLECTIONS,
+                "--force",
+                "--no-deps",
+                "--offline",
+            ]
+            require([environment.bin / "ansible-galaxy", *argv], log, env=ansible_env(environment), seconds=120)
+            os.environ[_INSTALLED] = str(COLLECTIONS)
     return place
 
 

@@ -75,10 +75,17 @@ def test_no_law_breaks_in_simulation():
     live_histories(SimulatedSite, 36)
 
 
+@pytest.mark.thorough
+@pytest.mark.subjects("core", "volumes", "removal")
+@pytest.mark.part("histories-api-server")
 def test_no_law_breaks_with_api_server(api_client):
     live_histories(partial(ApiServerSite, api_client), 36)
 
 
+@pytest.mark.thorough
+@pytest.mark.subjects("core")
+@pytest.mark.part("histories-kind")
+@pytest.mark.needs("cluster")
 def test_no_law_breaks_on_kind(monkeypatch):
     """It takes too long here to shorten a history."""
     # bcrypt is slow by design, and a history compares the same passwords in each of its runs.

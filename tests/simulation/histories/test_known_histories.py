@@ -213,6 +213,9 @@ def test_history_breaks_no_law(history, moves):
 
 
 @pytest.mark.parametrize("moves", HISTORIES_WITH_API_SERVER.values(), ids=HISTORIES_WITH_API_SERVER)
+@pytest.mark.thorough
+@pytest.mark.subjects("core", "volumes", "removal")
+@pytest.mark.part("histories-api-server")
 def test_history_breaks_no_law_with_api_server(api_client, request, moves):
     history = KnownHistory(lambda: ApiServerSite(api_client))
     request.addfinalizer(history.teardown)

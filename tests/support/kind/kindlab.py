@@ -24,26 +24,24 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-import pytest
 import yaml
 from kubernetes import config
 
 from tests import REPO
 from tests.lab.apiserver.audit import AuditLog, program
 from tests.lab.apiserver.plain_api import KUBECTL_ENV
+from tests.lab.runner import database
+from tests.lab.runner.workspace import AUDIT_LOG, KUBECONFIG, LAB
 from tests.support.background import output_of
+from tests.support.collection import find_collections
 from tests.support.kind.processes import Process, Result
 from tests.support.local_cluster import until
 
-LAB = REPO / ".lab"
-KUBECONFIG = Path(os.environ.get("KUBECONFIG") or LAB / "kubeconfig")
-AUDIT_LOG = Path(os.environ.get("KAIWUDB_AUDIT_LOG") or LAB / "audit" / "audit.log")
-IMAGE = os.environ.get("KAIWUDB_IMAGE") or "kwdb-standin:3.2.90"
-UPGRADE_IMAGE = os.environ.get("KAIWUDB_UPGRADE_IMAGE") or "kwdb-standin:3.2.91"
+IMAGE, UPGRADE_IMAGE = database.list_images()
 FINGERPRINT = "kaiwudb.kubernetes/fingerprint"  # the annotation that names the cluster and the node of a store
 CRASH_IMAGE = "kwdb-standin:3.2.92-crash"
 NEXT_IMAGE = "kwdb-standin:3.90.0"  # a stand-in with a higher cluster version, because no such release exists yet
-STANDIN = "standin" in IMAGE
+STANDIN = not database.is_real()
 # The first gate takes 15 s before each restart, and the stand-in's releases are proven nowhere. test_upgrades.py and
 # test_failing_pair.py test these gates.
 WAIVED = ["ranges_steady", "rolling_proven", "series_readable"]
@@ -55,10 +53,6 @@ SQL = "kaiwudb.kubernetes.kaiwudb_sql"
 REPLACE = "kaiwudb.kubernetes.kaiwudb_node_replace"
 DECOMMISSION = "kaiwudb.kubernetes.kaiwudb_node_decommission"
 VOLUMES = "kaiwudb.kubernetes.kaiwudb_local_volume"
-
-needs_docker = pytest.mark.skipif(not shutil.which("docker"), reason="reaches the kind nodes through Docker")
-needs_stand_in = pytest.mark.skipif(not STANDIN, reason="needs releases or faults that only the stand-in has")
-runs_alone = pytest.mark.skipif("PYTEST_XDIST_WORKER" in os.environ, reason="changes the workers: run it alone")
 
 Object = dict[str, Any]
 
@@ -107,33 +101,6 @@ def read(path: str, selector: str = "") -> Any:
     return json.loads(answer.data) if answer.status == 200 else None
 
 
-def explain_unusable_cluster() -> str:
-    """Return why the tests cannot run, or an empty text if they can."""
-    if not KUBECONFIG.exists():
-        return f"no Kubernetes cluster: {KUBECONFIG} does not exist (make one with tests/lab/kind/up)"
-    try:
-        nodes = json.loads(kubectl("get", "nodes", "--output=json", "--request-timeout=10s"))["items"]
-    except (AssertionError, ValueError, OSError, subprocess.TimeoutExpired) as error:
-        return f"the Kubernetes cluster of {KUBECONFIG} does not answer: {error}"
-    if len(nodes) < 4:
-        return f"{len(nodes)} Kubernetes nodes; these tests need a control plane and four workers"
-    if not AUDIT_LOG.exists():
-        return f"no audit log at {AUDIT_LOG} (KAIWUDB_AUDIT_LOG names another); requests could not be counted"
-    return ""
-
-
-def collections_tree(parent: Path) -> Path:
-    """Return a collections path with this checkout, or the one in KAIWUDB_COLLECTIONS."""
-    if os.environ.get("KAIWUDB_COLLECTIONS"):
-        return Path(os.environ["KAIWUDB_COLLECTIONS"]).resolve()
-    place = parent / "ansible_collections" / "kaiwudb"
-    place.mkdir(parents=True, exist_ok=True)
-    link = place / "kubernetes"
-    if not link.is_symlink():
-        link.symlink_to(REPO)
-    return parent
-
-
 class Place:
     """A namespace with an account of its own. `user` is the name of that account in the audit log.
 
@@ -145,7 +112,7 @@ class Place:
         self.home = home
         self.user = f"system:serviceaccount:{self.namespace}:{ACCOUNT}"
         self.local_path = f"/var/lib/kaiwudb-tests/{self.namespace}"
-        self.collections = collections_tree(home / "collections")
+        self.collections = Path(find_collections())
         self.audit = AuditLog(AUDIT_LOG, KUBECONFIG)
         self.defaults: Object = {
             "namespace": self.namespace, "image": IMAGE, "security": "insecure", "local_path": self.local_path, "storage_size": "1Gi",
@@ -481,9 +448,7 @@ class Place:
 
 @contextmanager
 def temporary_place(home: Path, **how: Any) -> Iterator[Place]:
-    """Yield a Place, and delete everything in it afterwards. Skip the tests if the cluster cannot run them."""
-    if why := explain_unusable_cluster():
-        pytest.skip(why)
+    """Yield a Place, and delete everything in it afterwards."""
     place = Place(home, **how)
     try:
         yield place

@@ -55,7 +55,8 @@ def copy_without_guards(guards: Iterable[str], source: Path, place: Path) -> Pat
 
     Raise LookupError if a function does not exist.
     """
-    shutil.copytree(source / "ansible_collections", place / "ansible_collections", symlinks=False)
+    unneeded = shutil.ignore_patterns(".*", "tests")  # the source may be a clone
+    shutil.copytree(source / "ansible_collections", place / "ansible_collections", ignore=unneeded)
     for guard in guards:
         for name, body in PATCHES[guard].bodies.items():
             file, function = name.split(":")

@@ -7,10 +7,14 @@ Closing an exec stream does not end the command in the container. Only its own t
 
 import time
 
+import pytest
+
 from tests.e2e.faults.kill.chain import NAME, Chain
 from tests.e2e.faults.kill.state import Wanted
 from tests.e2e.faults.runner import KillInside
 from tests.support.kind.kindlab import IMAGE, until
+
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("lock")]
 
 # Replace the engine's program by one that hangs. The server continues, because it is already running.
 HANG = "cd /kaiwudb/bin && mv kwbase kwbase.aside && printf '#!/bin/sh\\nexec sleep 999\\n' >kwbase && chmod +x kwbase"
@@ -73,7 +77,7 @@ def kill_during_command(chain, operation, words, wanted, **options):
     chain.kill_and_repeat(row, hanging.kill, wanted, mend=await_command_end, **options)
 
 
-def test_engine_command_of_a_killed_run_ends_after_its_timeout(kind_cluster, tmp_path):
+def test_engine_command_of_a_killed_run_ends_after_its_timeout(tmp_path):
     """Each kind of command is tested once on the same cluster. Each time the test waits for the command's timeout."""
     chain = Chain("inside", 1, tmp_path)
     out, back = {"replicas": "4"}, {"replicas": "3", "volumes": "wipe"}

@@ -14,6 +14,12 @@ from tests.e2e.faults.kill.chain import NAME, Broken, Chain
 from tests.e2e.faults.kill.state import Wanted
 from tests.support.kind.kindlab import IMAGE, UPGRADE_IMAGE
 
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("lock", "core", "scaling", "upgrades"),
+    pytest.mark.part("faults-kill"),
+]
+
 CLUSTERS = 8  # maximum number of clusters for one chain
 NOTHING = Wanted(0)
 REMOVE = {"state": "absent", "confirm": NAME, "deletion_protection": "false", "volumes": "wipe"}
@@ -63,7 +69,7 @@ def sleep(chain):
 
 # The quick tests have only one chain. test_whole.py kills the other operations.
 @pytest.mark.parametrize("operations", [lifecycle, membership, pytest.param(upgrade, marks=pytest.mark.quick), sleep])
-def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, pytestconfig, kind_cluster, tmp_path):
+def test_run_killed_at_any_request_is_completed_by_the_next_run(operations, pytestconfig, tmp_path):
     """After a failure the remaining points are tested on a new cluster."""
     # Send clients to other nodes before a pod stops. Otherwise normal restarts would make statements fail, too.
     defaults = {} if operations is lifecycle else {"pre_stop_seconds": "2"}

@@ -5,6 +5,7 @@
 import copy
 from contextlib import suppress
 
+import pytest
 import yaml
 
 from tests.e2e.faults.kill.chain import Broken, Chain
@@ -12,6 +13,8 @@ from tests.e2e.faults.kill.state import Wanted
 from tests.e2e.faults.kill.test_kill import NOTHING, REMOVE
 from tests.e2e.faults.runner import Kill
 from tests.support.kind.kindlab import ACCOUNT, IMAGE, REPO, kubectl
+
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("removal")]
 
 FIRST = 4  # number of first requests to test: namespace, journal, lock, and the next one
 LAST = 5  # number of last requests to test: the end of the journal, namespace, lock, and two before
@@ -34,7 +37,7 @@ def prepare_missing_namespace(home):
     return there
 
 
-def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(kind_cluster, tmp_path):
+def test_namespace_created_with_the_cluster_is_removed_with_it_despite_killed_runs(tmp_path):
     chain = Chain("namespace", 1, tmp_path)
     with chain.living():
         home = chain.place

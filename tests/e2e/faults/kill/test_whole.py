@@ -10,9 +10,11 @@ from tests.e2e.faults.kill.test_kill import NOTHING, REMOVE
 from tests.e2e.faults.runner import AnsibleRun, Kill
 from tests.support.kind.kindlab import IMAGE, UPGRADE_IMAGE
 
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("lock", "controller")]
+
 
 @pytest.mark.quick
-def test_killed_play_is_continued_by_the_next_one(kind_cluster, tmp_path):
+def test_killed_play_is_continued_by_the_next_one(tmp_path):
     """Deploy, upgrade and remove are each killed once, in the middle.
 
     The upgrade's next play must take over the lock.

@@ -19,7 +19,7 @@ from tests.integration.backup.conftest import start_cluster
 from tests.integration.backup.lives.forms import FORMS
 from tests.integration.backup.lives.life import BEFORE, DURING, Life, Move
 
-pytestmark = pytest.mark.thorough
+pytestmark = [pytest.mark.thorough, pytest.mark.subjects("restores", "backups"), pytest.mark.part("backups-lives")]
 LENGTH = int(os.environ.get("KAIWUDB_MOVES", "50"))
 MOVES = st.builds(
     Move, st.sampled_from(FORMS), st.integers(0, 999), st.sampled_from(("",) * 2 * LENGTH + (BEFORE, DURING))

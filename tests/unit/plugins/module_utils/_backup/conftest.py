@@ -15,9 +15,3 @@ def directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Directory:
     """Return an empty directory for backups. Its files are not synced to disk, which would take most of the time."""
     monkeypatch.setattr("os.fsync", lambda _handle: None)
     return Directory(str(tmp_path))
-
-
-@pytest.fixture(autouse=True)
-def disable_aws_metadata_service(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Keep boto3 from asking the machine's metadata service for keys, even if a check of the options is broken."""
-    monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")

@@ -15,6 +15,8 @@ from tests.support.background import in_background
 from tests.support.failures import fails_with
 from tests.support.kind.kindlab import IMAGE, KUBECONFIG, until
 
+pytestmark = [pytest.mark.subjects("sql", "kubernetes"), pytest.mark.part("modules")]
+
 NAME, LAB = "kw", str(KUBECONFIG)
 PODS = [f"{NAME}-{ordinal}" for ordinal in range(3)]
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The cluster of tests/e2e/devices/test_devices.py, as docs/en/devices.md describes it.
+# The cluster of tests/e2e/test_devices.py, as docs/en/devices.md describes it.
 ---
 kaiwudb:
   vars:

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Checks that no value of 3,000 simulated devices is lost while the cluster is upgraded and loses a node (``make devices``, about 15 minutes).
 
-The devices write once a second from outside Kubernetes, through MQTT and Telegraf. ``run NODE`` chooses the Kubernetes node that is lost: its kubelet and
+The devices write once a second from outside Kubernetes, through MQTT and Telegraf. KAIWUDB_LOST_NODE chooses the Kubernetes node that is lost: its kubelet and
 its database pod are stopped, while its other pods keep running. This needs the real database, because the simulated one stores no time series.
 """
 
@@ -12,21 +12,27 @@ import base64
 import contextlib
 import json
 import os
-import signal
 import subprocess
-import sys
 import time
 
 import psycopg
+import pytest
 
 from tests import REPO
 from tests.lab.demo.lab import LAB, Failed, Kubernetes, Place, check, database_container_status, wait_for
 from tests.lab.demo.walk import Walk
 from tests.support.gateway import Gateway
 
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("series", "replacement"),
+    pytest.mark.part("devices"),
+    pytest.mark.needs("real", "alone", "mosquitto", "psql", "telegraf"),
+]
+
 DEVICES, GATEWAYS = int(os.environ.get("DEVICES", "3000")), 10
 BROKER = ("127.0.0.1", 28183)
-PLACE = Place("plant", "kaiwudb-devices", "/var/lib/kaiwudb/devices", "tests/e2e/devices/inventory.yml")
+PLACE = Place("plant", "kaiwudb-devices", "/var/lib/kaiwudb/devices", "tests/e2e/devices.yml")
 FILES = LAB / "devices"
 EXAMPLES = REPO / "examples" / "devices"
 MOSQUITTO = f"""\
@@ -39,8 +45,7 @@ COUNT = "SELECT device, count(*), sum(temperature) FROM measurements GROUP BY de
 KUBERNETES = Kubernetes(PLACE.namespace)
 
 
-def main(lost: str = "") -> None:
-    check("standin" not in os.environ["KAIWUDB_IMAGE"], "this needs the product: the stand-in keeps no time series")
+def test_no_value_is_lost_during_an_upgrade_and_the_loss_of_a_node():
     os.environ["KAIWUDB_LAB_ADDRESS"] = KUBERNETES.address()
     FILES.mkdir(exist_ok=True)
     cluster = Walk(PLACE)
@@ -58,7 +63,7 @@ def main(lost: str = "") -> None:
         phases.end("nothing happens")
         cluster.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={cluster.new}", "kaiwudb_upgrade_offline=true")
         phases.end("upgrade")
-        with lost_node(lost) as pod:
+        with lost_node(os.environ.get("KAIWUDB_LOST_NODE", "")) as pod:
             cluster.play("kaiwudb.kubernetes.replace_node", f"kaiwudb_node={pod}", "kaiwudb_lost=true")
         phases.end("a node is lost and replaced")
         for gateway in gateways:
@@ -174,11 +179,3 @@ def check_stored_values(gateways: list[Gateway]) -> None:
     print(f"\n{len(expected):,} devices sent {sent:,} rows; the database has {there:,}, {waited:.0f} s after the last")
     different = [(device, found.get(device)) for device in expected if found.get(device) != expected[device]]
     check(not different, f"{len(different)} devices differ, such as {different[:3]}")
-
-
-if __name__ == "__main__":
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    try:
-        main(*sys.argv[1:])
-    except Failed as error:
-        sys.exit(f"devices: {error}")

@@ -12,7 +12,8 @@ from tests.e2e.faults.kill.state import ID, RETIRED, Found, Wanted, list_differe
 from tests.e2e.faults.proxy import Reset, parse_request
 from tests.e2e.faults.runner import Kill
 
-pytestmark = pytest.mark.quick
+pytestmark = pytest.mark.subjects("simulator")
+
 
 IMAGE = "kwdb-standin:3.2.91"
 NOTES = {"annotations": {ID: "the-id"}}

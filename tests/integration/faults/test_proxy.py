@@ -11,10 +11,10 @@ import pytest
 
 from tests.e2e.faults.proxy import CutStream, Delay, Proxy, Reply, Reset, parse_request
 
+pytestmark = pytest.mark.subjects("simulator")
+
 OUTPUT, GOODBYE = b"\x82\x06\x01hello", b"\x88\x02\x03\xe8"  # WebSocket frames
 PODS = "/api/v1/namespaces/n/pods"
-
-pytestmark = pytest.mark.quick
 
 
 class Handler(BaseHTTPRequestHandler):
