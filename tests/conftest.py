@@ -5,8 +5,6 @@
 import functools
 import gc
 import os
-import sys
-from pathlib import Path
 
 import botocore.session
 
@@ -21,7 +19,6 @@ pytest_plugins = [
 
 make_importable()
 os.environ["ANSIBLE_COLLECTIONS_PATH"] = find_collections()
-os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"  # for Ansible's programs
 os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # or boto3 asks the machine's metadata service for keys
 os.environ["KWBASE_SKIP_ENABLING_DIAGNOSTIC_REPORTING"] = "true"  # or the real database calls its vendor
 

@@ -18,12 +18,11 @@ from typing import Any
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     loading,
-    restore,
     restore_plan,
     table_parts,
     worker,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage import destination
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore import restore_backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 
 from tests.bench.backups import back_up, connect, create_series, import_minutes, require_product, time_of
@@ -76,7 +75,7 @@ def _load_in_subprocess(address: str, way: str, folder: str) -> None:
     cluster = Cluster(Path("/bin/true"), Path(folder))
     cluster.nodes[1] = Node(1, address, "", "", Path(folder), starts=1)
     side = connect(cluster)
-    place = destination.Directory(folder)
+    place = Directory(folder)
     backup = backup_files.read_backup(place, backup_files.list_backups(place).backups[0].folder)
     name = f"{way}_{Path(folder).name}"
     began = time.monotonic()
@@ -121,7 +120,7 @@ def devices(bench: Bench) -> list[Figure]:
         for count in (1, 4):
             began, own = _read_cpu_seconds(cluster), time.process_time()
             plan = restore_plan.plan_restore(backup, {"big": f"copy{count}"}, None, ())
-            restore.restore_backup(side.session, place, plan, 2, print, False, partial(run_workers, count))
+            restore_backup(side.session, place, plan, 2, print, False, partial(run_workers, count))
             raw |= {f"nodes {count}": _read_cpu_seconds(cluster) - began, f"workers {count}": time.process_time() - own}
     one, four = (raw[f"nodes {count}"] + raw[f"workers {count}"] for count in (1, 4))
     busiest = max(sum(rows_by_share[number::4]) for number in range(4)) / backup.row_count
@@ -153,7 +152,7 @@ def tables(bench: Bench) -> list[Figure]:
     for count in (20, 200):
         with Cluster(require_product(), bench.home / f"tables-{count}", join=(1,)) as cluster:
             cluster.form(1)
-            side, place = connect(cluster), destination.Directory(str(bench.home / f"tables-{count}-backup"))
+            side, place = connect(cluster), Directory(str(bench.home / f"tables-{count}-backup"))
             side.run("CREATE TS DATABASE big")
             columns = "(ts TIMESTAMPTZ NOT NULL, v FLOAT8) TAGS (device INT4 NOT NULL) PRIMARY TAGS (device)"
             creation[count] = time_of(partial(side.run, *(f"CREATE TABLE big.t{n} {columns}" for n in range(count))))

@@ -31,7 +31,6 @@ from tests.support.kind.kindlab import (
     is_ready,
     kubectl,
     on_node,
-    program,
     until,
     workers,
 )
@@ -39,7 +38,6 @@ from tests.support.workload import Options, Workload
 
 pytestmark = [pytest.mark.subjects("adoption"), pytest.mark.part("fleets")]
 
-HELM = program("helm")
 ADOPT = "kaiwudb.kubernetes.kaiwudb_cluster_adopt"
 PODS = [f"bini-{ordinal}" for ordinal in range(3)]
 
@@ -154,7 +152,7 @@ def install_with_helm(place, text, release):
     (chart / "templates").mkdir(parents=True)
     (chart / "Chart.yaml").write_text(f"apiVersion: v2\nname: {release}\nversion: 1.0.0\n")
     (chart / "templates" / "all.yaml").write_text(text)
-    output_of(HELM, "--kubeconfig", KUBECONFIG, "--namespace", place.namespace, "install", release, chart)
+    output_of("helm", "--kubeconfig", KUBECONFIG, "--namespace", place.namespace, "install", release, chart)
 
 
 def read_pods(place):

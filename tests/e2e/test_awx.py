@@ -13,6 +13,7 @@ import json
 import re
 import shutil
 import subprocess
+import sys
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler
@@ -137,7 +138,7 @@ class Awx:
         shutil.copytree(EXAMPLES / "project", self.home / "project")
         (self.home / "inventory").mkdir()
         (self.home / "env").mkdir()
-        self.programs = Path(place.python()).parent
+        self.programs = Path(sys.executable).parent
         export = ("-i", self.home / "project" / "inventory.yml", "--list", "--export")  # as AWX imports an inventory
         shipped = json.loads(output_of(self.programs / "ansible-inventory", *export, env=place.environment()))
         self.clusters = {CLUSTER: {**shipped["_meta"]["hostvars"][CLUSTER], "kaiwudb_namespace": place.namespace}}

@@ -16,7 +16,7 @@ import psycopg
 import pytest
 
 from tests.support.cert_manager import run_cert_manager
-from tests.support.kind.kindlab import KUBECONFIG, program, until
+from tests.support.kind.kindlab import KUBECONFIG, until
 
 pytestmark = [
     pytest.mark.thorough,
@@ -39,7 +39,7 @@ def running_cert_manager(place):
 @contextmanager
 def forward_sql_port(place, pod):
     """Yield a local port that is forwarded to the pod's SQL port."""
-    argv = [program("kubectl"), "--kubeconfig", str(KUBECONFIG), "-n", place.namespace, "port-forward", pod, ":26257"]
+    argv = ["kubectl", "--kubeconfig", str(KUBECONFIG), "-n", place.namespace, "port-forward", pod, ":26257"]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as process:
         try:
             assert process.stdout

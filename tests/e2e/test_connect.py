@@ -17,8 +17,9 @@ from itertools import pairwise
 import pytest
 import yaml
 
+from tests.lab.runner.workspace import LAB
 from tests.support.background import output_of
-from tests.support.kind.kindlab import INFO, KWBASE, LAB, REPO, UPGRADE_IMAGE, until
+from tests.support.kind.kindlab import INFO, KWBASE, REPO, UPGRADE_IMAGE, until
 from tests.support.local_cluster import reserve_port
 
 pytestmark = [pytest.mark.subjects("connections"), pytest.mark.needs("psql")]

@@ -13,9 +13,10 @@ from http.server import BaseHTTPRequestHandler
 import pytest
 import yaml
 
+from tests.lab.runner.workspace import LAB
 from tests.support.background import output_of, running, serving
 from tests.support.kind.controller_image import build_ansible_image
-from tests.support.kind.kindlab import IMAGE, KUBECONFIG, LAB, REPO, kubectl, until
+from tests.support.kind.kindlab import IMAGE, KUBECONFIG, REPO, kubectl, until
 from tests.support.local_cluster import reserve_port
 
 pytestmark = [

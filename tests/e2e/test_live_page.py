@@ -8,7 +8,6 @@ import subprocess
 import time
 from contextlib import contextmanager
 from operator import itemgetter
-from pathlib import Path
 
 import pytest
 
@@ -27,8 +26,7 @@ RATE = 20.0  # statements a second that the workload sends
 def serve_live_page(place):
     """Run the playbook ui, and yield the address that it prints."""
     inventory = place.inventory({NAME: {}}, kaiwudb_namespace=place.namespace)
-    playbook = Path(place.python()).with_name("ansible-playbook")
-    argv = [playbook, "-i", inventory, "kaiwudb.kubernetes.ui", "-e", "kaiwudb_ui_seconds=900"]
+    argv = ["ansible-playbook", "-i", inventory, "kaiwudb.kubernetes.ui", "-e", "kaiwudb_ui_seconds=900"]
     with subprocess.Popen(argv, env=place.environment(), stdout=subprocess.PIPE, text=True) as process:
         try:
             told = ""

@@ -6,7 +6,6 @@ import csv
 import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
@@ -40,8 +39,7 @@ class Fleet:
         return output
 
     def start_migration(self):
-        ansible = Path(self.place.python()).with_name("ansible-playbook")
-        argv = [ansible, "-i", self.inventory, "kaiwudb.kubernetes.migrate", "--limit", "eu"]
+        argv = ["ansible-playbook", "-i", self.inventory, "kaiwudb.kubernetes.migrate", "--limit", "eu"]
         return subprocess.Popen(argv, env=self.place.environment(), cwd=self.place.home, stdin=subprocess.DEVNULL)
 
     def write(self, name, text):

@@ -4,6 +4,7 @@
 
 import json
 import re
+import sys
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -145,7 +146,7 @@ def list_wishes(site, subject):
 def run_playbook(site, playbook, wish, *words, fails=False):
     options = {**site.defaults, "backup_location": str(site.home / "files" / "backups"), **wish}
     variables = json.dumps({f"kaiwudb_{name}": value for name, value in options.items()})
-    inventory = site.inventory({"kw": {"ansible_become": False}}, kaiwudb_nodes_python=site.python())
+    inventory = site.inventory({"kw": {"ansible_become": False}}, kaiwudb_nodes_python=sys.executable)
     return site.playbook("-i", inventory, f"kaiwudb.kubernetes.{playbook}", "-e", variables, *words, fails=fails)
 
 

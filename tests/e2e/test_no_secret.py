@@ -11,6 +11,7 @@ import json
 import re
 import secrets
 import subprocess
+import sys
 from contextlib import suppress
 from pathlib import Path
 
@@ -106,7 +107,7 @@ class Walk:
             "token": self.words["token"], "client-certificate-data": base64.b64encode(certificate.encode()).decode(),
             "client-key-data": base64.b64encode(self.words["client_key"].encode()).decode(),
         }  # fmt: skip
-        (home / "python").write_text(f'#!/bin/sh\nexec "{place.python()}" "$@"\n')
+        (home / "python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
         (home / "python").chmod(0o755)
         given = {**place.defaults, "security": "generated", **options}
         good = {f"kaiwudb_{option}": value for option, value in given.items()}
@@ -148,7 +149,7 @@ class Walk:
     def play(self, playbook, limit, *more, fails=False):
         """Run a playbook with the highest verbosity, and return its output."""
         argv = [
-            Path(self.place.python()).with_name("ansible-playbook"), "-i", self.inventory, playbook, f"--limit={limit}", "-vvvv", "--diff", *more
+            "ansible-playbook", "-i", self.inventory, playbook, f"--limit={limit}", "-vvvv", "--diff", *more
         ]  # fmt: skip
         temporary = self.home / "tmp"
         temporary.mkdir(exist_ok=True)

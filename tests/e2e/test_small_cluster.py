@@ -9,13 +9,11 @@ import json
 import os
 import re
 import subprocess
-import sys
-from pathlib import Path
 
 import pytest
 
 from tests.support.background import output_of
-from tests.support.kind.kindlab import IMAGE, REPO, program
+from tests.support.kind.kindlab import IMAGE, REPO
 
 KIND = REPO / "tests" / "lab" / "kind"
 NAME = "kaiwudb-single"
@@ -57,8 +55,7 @@ def play(kubeconfig, tmp_path_factory):
     def run(playbook, *words, **variables):
         known = {"context": f"kind-{NAME}", "image": IMAGE, **variables}
         given = json.dumps({f"kaiwudb_{name}": value for name, value in known.items()})
-        ansible = Path(sys.executable).with_name("ansible-playbook")
-        argv = [ansible, "-i", inventory, f"kaiwudb.kubernetes.{playbook}", "-e", given, *words]
+        argv = ["ansible-playbook", "-i", inventory, f"kaiwudb.kubernetes.{playbook}", "-e", given, *words]
         return subprocess.run(argv, capture_output=True, text=True, timeout=300, check=False, env=env)
 
     return run
@@ -66,7 +63,7 @@ def play(kubeconfig, tmp_path_factory):
 
 def list_leftovers(kubeconfig):
     """Return the namespaces and volumes that do not belong to Kubernetes itself."""
-    found = output_of(program("kubectl"), "--kubeconfig", kubeconfig, "get", "namespaces,pv", "--output=name")
+    found = output_of("kubectl", "--kubeconfig", kubeconfig, "get", "namespaces,pv", "--output=name")
     given = ("namespace/kube-", "namespace/default", "namespace/local-path")
     return [name for name in found.split() if not name.startswith(given)]
 

@@ -17,7 +17,6 @@ from tests.lab.apiserver import plain_api as lab
 from tests.lab.apiserver.custom_kinds import CERT_MANAGER, custom_kinds
 from tests.support.background import running
 
-PROGRAM = lab.BIN / "cert-manager"
 OURS = "kaiwudb.kubernetes/of-a-test"
 
 
@@ -26,7 +25,7 @@ class CertManager:
 
     def __init__(self, kubeconfig: Path, log: Path, namespace: str) -> None:
         self.kubectl = functools.partial(lab.kubectl, kubeconfig)
-        self._argv = [PROGRAM, f"--kubeconfig={kubeconfig}", f"--namespace={namespace}"]
+        self._argv = ["cert-manager", f"--kubeconfig={kubeconfig}", f"--namespace={namespace}"]
         self._log, self._running = log, ExitStack()
 
     def start(self) -> None:

@@ -30,5 +30,6 @@ def find_collections():
 
 
 def make_importable():
-    """Make this clone the collection that Python imports, or the one in KAIWUDB_COLLECTIONS."""
+    """Let Python import this clone, or the collection in KAIWUDB_COLLECTIONS, and find the Ansible beside it."""
     sys.path.insert(0, find_collections())
+    os.environ["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"

@@ -6,7 +6,8 @@ import json
 import subprocess
 from contextlib import contextmanager
 
-from tests.support.kind.kindlab import IMAGE, KUBECONFIG, LAB, kubectl, program
+from tests.lab.runner.workspace import LAB
+from tests.support.kind.kindlab import IMAGE, KUBECONFIG, kubectl
 
 CLASS, NAMESPACE, PROVISIONER = "zonal", "kube-system", "disks.cloud.test/zonal"
 ZONE = "topology.kubernetes.io/zone"
@@ -44,7 +45,7 @@ def provide_zonal_disks():
     for item in (SETTINGS, STORAGE_CLASS):
         kubectl("apply", "--filename=-", stdin=item)
     argv = [
-        program("local-path-provisioner"), "start", f"--kubeconfig={KUBECONFIG}", f"--namespace={NAMESPACE}",
+        "local-path-provisioner", "start", f"--kubeconfig={KUBECONFIG}", f"--namespace={NAMESPACE}",
         f"--provisioner-name={PROVISIONER}", f"--helper-image={IMAGE}", "--service-account-name=default", "--health-port=0",
     ]  # fmt: skip
     with (LAB / "log" / "provisioner.log").open("w") as log, subprocess.Popen(argv, stderr=log) as process:

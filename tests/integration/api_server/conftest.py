@@ -8,7 +8,6 @@ import functools
 import json
 import os
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -32,7 +31,7 @@ def play() -> Callable[..., subprocess.CompletedProcess[str]]:
     """
 
     def run(*words: str | Path, **environment: str) -> subprocess.CompletedProcess[str]:
-        argv = [Path(sys.executable).with_name("ansible-playbook"), *words]
+        argv = ["ansible-playbook", *words]
         env = os.environ | {"ANSIBLE_NOCOLOR": "1", **environment}
         return subprocess.run(
             argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=400, check=False, env=env

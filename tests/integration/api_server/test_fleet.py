@@ -53,8 +53,6 @@ class Mesh(contextlib.ExitStack):
 
     def worker(self, number):
         """Return the command that reads a slice's job from its standard input and writes the results to its standard output."""
-        if not self.nodes:
-            return [RUNNER, "worker"]
         node = list(self.nodes)[number % len(self.nodes)]
         return [*self.control, "work", "submit", "ansible-runner", "--node", node, "--payload", "-", "--follow", "--rm"]
 
@@ -111,8 +109,7 @@ class Slice:
 
 @pytest.fixture(scope="module")
 def fleet(tmp_path_factory):
-    env = {**os.environ, "PATH": f"{RUNNER.parent}:{os.environ['PATH']}"}
-    with Fleet(tmp_path_factory.mktemp("fleet"), env) as made:
+    with Fleet(tmp_path_factory.mktemp("fleet"), dict(os.environ)) as made:
         made.grow(CLUSTERS)
         yield made
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The job templates of examples/awx follow AWX's rules. kind/test_real_awx.py runs configure.yml."""
+"""The job templates of examples/awx follow AWX's rules. tests/e2e/test_real_awx.py runs configure.yml."""
 
 import re
 

@@ -22,21 +22,12 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
-from tests import REPO
-
-LAB = REPO / ".lab"
 KINDS = ("read", "write", "exec", "dry_run")
 _MARKER = "kaiwudb-audit-mark"
 _READS = ("get", "list", "watch", "head", "options")
 _STREAMS = ("exec", "attach", "portforward", "proxy")
 # These requests have the verb "create", but they only ask for permissions and store nothing.
 _REVIEWS = ("selfsubjectaccessreviews", "selfsubjectrulesreviews", "subjectaccessreviews", "selfsubjectreviews")
-
-
-def program(name: str) -> str:
-    """Return the path of the lab's own copy of a program, or else its name."""
-    own = LAB / "bin" / name
-    return str(own) if own.exists() else name
 
 
 @dataclass(frozen=True)
@@ -132,5 +123,5 @@ class AuditLog:
         return {kind: kinds.count(kind) for kind in KINDS}
 
     def _request_with_kubectl(self, uri: str) -> None:
-        argv = [program("kubectl"), "--kubeconfig", str(self.kubeconfig), "get", "--raw", uri]
+        argv = ["kubectl", "--kubeconfig", str(self.kubeconfig), "get", "--raw", uri]
         subprocess.run(argv, check=True, capture_output=True, timeout=30)

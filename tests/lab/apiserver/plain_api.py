@@ -2,7 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Runs a real kube-apiserver and etcd as local processes, without nodes. It is ready in seconds.
 
-As a pytest plugin (``PYTHONPATH=tests/lab/apiserver pytest -p plain_api``) it has the fixtures ``plain_api`` (one
+As a pytest plugin it has the fixtures ``plain_api`` (one
 server for the session), ``api_namespace`` (a new namespace for each test) and ``api_user`` (accounts with few
 permissions).
 
@@ -32,12 +32,11 @@ from typing import Any
 
 import pytest
 
-from tests.lab.apiserver.audit import LAB, REPO, AuditLog, program
+from tests.lab.apiserver.audit import AuditLog
+from tests.lab.runner.workspace import KIND
 from tests.support.background import output_of, running
 from tests.support.local_cluster import reserve_port
 
-BIN = LAB / "bin"
-_KIND = REPO / "tests" / "lab" / "kind"
 PATIENCE = 300  # seconds; longer than any program needs on a slow machine
 CONTROLLERS = (
     "statefulset-controller",
@@ -53,7 +52,7 @@ CONTROLLERS = (
 @cache
 def install_programs() -> Path:
     """Install the programs of the control plane if they are missing, and return their directory."""
-    return Path(output_of(_KIND / "kubernetes", "control-plane", seconds=3600).strip())
+    return Path(output_of(KIND / "kubernetes", "control-plane", seconds=3600).strip())
 
 
 # Switch off Go's garbage collector and threads, which cost a quarter of kubectl's short runtime.
@@ -62,7 +61,7 @@ KUBECTL_ENV = {"GOGC": "off", "GOMAXPROCS": "1"}
 
 def kubectl(kubeconfig: Path, *arguments: str, stdin: Any = None) -> str:
     """Run kubectl, check that it succeeds, and return its output. ``stdin`` is an object that is sent as JSON."""
-    argv = [program("kubectl"), "--kubeconfig", str(kubeconfig), "--request-timeout=120s", *arguments]
+    argv = ["kubectl", "--kubeconfig", str(kubeconfig), "--request-timeout=120s", *arguments]
     text = None if stdin is None else json.dumps(stdin)
     # The server needs up to a minute to delete a CustomResourceDefinition.
     return output_of(*argv, seconds=150, input=text, env=os.environ | KUBECTL_ENV)
@@ -191,7 +190,7 @@ class PlainApi:
             f"--cert-dir={here}/tls", f"--token-auth-file={here}/tokens.csv", "--authorization-mode=RBAC",
             f"--service-account-key-file={here}/sa.key", f"--service-account-signing-key-file={here}/sa.key",
             "--service-account-issuer=https://plain", "--service-cluster-ip-range=10.0.0.0/16", "--allow-privileged",
-            "--disable-admission-plugins=ServiceAccount", f"--audit-policy-file={_KIND / 'audit-policy.yaml'}",
+            "--disable-admission-plugins=ServiceAccount", f"--audit-policy-file={KIND / 'audit-policy.yaml'}",
             f"--audit-log-path={here}/audit.log", *self.options,
         )  # fmt: skip
         self._await_ready()

@@ -28,10 +28,10 @@ import yaml
 from kubernetes import config
 
 from tests import REPO
-from tests.lab.apiserver.audit import AuditLog, program
+from tests.lab.apiserver.audit import AuditLog
 from tests.lab.apiserver.plain_api import KUBECTL_ENV
 from tests.lab.runner import database
-from tests.lab.runner.workspace import AUDIT_LOG, KUBECONFIG, LAB
+from tests.lab.runner.workspace import AUDIT_LOG, KUBECONFIG
 from tests.support.background import output_of
 from tests.support.collection import find_collections
 from tests.support.kind.processes import Process, Result
@@ -60,7 +60,7 @@ Object = dict[str, Any]
 def kubectl(*words: str, stdin: str | Object | None = None, check: bool = True, seconds: float = 60) -> str:
     """Run kubectl as the cluster's administrator, and return its output."""
     done = subprocess.run(
-        [program("kubectl"), "--kubeconfig", str(KUBECONFIG), *words],
+        ["kubectl", "--kubeconfig", str(KUBECONFIG), *words],
         input=json.dumps(stdin) if isinstance(stdin, dict) else stdin,
         capture_output=True, text=True, errors="replace", timeout=seconds, check=False, env=os.environ | KUBECTL_ENV,
     )  # fmt: skip
@@ -169,20 +169,13 @@ class Place:
     def environment(self, collections: Path | None = None, **more: str) -> dict[str, str]:
         foreign = ("ANSIBLE_", "K8S_AUTH_", "KUBECONFIG", "PYTEST")
         kept = {key: value for key, value in os.environ.items() if not key.startswith(foreign)}
-        python = self.python()
         return kept | {
-            "PATH": f"{Path(python).parent}:{os.environ['PATH']}", "ANSIBLE_COLLECTIONS_PATH": str(collections or self.collections),
-            "ANSIBLE_HOME": os.environ.get("ANSIBLE_HOME") or str(self.home / "ansible"), "ANSIBLE_PYTHON_INTERPRETER": python,
+            "ANSIBLE_COLLECTIONS_PATH": str(collections or self.collections),
+            "ANSIBLE_HOME": os.environ.get("ANSIBLE_HOME") or str(self.home / "ansible"), "ANSIBLE_PYTHON_INTERPRETER": sys.executable,
             "ANSIBLE_LOCALHOST_WARNING": "false",
             "ANSIBLE_INVENTORY_UNPARSED_WARNING": "false", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_CALLBACK_RESULT_FORMAT": "json",
             "K8S_AUTH_KUBECONFIG": str(self.kubeconfig), **more,
         }  # fmt: skip
-
-    @staticmethod
-    def python() -> str:
-        """Return the Python that runs Ansible."""
-        own = LAB / "venv-3.11" / "bin" / "python"
-        return str(own) if own.exists() else sys.executable
 
     def start(
         self, name: str, *, check: bool = False, module: str = MODULE, collections: Path | None = None,
@@ -197,8 +190,15 @@ class Place:
             known = {key: value for key, value in self.defaults.items() if key not in other}
         given = {"namespace": self.namespace, **known, "name": name, **options}
         arguments = json.dumps({key: value for key, value in given.items() if value is not None})
-        ansible = str(Path(self.python()).parent / "ansible")
-        argv = [ansible, "localhost", "-m", module, "-a", arguments, *(["--check", "--diff"] if check else [])]
+        argv = [
+            str(Path(sys.executable).with_name("ansible")),
+            "localhost",
+            "-m",
+            module,
+            "-a",
+            arguments,
+            *(["--check", "--diff"] if check else []),
+        ]
         return Process(argv, self.environment(collections, **(environment or {})), self.home)
 
     def run(self, name: str, *, seconds: float = 300, **how: Any) -> Result:
@@ -257,7 +257,7 @@ class Place:
         `fails`: whether it must fail.
         """
         done = subprocess.run(
-            [Path(self.python()).with_name("ansible-playbook"), *words],
+            ["ansible-playbook", *words],
             env=self.environment(collections, PWD=str(self.home)), cwd=self.home, stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=seconds, check=False,
         )  # fmt: skip

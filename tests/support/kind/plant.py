@@ -7,7 +7,6 @@ import os
 import random
 from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta, timezone
-from pathlib import Path
 
 import psycopg
 
@@ -59,9 +58,8 @@ class Plant:
     @contextmanager
     def playing(self, playbook, **options):
         """Run a playbook in the background, and kill it at the end of the block."""
-        program = str(Path(self.place.python()).with_name("ansible-playbook"))
         process = Process(
-            [program, *self._list_arguments(playbook, options)], self.place.environment(), self.place.home
+            ["ansible-playbook", *self._list_arguments(playbook, options)], self.place.environment(), self.place.home
         )
         try:
             yield process

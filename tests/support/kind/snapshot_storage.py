@@ -15,8 +15,9 @@ from contextlib import ExitStack, contextmanager
 from typing import Any
 
 from tests.lab.apiserver.custom_kinds import SNAPSHOTS, custom_kinds
+from tests.lab.runner.workspace import LAB
 from tests.support.background import output_of, repeating, running
-from tests.support.kind.kindlab import KUBECONFIG, LAB, Place, bind_to_node, kubectl, node_of, on_node, read, workers
+from tests.support.kind.kindlab import KUBECONFIG, Place, bind_to_node, kubectl, node_of, on_node, read, workers
 
 API = "snapshot.storage.k8s.io/v1"
 _HOME = "/var/lib/kaiwudb-disks"
