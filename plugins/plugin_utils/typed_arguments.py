@@ -137,7 +137,7 @@ def explain_doubtful_lifetimes(given: Values) -> list[str]:
     for option, list_option in _LIFETIMES.items():
         entries = [given]
         with suppress(InputError):
-            entries += values.parse_list_or_dict(list_option, given.get(list_option), list)
+            entries += values.parse_list_or_dict(list_option, given.get(list_option) or [], list)
         for value in (entry.get(option) for entry in entries if isinstance(entry, t.Mapping)):
             if spellings := spell_out_doubtful_m(value):
                 problem = f"{option}: {value!r} counts minutes, not months, and the database deletes what is older"

@@ -24,6 +24,11 @@ pytestmark = [pytest.mark.subjects("security", "controller"), pytest.mark.part("
 
 NAME = "quiet"
 HIDDEN = ("PRIVATE KEY-----",)  # no private key may appear, not even a generated one
+# Lines of the log, which is searched with the rest of the output. Most of these requests or their errors have a secret.
+LOGGED = (
+    r"/secrets/kept: 200", r"sql \S+ INSERT: \w+ 23505", r"sql \S+ login: SqlError login", r"sql \S+ SET CLUSTER SETTING: ok",
+    r"exec .*: exit code 0", "retry after KubeError", "ignored KubeError 404",
+)  # fmt: skip
 # All options that accept a secret, as module arguments. Some runs with them succeed, others fail.
 TASKS = """
 - hosts: NAME
@@ -222,6 +227,8 @@ def test_secrets_appear_only_in_kubernetes_secrets_and_the_database(place, tmp_p
         walk.objects()
         agreed = json.dumps({"kaiwudb_confirm": walk.name, "kaiwudb_deletion_protection": False})
         walk.play("kaiwudb.kubernetes.remove", "right", f"--extra-vars={agreed}")
+    output = "\n".join(walk.found.values())
+    assert [line for line in LOGGED if not re.search(rf"(?m)^<\S+> [\d:.]+ .*{line}", output)] == []
     walk.files()
     walk.found["processes"] = "\n".join(seen)
     assert f"={walk.name}-0." in walk.found["processes"], "the pods' processes were seen"

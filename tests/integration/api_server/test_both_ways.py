@@ -99,6 +99,8 @@ def test_module_returns_the_same_result_inside_ansible_and_in_its_own_process(re
     here, modules = (normalize(results_by_way[way][task]) for way in WAYS)
     if task == "begun":  # it ends by max_runtime, so its number of requests varies
         del here["requests"], modules["requests"]
+    if task == "beside":  # only the result of an async task keeps the log
+        del here["kaiwudb_log"], modules["kaiwudb_log"]
     assert here == modules
 
 

@@ -56,10 +56,12 @@ class Plant:
         return output
 
     @contextmanager
-    def playing(self, playbook, **options):
+    def playing(self, playbook, *words, **options):
         """Run a playbook in the background, and kill it at the end of the block."""
         process = Process(
-            ["ansible-playbook", *self._list_arguments(playbook, options)], self.place.environment(), self.place.home
+            ["ansible-playbook", *self._list_arguments(playbook, options), *words],
+            self.place.environment(),
+            self.place.home,
         )
         try:
             yield process

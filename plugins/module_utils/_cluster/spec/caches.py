@@ -23,8 +23,8 @@ def calculate_automatic_size(container: Object) -> str:
     resources = container.get("resources") or {}
     try:
         has_limit = "memory" in (resources.get("limits") or {})
-        request = parse_quantity(resources["requests"]["memory"])
-    except (AttributeError, KeyError, TypeError, ValueError):  # no request, or one that the API server will refuse
+        request = parse_quantity(resources.get("requests", {}).get("memory", "0"))
+    except (AttributeError, TypeError, ValueError):  # a request that the API server will refuse
         log_ignored_error()
         return QUARTER
     if has_limit or not request:

@@ -19,11 +19,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     WorkerState,
     read_worker_state,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.log import send_log_to
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import job, workers
 
 from tests.support.failures import fails_with, refuses_option
 
+OUTPUT = "5 rows, back to May\n12:00:00.000 s3 PutObject /a: 403 (9 ms)\n"
 NAMES = Names("orders", "shop")
 ORDER = WorkOrder("orders-1/a", Work.RESTORE, ((54, "shop", "public", "t"),), 0, 30, 3)
 BACKUP_ORDER = WorkOrder("orders-1/a", Work.BACKUP, shares=3)
@@ -72,7 +74,7 @@ def test_job_tells_which_shares_are_whole_even_if_their_pods_are_gone(status, te
 def test_backup_depends_only_on_its_first_worker(status, text):
     index = "1" if "0" in str(status) else "0"
     metadata = {"name": "pod", "annotations": {"batch.kubernetes.io/job-completion-index": index}}
-    client = Mock(get=lambda *_names: {"status": status}, logs=Mock(return_value="5 rows, back to May\n"))
+    client = Mock(get=lambda *_names: {"status": status}, logs=Mock(return_value=OUTPUT))
     client.list.return_value = [{"metadata": metadata, "status": {"phase": "Running"}}], ""
     assert read_worker_state(client, NAMES, BACKUP_ORDER).describe() == f"backup orders-1/a {text}"
 
@@ -125,3 +127,13 @@ def test_run_says_why_no_worker_runs_while_it_waits(monkeypatch):
     watched = job.WorkerJob(client=Mock(), names=NAMES, options={}, say=lines.append, warn=pytest.fail)
     watched._watch(ORDER, pytest.fail, lambda: None)
     assert lines == ["no worker runs: ImagePullBackOff"]
+
+
+def test_log_of_a_failed_worker_becomes_part_of_that_of_the_run(monkeypatch):
+    monkeypatch.setattr(job, "read_worker_state", lambda *_job: WorkerState(ORDER, True, frozenset(), 0, "denied"))
+    client = Mock(get=Mock(return_value=None), logs=Mock(return_value=OUTPUT))
+    client.list.return_value = [{"metadata": {"name": "w-0"}, "status": {"phase": "Failed"}}], ""
+    lines = []
+    with send_log_to(lines.append):
+        job.WorkerJob(client=client, names=NAMES, options={}, say=print, warn=print).wait(ORDER)
+    assert [line[13:] for line in lines] == ["pod w-0: 12:00:00.000 s3 PutObject /a: 403 (9 ms)"]

@@ -22,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage
     Bucket,
     parse_endpoint_options,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.log import send_log_to
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates
 
 from tests.support.failures import fails_with, refuses_option
@@ -205,6 +206,17 @@ def test_bucket_in_aliyun_oss_can_be_written_read_listed_and_emptied(oss):
     assert bucket.list_files("a/") == ["a/one"]
     bucket.delete_files(["a/one"])
     assert bucket.list_files() == []
+
+
+def test_log_has_each_attempt_of_a_request_without_its_query(oss):
+    lines = []
+    Oss.files, Oss.cuts = {"lab/one": b"content"}, [2]
+    with send_log_to(lines.append):
+        Bucket("lab", "", oss).open_file("one")
+        Bucket("lab", "", oss).list_files("o")
+    assert "s3 GetObject /one: 200 (" in lines[0]
+    assert "retry after" in lines[1]
+    assert "s3 ListObjectsV2 /: 200 (" in lines[3]
 
 
 def test_upload_has_headers_for_content_type_token_encryption_and_storage_class(oss):

@@ -1,0 +1,86 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The log of -vvv: its lines, its ways to the user, and that no error is dropped without it."""
+
+import ast
+import json
+import queue
+import re
+import socket
+import sys
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import log, log_subjects
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError, suppress_http_status
+
+from tests import REPO
+from tests.support.ansible_playbook import run_playbook
+
+NO_ERRORS = ("SystemExit", "CallTimeOver", "ImportError", "WebSocketTimeoutException", "ExtensionNotFound")
+PARSERS = ("values.py", "quantities.py", "masking.py", "proxies.py")  # they try which form a text has
+
+
+def is_silent(handler):
+    """Return whether an `except` neither ends by raising, nor logs its error, nor passes it on."""
+    if isinstance(handler.body[-1], ast.Raise) or ast.unparse(handler.type).endswith(NO_ERRORS):
+        return False
+    nodes = set(ast.walk(handler))
+    for node in ast.walk(handler):
+        if isinstance(node, (ast.If, ast.Compare, ast.Raise)):
+            nodes -= set(ast.walk(getattr(node, "test", node)))
+    names = {node.id for node in nodes if isinstance(node, ast.Name)}
+    return names.isdisjoint({handler.name, "log_ignored_error", "log_retry"})
+
+
+def test_no_error_is_dropped_without_the_log():
+    silent = set()
+    for path in (REPO / "plugins").rglob("*.py"):
+        source = path.read_text(encoding="utf-8")
+        handlers = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.ExceptHandler)]
+        if any(map(is_silent, handlers)) or re.search(r"contextlib.*\bsuppress\b", source):
+            silent.add(path.name)
+    assert silent == {*PARSERS, "log.py"}, "use suppress, log_ignored_error or log_retry of _common/log.py"
+
+
+@pytest.mark.parametrize("ignore", [lambda: log.suppress(KubeError), lambda: suppress_http_status(422)])
+def test_slow_request_is_logged_before_its_end_and_its_error_without_message(monkeypatch, ignore):
+    monkeypatch.setattr(log, "SLOW_SECONDS", 0)
+    lines = queue.Queue()
+    with log.send_log_to(lines.put), ignore(), log.LoggedRequest("get pod"):
+        assert lines.get(timeout=30)[13:] == "get pod: still running"
+        raise KubeError(422, "Invalid", "s3cret")
+    assert re.fullmatch(r"\S+ get pod: KubeError 422 Invalid \(\d+ ms\)", lines.get_nowait())
+    assert re.fullmatch(r"\S+ ignored KubeError 422 Invalid in test_slow\w+ \(test_log.py:\d+\)", lines.get_nowait())
+    assert not log.is_log_on()
+
+
+@pytest.mark.parametrize(("statement", "kind"), [
+    ("alter\nuser s3cret WITH PASSWORD 's3cret'", "ALTER USER"),
+    ("SELECT value FROM system.settings WHERE name = 's3cret'", "SELECT FROM system.settings"),
+    ("SELECT ' FROM system.s3cret'", "SELECT"),
+    ("BEGIN READ ONLY; SHOW USERS", "BEGIN READ ONLY; SHOW USERS"),
+    ("selects3cret", "other statement"),
+])  # fmt: skip
+def test_only_known_words_of_a_command_are_logged(statement, kind):
+    command = ["timeout", "-s", "KILL", "9", "/bin/kwbase", "sql", "--user=s3cret", f"--execute={statement}"]
+    assert log_subjects.describe_command(command) == f"kwbase sql [{kind}]"
+
+
+def test_failed_task_shows_its_log_from_any_process_unless_it_has_no_log(tmp_path):
+    (tmp_path / "python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
+    (tmp_path / "python").chmod(0o755)
+    pythons = {"inside": sys.executable, "apart": str(tmp_path / "python")}
+    hosts = {name + end: {"ansible_python_interpreter": pythons[name]} for name in pythons for end in ("", "-hidden")}
+    (tmp_path / "hosts.yml").write_text(json.dumps({"all": {"hosts": hosts}}))
+    with socket.socket() as refusing:
+        refusing.bind(("127.0.0.1", 0))
+        server = f"http://127.0.0.1:{refusing.getsockname()[1]}"
+        arguments = {"name": "kw", "namespace": "db", "query": "SELECT 1", "host": server}
+        task = {"kaiwudb.kubernetes.kaiwudb_sql": arguments, "no_log": "{{ 'hidden' in inventory_hostname }}"}
+        (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
+        callback = {"ANSIBLE_STDOUT_CALLBACK": "kaiwudb.kubernetes.plain"}
+        output = run_playbook(tmp_path, "play.yml", "-ihosts.yml", "-clocal", "-vvv", **callback).stdout
+    for line in (r"list /api\S+: KubeError ConnectionFailed \(", "retry after KubeError"):
+        assert set(re.findall(rf"<(\S+)> \S+ {line}", output)) == set(pythons)
+    assert "<apart> runs in Ansible's own process" not in output
+    assert "kaiwudb_log" not in output
