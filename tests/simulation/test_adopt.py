@@ -454,10 +454,13 @@ def test_adopted_pods_count_as_created_from_the_newest_template():
         assert revisions.has_newest_template(observed, observed.pods["kw-0"]) is is_newest
 
 
-def test_adoption_leaves_the_budget_and_service_of_other_pods_alone(world):
-    del world.objects["PodDisruptionBudget", "kw-budget"]
+@pytest.mark.parametrize("phase", ["Running", "Pending"])
+def test_adoption_leaves_the_budget_and_service_of_other_pods_alone(world, phase):
     world["StatefulSet/kw"]["metadata"]["annotations"] = {"team": "plant"}
-    world.put({"kind": "Pod", "metadata": {"name": "web", "labels": {"app": "kw"}}, "status": {"phase": "Running"}})
+    world.put({"kind": "Pod", "metadata": {"name": "web", "labels": {"app": "kw"}}, "status": {"phase": phase}})
+    with refused("not_adoptable", "kw-budget protects other pods", untouched=world):
+        adopt(world)
+    del world.objects["PodDisruptionBudget", "kw-budget"]
     world.put(
         {
             "kind": "PodDisruptionBudget",

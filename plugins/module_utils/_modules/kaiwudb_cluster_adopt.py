@@ -83,7 +83,7 @@ class AdoptTask(Task):
     def _plan_adoption(self, ctx: Context) -> tuple[list[t.Any], Changes]:
         """Return the steps of the adoption and their changes. Set `ctx.observed` to the state after these steps."""
         found_cluster, adoption = self._read_cluster_and_options()
-        if paused_by := find_who_paused(found_cluster.statefulset):  # the predicted StatefulSet lacks the mark
+        if paused_by := find_who_paused(found_cluster.statefulset):  # playbook pause does not know this cluster yet
             refusal = build_pause_refusal(ctx.spec.name, paused_by)
             refusal.remedy = f"To end the pause, remove the annotation {PAUSED} from its StatefulSet."
             raise refusal

@@ -83,8 +83,7 @@ def _build_adoption_patches(spec: Spec, found_cluster: ForeignCluster) -> list[t
         found_cluster.objects["ServiceAccount"].get(names.name),
     ]
     patches += [(item, label_patch) for item in own_objects if item is not None]
-    budget = found_cluster.objects["PodDisruptionBudget"].get(names.budget)
-    if budget and not found_cluster.protects_other_pods(budget):
+    if budget := found_cluster.objects["PodDisruptionBudget"].get(names.budget):
         # The API server only allows one of these two fields.
         patches.append((budget, {**label_patch, "spec": {"minAvailable": None, "maxUnavailable": 1}}))
     if affected_services := find_services_that_would_lose_pods(found_cluster):

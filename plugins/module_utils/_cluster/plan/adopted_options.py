@@ -316,6 +316,9 @@ def _find_adoption_obstacles(
     for owner in (found_cluster.statefulset["metadata"].get("ownerReferences") or ())[:1]:
         owner_name = f"{owner['kind']} {owner['name']}"
         yield f"it belongs to {owner_name}, which would create it again. Delete {owner_name} with --cascade=orphan"
+    budget = found_cluster.objects["PodDisruptionBudget"].get(names.budget)
+    if budget and found_cluster.protects_other_pods(budget):
+        yield f"PodDisruptionBudget {names.budget} protects other pods, but the collection needs its name. Rename it"
     ports = {options[name] or usual for name, usual in (("sql_port", 26257), ("http_port", 8080), ("brpc_port", 27257))}
     for name in (names.name, names.public):
         service = found_cluster.objects["Service"].get(name)

@@ -14,7 +14,7 @@ from ..._engine.profiles import PROFILES
 from ..._kube.client import Client
 from ..._kube.errors import fallback_if_forbidden
 from ..._kube.secrets import decode_secret
-from ..spec.names import ADOPTED, Names
+from ..spec.names import ADOPTED, Names, ordinal_in_name
 from .pods import find_database_container
 from .scheduling import matches_selector
 
@@ -35,7 +35,7 @@ class ForeignCluster:
     volumes: t.Mapping[str, Object] | None
     objects: t.Mapping[str, t.Mapping[str, Object]]
     secrets: t.Mapping[str, t.Mapping[str, str]]
-    neighbours: t.Sequence[Object] = ()  # the other running pods of the namespace
+    neighbours: t.Sequence[Object] = ()  # the other pods of the namespace that have not ended
 
     @property
     def pod_template(self) -> Object:
@@ -119,11 +119,16 @@ def read_foreign_cluster(client: Client, names: Names, certificates_secret: str 
     claims = _index_by_name(client.get("PersistentVolumeClaim", names.claim_name(each), namespace) for each in ordinals)
     objects = {kind: _index_by_name(client.list(kind, namespace)[0]) for kind in LISTED_KINDS}
     secrets = _read_certificate_secrets(client, names, statefulset, certificates_secret)
-    running = (pod for pod in client.list("Pod", namespace)[0] if pod.get("status", {}).get("phase") == "Running")
-    neighbours = [pod for pod in running if pod["metadata"]["name"] not in pods]
+    neighbours = [pod for pod in client.list("Pod", namespace)[0] if _is_neighbour(names, pod)]
     return ForeignCluster(
         names, statefulset, pods, claims, _read_volumes_of_claims(client, claims), objects, secrets, neighbours
     )
+
+
+def _is_neighbour(names: Names, pod: Object) -> bool:
+    name = pod["metadata"]["name"]
+    has_ended = pod.get("status", {}).get("phase") in ("Succeeded", "Failed")
+    return not has_ended and name != names.pod_name(ordinal_in_name(name) or 0)
 
 
 def _index_by_name(objects: t.Iterable[Object | None]) -> dict[str, Object]:
