@@ -81,22 +81,28 @@ class AccountUpdater:
 
     def apply_or_delete_objects(self, desired: t.Sequence[Object], state: str = "present") -> None:
         """Create or change these Kubernetes objects, or delete them if `state` is `absent`."""
-        group = [
-            (obj, self.client.get(obj["kind"], obj["metadata"]["name"], obj["metadata"].get("namespace")))
-            for obj in desired
-        ]
+        group = self._read_group(desired)
         if state == "absent":
             self._delete_own_objects(group)
         else:
             self._apply_own_objects(group)
 
-    def _apply_own_objects(self, group: t.Sequence[Pair]) -> None:
+    def _read_group(self, desired: t.Sequence[Object]) -> list[Pair]:
+        return [
+            (obj, self.client.get(obj["kind"], obj["metadata"]["name"], obj["metadata"].get("namespace")))
+            for obj in desired
+        ]
+
+    def _refuse_foreign_objects(self, group: t.Sequence[Pair]) -> None:
         for obj, live in group:
             # An existing namespace or ServiceAccount is used as it is.
             if live and obj["kind"] not in ("Namespace", "ServiceAccount") and not belongs_to_account(group, obj, live):
                 cause = f"{_name_object(obj)} exists, but was not made for account {self.name}"
                 remedy = f"It was not touched. Choose another {user_option_name('account')}, or delete that object."
                 raise TaskError(cause, Reason.FOREIGN_OBJECT, remedy, resumable=False)
+
+    def _apply_own_objects(self, group: t.Sequence[Pair]) -> None:
+        self._refuse_foreign_objects(group)
         for obj, live in group:
             desired = _keep_existing_subjects(obj, live)
             if not _is_up_to_date(desired, live):
@@ -212,7 +218,8 @@ class AccountUpdater:
             account_namespace = existing_account.namespace if existing_account else self.namespace
             if existing_file and not self.is_context_given:
                 account_file.refuse_other_current_context(existing_file, self.context)
-            objects, _cluster_wide = account_roles.build_account_with_roles(self.name, account_namespace)
+            objects, _cluster_wide = account_roles.build_account_with_roles(self.name, self.namespace)
+            self._refuse_foreign_objects(self._read_group(objects))  # before an application's account gets a token
             new_account = [] if existing_account else objects[:1]
             self.apply_or_delete_objects([_build_namespace(self.namespace), *new_account])
             secret = account_tokens.read_newest_token_secret(self.client, self.name, account_namespace)

@@ -145,10 +145,11 @@ def test_permanent_token_is_renewed_when_it_is_old_and_the_old_one_stays_valid(s
         server.run_module(**renewal)
 
 
-def test_objects_of_an_application_with_the_name_of_the_account_stay(server):
+@pytest.mark.parametrize("lasting", [False, True])
+def test_objects_of_an_application_with_the_name_of_the_account_stay(server, tmp_path, lasting):
     for kind in ("ServiceAccount", "Role", "RoleBinding"):
         server.put({"kind": kind, "metadata": {"name": "ann", "namespace": "orders"}})
     with pytest.raises(TaskError, match="Role/ann exists"):
-        server.run_module()
+        server.run_module(dest=str(tmp_path / "config"), lasting=lasting)
     assert len(server.run_module(state="absent")["warnings"]) == 3
     assert {verb for verb, _kind, _name in server.sent} == {"get", "list"}
