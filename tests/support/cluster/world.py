@@ -22,6 +22,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.lock import Lock
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import ordinal_in_name
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -58,6 +59,8 @@ def use_fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """Create a clock that all parts of the collection use."""
     clock = Clock()
     use_clock(monkeypatch, clock)
+    # This thread follows the real time. On a slow machine its writes would be counted, and killed in place of the run's.
+    monkeypatch.setattr(Lock, "_renew_repeatedly", lambda _lock: None)
     return clock
 
 

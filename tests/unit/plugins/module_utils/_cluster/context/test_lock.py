@@ -42,11 +42,6 @@ RENEW_REPEATEDLY = Lock._renew_repeatedly
 NO_CONNECTION = KubeError(0, "ConnectionFailed", "refused")
 
 
-@pytest.fixture(autouse=True)
-def without_renewal_thread(monkeypatch):
-    monkeypatch.setattr(Lock, "_renew_repeatedly", lambda self: None)  # it has its own tests below
-
-
 @pytest.fixture
 def client(clock):
     return Client(clock, NAMESPACE)

@@ -41,12 +41,6 @@ from tests.support.cluster.world import World
 UNAVAILABLE = KubeError(503, "ServiceUnavailable", "away")
 
 
-@pytest.fixture(autouse=True)
-def no_lock_renewal(monkeypatch):
-    """Stop the renewal of the lock. It follows the real time, so a slow machine would count more requests."""
-    monkeypatch.setattr(lock.Lock, "_renew_repeatedly", lambda _lock: None)
-
-
 def run_steps(client, *ids, options=REQUIRED, **call):
     """Return the result of a run whose plan has these steps."""
     return run_once(client, FixedPlanTask, options, make_plan=lambda: plan_of_steps(*ids), **call)
