@@ -18,6 +18,7 @@ import time
 import typing as t
 from base64 import b64encode
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
@@ -32,6 +33,7 @@ from .._sql.pods import DatabasePod
 from .._sql.psycopg_session import WireSession, import_psycopg
 from .._sql.session import Login
 from .format import backup_files, predecessors
+from .options import BackupOptions
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 from .restoring.limits import Limits
 from .restoring.loading import TableLoader
@@ -39,7 +41,7 @@ from .restoring.shares import Work, WorkOrder
 from .restoring.worker import load_share
 from .saving import run
 from .saving.worker import save_share
-from .storage.destination import Destination, open_destination
+from .storage.destination import Destination
 
 SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 VARIABLES_FILE = "variables.json"  # in the program's archive: the name of the Ansible variable for each option
@@ -111,12 +113,12 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     If this completes an interrupted backup of more than an hour ago, make another one.
     """
     began = time.monotonic()
-    params, destination = _open_location(settings)
-    secrets = _read_mounted_secrets() if params["key"] else {}
-    result = run.make_backup(destination, build_session_opener(settings), params, say, secrets=secrets)
+    options, destination = _open_location(settings)
+    secrets = _read_mounted_secrets() if options.key else {}
+    result = run.make_backup(destination, build_session_opener(settings), options, say, secrets=secrets)
     if result.continued and time.time() - result.backup.seconds > _MAX_AGE_OF_CONTINUED:
         say(f"completed the interrupted backup of {result.backup.formatted_time}; now a new one begins")
-        second = run.make_backup(destination, build_session_opener(settings), params, say, secrets=secrets)
+        second = run.make_backup(destination, build_session_opener(settings), options, say, secrets=secrets)
         result = second._replace(removed=result.removed + second.removed, warnings=result.warnings + second.warnings)
     backup = result.backup
     for line in (*backup.catalogue.left_out_warnings, *result.warnings):
@@ -138,25 +140,26 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
 def do_share(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> dict[str, t.Any]:
     """Do this worker's share of a backup or a restore. Return the result for the pod's termination message."""
     order, share = WorkOrder.from_json(settings["order"]), int(os.environ["JOB_COMPLETION_INDEX"])
-    params, destination = _open_location(settings)
+    options, destination = _open_location(settings)
     open_session = build_session_opener(settings)
     if order.work is Work.BACKUP:
-        warnings = save_share(destination, open_session, params, order, share, say)
+        warnings = save_share(destination, open_session, options, order, share, say)
         return {"share": share, "warning": " ".join(warnings)[: _MAX_MESSAGE_BYTES // 5]}
     backup = backup_files.read_backup(destination, order.backup)
     if backup is None:
         raise TaskError(f"the workers find no backup {order.backup} in {destination.url}", Reason.DESTINATION)
-    loader = TableLoader(open_session, destination, backup, params["parallel"], say, Limits(order.reserved_bytes))
+    loader = TableLoader(open_session, destination, backup, options.parallel, say, Limits(order.reserved_bytes))
     if not load_share(loader, order, share):
         raise TaskError(f"share {share} differs from the backup, or has a damaged file", Reason.DIFFERS)
     return {"share": share}
 
 
-def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], Destination]:
+def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[BackupOptions, Destination]:
     """Return the options of the backup module for this pod, and the bucket or the mounted claim."""
-    params = {**run.DEFAULTS, **settings["options"], "name": settings["name"], "namespace": settings["namespace"]}
+    cluster = {"name": settings["name"], "namespace": settings["namespace"]}
+    options = BackupOptions.from_arguments(settings["options"] | cluster)
     if CLAIM.is_dir():
-        params["location"] = str(CLAIM)
+        options = replace(options, location=str(CLAIM))
         if "order" not in settings and not os.access(CLAIM, os.W_OK):
             user_id = os.geteuid()
             raise TaskError(
@@ -165,9 +168,10 @@ def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], D
                 Reason.DESTINATION,
             )
     if CA_FILE.exists():
-        params["s3_ca_cert"] = str(CA_FILE)
-    params["s3_endpoint"] = os.environ.get("AWS_ENDPOINT_URL_S3") or params.get("s3_endpoint")
-    return params, open_destination(params)
+        options = replace(options, s3={**options.s3, "s3_ca_cert": str(CA_FILE)})
+    if endpoint := os.environ.get("AWS_ENDPOINT_URL_S3"):
+        options = replace(options, s3={**options.s3, "s3_endpoint": endpoint})
+    return options, options.open_location()
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:

@@ -20,10 +20,10 @@ class BackupLimits(t.NamedTuple):
     warnings: tuple[str, ...] = ()
 
 
-def parse_backup_limits(options: t.Mapping[str, t.Any], prefix: str = "") -> BackupLimits:
+def parse_backup_limits(*, keep: int | None = None, keep_for: str | None = None, prefix: str = "") -> BackupLimits:
     """Parse `keep` and `keep_for`, which messages name with the prefix. Raise InputError if one is invalid."""
-    number, number_doubt = _parse_number(f"{prefix}keep", options.get("keep"))
-    seconds, age_doubt = _parse_age(f"{prefix}keep_for", options.get("keep_for"))
+    number, number_doubt = _parse_number(f"{prefix}keep", keep)
+    seconds, age_doubt = _parse_age(f"{prefix}keep_for", keep_for)
     return BackupLimits(number, seconds, tuple(filter(None, (number_doubt, age_doubt))))
 
 

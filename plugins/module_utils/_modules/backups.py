@@ -6,10 +6,12 @@ from __future__ import annotations
 
 import typing as t
 from contextlib import AbstractContextManager
+from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
 from .._backup.format.identity import refuse_short_key
+from .._backup.options import CommonOptions
 from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 from .._backup.saving.run import parse_duration_option
 from .._backup.storage.bucket import S3_ARGS
@@ -26,6 +28,7 @@ from .._recovery.task import BackupTask
 from .._recovery.workers import read_ca_file, refuse_invalid_worker_count
 from .._sql.login import open_logged_in_session
 from .._sql.psycopg_session import WireSession, import_psycopg
+from .._sql.session import Login
 from . import sql_objects
 from .kaiwudb_sql import list_running_pods_or_fail
 
@@ -33,7 +36,7 @@ LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required":
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
 KEY: dict[str, dict[str, t.Any]] = {"key": {"type": "str", "no_log": True}}
 _MAX_PARALLEL = 32
-ROOT_LOGIN = {name: facts.get("default") for name, facts in sql_objects.LOGIN_ARGUMENTS.items()}
+_Options = t.TypeVar("_Options", bound=CommonOptions)
 
 
 def refuse_invalid_session_count(count: int) -> None:
@@ -41,14 +44,12 @@ def refuse_invalid_session_count(count: int) -> None:
         raise InputError("parallel", f"{count} is not allowed. Use 1 to {_MAX_PARALLEL} sessions.")
 
 
-def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenSession:
+def build_session_opener(client: Client, names: Names, *, login: Login, session_count: int) -> OpenSession:
     """Return a function that opens database sessions, each at another pod if there are enough pods.
 
     Raise SqlError if no pod is running.
     """
-    refuse_invalid_session_count(params["parallel"])
-    names = Names(params["name"], params["namespace"])
-    login = sql_objects.build_admin_login(params)
+    refuse_invalid_session_count(session_count)
 
     def open_session(number: int, address: str | None) -> AbstractContextManager[WireSession]:
         try:
@@ -70,20 +71,17 @@ def build_session_opener(client: Client, params: t.Mapping[str, t.Any]) -> OpenS
     return open_session
 
 
-def build_backup_task(module: AnsibleModule, call: ModuleCall) -> BackupTask:
+def build_backup_task(module: AnsibleModule, call: ModuleCall, options: _Options) -> BackupTask[_Options]:
     """Open the location and the connection to Kubernetes. A module without options for a login works as root."""
-    params = module.params
-    refuse_invalid_session_count(params["parallel"])
-    refuse_invalid_worker_count(params["workers"])
-    location = open_destination(params)
+    refuse_invalid_session_count(options.parallel)
+    refuse_invalid_worker_count(options.workers)
+    location = options.open_location()
     client = Client(read_connection_options(module))
-
-    def connect(names: Names) -> OpenSession:
-        return build_session_opener(client, ROOT_LOGIN | params | {"name": names.name, "namespace": names.namespace})
-
-    names = Names(params["name"], params["namespace"])
+    login = sql_objects.build_admin_login(module.params)
+    connect = partial(build_session_opener, client, login=login, session_count=options.parallel)
+    names = Names(options.name, options.namespace)
     return BackupTask(
-        params=params, names=names, client=client, call=call, location=location, warn=module.warn, connect=connect
+        options=options, names=names, client=client, call=call, location=location, warn=module.warn, connect=connect
     )
 
 
@@ -98,7 +96,7 @@ def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[st
     options = backup_schedule.parse_backup_options(given, S3_ARGS)
     if not requested.get("backup_schedule"):
         return {name: value for name, value in requested.items() if name != "backup_options"}
-    parse_backup_limits({"keep_for": options.get("keep_for")}, "backup_")
+    parse_backup_limits(keep_for=options.get("keep_for"), prefix="backup_")
     parse_duration_option("backup_max_age", options.get("max_age"))
     refuse_short_key("backup_key", options.get("key"))
     location, claim = options.get("location", ""), requested.get("backup_claim")

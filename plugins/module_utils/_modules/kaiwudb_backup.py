@@ -12,6 +12,7 @@ from ansible.module_utils.basic import AnsibleModule
 from .._backup.format import backup_files, predecessors
 from .._backup.format.backup_files import Backup
 from .._backup.format.summary import backup_to_dict
+from .._backup.options import BackupOptions
 from .._backup.saving import run
 from .._backup.saving.as_of import explain_assumed_time_zone
 from .._backup.saving.run import parse_backup_request, parse_duration_option
@@ -50,23 +51,24 @@ ARGUMENTS: ArgumentSpec = {
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-    params, began = module.params, time.monotonic()
-    parse_backup_request(params)  # report invalid options before the first request
-    max_age = parse_duration_option("max_age", params["max_age"])
-    if note := explain_assumed_time_zone(params["as_of"]):
+    began = time.monotonic()
+    options = BackupOptions.from_arguments(module.params)
+    parse_backup_request(options)  # report invalid options before the first request
+    max_age = parse_duration_option("max_age", module.params["max_age"])
+    if note := explain_assumed_time_zone(options.as_of):
         module.warn(note)  # before the work, because this often explains why it fails
-    task = build_backup_task(module, call)
+    task = build_backup_task(module, call, options)
     location, client, names = task.location, task.client, task.names
     refuse_path_in_installed_collection("location", location.url)
-    if not (params["tables"] or params["as_of"]):  # these are for recovering a table, which must not wait
+    if not (options.tables or options.as_of):  # these are for recovering a table, which must not wait
         refuse_during_scheduled_backup(client, names)
         _refuse_during_rollback(client, names)
     open_session = task.connect(names)
-    secrets = _read_identity_secrets(client, names) if params["key"] else {}
+    secrets = _read_identity_secrets(client, names) if options.key else {}
     backup, was_continued, removed, warnings = run.make_backup(
         location,
         open_session,
-        params,
+        options,
         call.show,
         secrets=secrets,
         check_mode=module.check_mode,
@@ -85,7 +87,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         "removed": removed,
         "did": _summarize(backup, removed),
         "took": format_duration(time.monotonic() - began),
-        "msg": f"{params['name']}: {format_result_message(backup, location.url, removed)}",
+        "msg": f"{options.name}: {format_result_message(backup, location.url, removed)}",
         "warnings": [*backup.catalogue.left_out_warnings, *warnings],
         "server": client.server,
     }

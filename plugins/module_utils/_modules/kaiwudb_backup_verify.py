@@ -8,6 +8,7 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._backup.options import VerificationOptions
 from .._backup.saving.run import parse_duration_option
 from .._common.call import ModuleCall
 from .._kube.connection_options import AUTH_ARGS
@@ -30,7 +31,7 @@ ARGUMENTS: ArgumentSpec = {
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     time_limit = parse_duration_option("time_limit", module.params["time_limit"])
     import_psycopg()
-    task = backups.build_backup_task(module, call)
+    task = backups.build_backup_task(module, call, VerificationOptions.from_arguments(module.params))
     deploy, remove = partial(deploy_cluster, task.client), partial(remove_cluster, task.client)
     return Drill(task=task, deploy=deploy, remove=remove, time_limit=time_limit).run()
 

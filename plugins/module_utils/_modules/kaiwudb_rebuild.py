@@ -9,6 +9,7 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._backup.options import RebuildOptions
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options, argument_spec
@@ -33,7 +34,10 @@ _OPERATIONS = ("create", "initialize", "reconfigure")
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     requested = _parse_cluster_options(module)
     import_psycopg()
-    task = replace(backups.build_backup_task(module, call), names=Names(requested["name"], requested["namespace"]))
+    worker_env = (module.params["backup_options"] or {}).get("env")
+    options = replace(RebuildOptions.from_arguments(module.params), worker_env=worker_env)
+    names = Names(requested["name"], requested["namespace"])
+    task = replace(backups.build_backup_task(module, call, options), names=names)
     return preparation.rebuild(task, requested, partial(deploy_cluster, task.client))
 
 

@@ -8,8 +8,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._backup.options import LATEST, RestoreOptions
 from .._backup.restoring import users_and_settings
-from .._backup.restoring.choice import LATEST, choose_cluster_and_backup, read_chosen_backup
+from .._backup.restoring.choice import choose_cluster_and_backup, read_chosen_backup
 from .._common import values
 from .._common.call import ModuleCall
 from .._common.errors import InputError
@@ -59,9 +60,9 @@ def parse_old_and_new_names(option: str, value: t.Any) -> dict[str, str] | None:
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     params = module.params
     databases, tables = (parse_old_and_new_names(option, params[option]) for option in ("databases", "tables"))
-    task = build_backup_task(module, call)
+    task = build_backup_task(module, call, RestoreOptions.from_arguments(params))
     own_id = restoration.read_cluster_id(task.client, task.names)
-    backup = read_chosen_backup(task.location, *choose_cluster_and_backup(params), module.warn, own_id)
+    backup = read_chosen_backup(task.location, *choose_cluster_and_backup(task.options), module.warn, own_id)
     return restoration.restore(task, backup, databases=databases, tables=tables)
 
 

@@ -55,7 +55,7 @@ def build_sql_object_module(
 
 def build_admin_login(params: t.Mapping[str, t.Any]) -> Login:
     """Return the login that the options `login_user` and `login_password` describe; root by default."""
-    return Login(database="system", user=params["login_user"] or "root", password=params["login_password"])
+    return Login(database="system", user=params.get("login_user") or "root", password=params.get("login_password"))
 
 
 def _plan_and_apply_changes(

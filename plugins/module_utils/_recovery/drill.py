@@ -19,11 +19,12 @@ from dataclasses import dataclass, replace
 from .._backup.format import backup_files
 from .._backup.format.backup_files import Backup
 from .._backup.format.summary import backup_to_dict
+from .._backup.options import LATEST, VerificationOptions
 from .._backup.reconnecting_session import RetryingSession
 from .._backup.restoring import choice, limits
 from .._backup.restoring.shares import WorkOrder
 from .._cluster.spec.allowed_values import parse_requested_options
-from .._cluster.spec.names import Names
+from .._cluster.spec.names import Names, drop_empty_fields
 from .._cluster.spec.options import Options
 from .._cluster.spec.spec import resolve_spec
 from .._cluster.state import look
@@ -82,11 +83,11 @@ def is_test_cluster_left(observed: Observed, live_namespace: str) -> bool:
     raise Refusal(problem, Reason.EXISTS, remedy, resumable=False)
 
 
-def build_test_options(names: Names, live: Options, given: Options) -> Options:
+def build_test_options(names: Names, live: Options, given: VerificationOptions) -> Options:
     """Return the options of the test cluster, from those of the live one and those that the user has given."""
     options = {"run_as": "image"} if live.get("security") == "insecure" else {}
     options |= {name: live[name] for name in ("image", *_INHERITED) if live.get(name)}
-    options |= {name: given[name] for name in ("storage_size", "run_as") if given[name]}
+    options |= drop_empty_fields(storage_size=given.storage_size, run_as=given.run_as)
     fixed = {"single_node": True, "profile": "trial", "security": "generated", "create_namespace": True}
     identity = {"name": names.name, "namespace": names.namespace}
     return parse_requested_options({**options, **fixed, **identity, "operations": ["create", "initialize"]})
@@ -96,7 +97,7 @@ def build_test_options(names: Names, live: Options, given: Options) -> Options:
 class Drill:
     """One verification of a live cluster's backup."""
 
-    task: BackupTask
+    task: BackupTask[VerificationOptions]
     deploy: ChangeCluster
     remove: ChangeCluster
     time_limit: float | None  # seconds
@@ -105,22 +106,22 @@ class Drill:
     def _test_names(self) -> Names:
         live = self.task.names
         return Names(
-            name_test_cluster(live.name), self.task.params["test_namespace"] or name_test_namespace(live.namespace)
+            name_test_cluster(live.name), self.task.options.test_namespace or name_test_namespace(live.namespace)
         )
 
     def run(self) -> Result:
         task, began = self.task, time.monotonic()
         live, cluster_id = self._read_live_cluster()
         labels = LABEL | {_LIVE_NAMESPACE: task.names.namespace}
-        options = {**build_test_options(self._test_names, live, task.params), "pod_labels": labels}
+        options = {**build_test_options(self._test_names, live, task.options), "pod_labels": labels}
         # With its id, because another cluster may have the same name.
         own_folder = "-".join(filter(None, (task.names.name, cluster_id[:8])))
         cluster, name = choice.choose_cluster_and_backup(
-            {**task.params, "cluster": task.params["cluster"] or own_folder}
+            replace(task.options, cluster=task.options.cluster or own_folder)
         )
         backup = choice.read_chosen_backup(task.location, cluster, name, task.warn, "")
         is_left, order = self._find_earlier_drill()
-        begun = self._read_backup_to_continue(order, backup, is_chosen=name != choice.LATEST)
+        begun = self._read_backup_to_continue(order, backup, is_chosen=name != LATEST)
         if task.call.check:
             return self._describe_plan(begun or backup, options, is_left=is_left)
         if begun:
@@ -180,8 +181,8 @@ class Drill:
         }
 
     def _restore(self, backup: Backup, reserved_bytes: int | None, deadline: float | None) -> Result:
-        params = {**self.task.params, "include": (), "accept_differences": True}
-        task = replace(self.task, names=self._test_names, params=params)
+        options = replace(self.task.options, accept_differences=True)
+        task = replace(self.task, names=self._test_names, options=options)
         if reserved_bytes is None:
             with RetryingSession(task.connect(task.names)) as session:
                 disk = limits.read_disk(session)

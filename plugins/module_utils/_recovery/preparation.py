@@ -13,6 +13,7 @@ from .._backup.format import backup_files, identity, retention
 from .._backup.format.backup_files import Backup
 from .._backup.format.identity import Identity
 from .._backup.format.summary import backup_to_dict
+from .._backup.options import LATEST, RebuildOptions
 from .._backup.restoring import choice, restore, restore_plan, users_and_settings
 from .._backup.storage.destination import Destination
 from .._cluster.context.guard import Guard
@@ -34,13 +35,13 @@ from .run import RebuildRun
 from .task import BackupTask, ChangeCluster, Result
 
 
-def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Result:
+def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: ChangeCluster) -> Result:
     """Rebuild a cluster with these options, or continue its rebuild. Return the result of kaiwudb_rebuild."""
-    params, names, client, call, location = task.params, task.names, task.client, task.call, task.location
+    options, names, client, call, location = task.options, task.names, task.client, task.call, task.location
     observed = look.read_cluster_objects(client, names, requested, needs_volumes=None)
     state = _find_rebuild_to_continue(observed, location)
     if state:
-        _refuse_other_backup(state, params)
+        _refuse_other_backup(state, options)
     if state and state.phase is Phase.DONE:
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
     guard = Guard(client, names, call)
@@ -51,7 +52,7 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
     backup = _choose_backup(task, state)
     if state is None:
         old_cluster.refuse_answering_old_cluster(client, backup, requested)
-    saved_identity = _open_identity(location, backup, params)
+    saved_identity = _open_identity(location, backup, options)
     if saved_identity:
         backup = saved_identity.add_to(backup)
     kept_passwords = {} if state else observed.decoded_secret_data(names.users)
@@ -64,13 +65,13 @@ def rebuild(task: BackupTask, requested: Options, deploy: ChangeCluster) -> Resu
         state=state or Rebuild(backup.folder),
         location=location,
         plan=plan,
-        run_workers=workers.prepare_loading(task, plan),
+        run_workers=workers.prepare_loading(task, plan, future_claim=options.backup_claim),
         logins=plan_logins(names, requested, backup, saved_identity or Identity(), kept_passwords),
         root_hash=saved_identity.hashes.get("root") if saved_identity else None,
         deploy=partial(deploy, requested, call),
         connect=partial(task.connect, names),
-        session_count=params["parallel"],
-        accept_differences=params["accept_differences"],
+        session_count=options.parallel,
+        accept_differences=options.accept_differences,
     )
     checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
     _check_secrets_and_files(run, observed)
@@ -159,36 +160,36 @@ def _find_rebuild_to_continue(observed: Observed, location: Destination) -> Rebu
     return None
 
 
-def _refuse_other_backup(state: Rebuild, params: t.Mapping[str, t.Any]) -> None:
-    _cluster, name = choice.choose_cluster_and_backup(params)
+def _refuse_other_backup(state: Rebuild, options: RebuildOptions) -> None:
+    _cluster, name = choice.choose_cluster_and_backup(options)
     used = state.backup.partition("/")[2]
-    if name != choice.LATEST and not used.startswith(name.rstrip("/").rpartition("/")[2]):
+    if name != LATEST and not used.startswith(name.rstrip("/").rpartition("/")[2]):
         subject = "the cluster was rebuilt from" if state.phase is Phase.DONE else "the unfinished rebuild uses"
         remedy = "Leave it out to continue, or remove the cluster to begin again."
         raise InputError("backup", f"{subject} backup {used}, not {name}. {remedy}")
 
 
-def _choose_backup(task: BackupTask, state: Rebuild | None) -> Backup:
+def _choose_backup(task: BackupTask[RebuildOptions], state: Rebuild | None) -> Backup:
     """Return the backup that the user has chosen. An interrupted rebuild keeps its own."""
 
     def warn_at_once(text: str) -> None:  # Ansible prints warnings only at the end, which may be days away
         task.call.show(text)
         task.warn(text)
 
-    cluster, name = choice.choose_cluster_and_backup(task.params)
+    cluster, name = choice.choose_cluster_and_backup(task.options)
     if state:
         cluster, _slash, name = state.backup.partition("/")
     return choice.read_chosen_backup(task.location, cluster, name, warn_at_once, "")
 
 
-def _open_identity(location: Destination, backup: Backup, params: t.Mapping[str, t.Any]) -> Identity | None:
+def _open_identity(location: Destination, backup: Backup, options: RebuildOptions) -> Identity | None:
     """Return the cluster's newest saved identity. That is what clients have, whichever backup is restored."""
     folders = (other.folder for other in backup_files.list_backups(location, backup.cluster_folder).backups)
     folder = next((folder for folder in folders if identity.has_identity(location, folder)), None)
-    if folder and params["key"]:
-        return identity.read_identity(location, folder, params["key"])
-    if folder and params["confirm"] != params["name"]:
+    if folder and options.key:
+        return identity.read_identity(location, folder, options.key)
+    if folder and options.confirm != options.name:
         problem = f"backup {folder} has the CA and the passwords, but {user_option_name('key')} is not set"
-        remedy = f"Set it. If it is lost, accept new logins with {user_option_name('confirm')}={params['name']}."
+        remedy = f"Set it. If it is lost, accept new logins with {user_option_name('confirm')}={options.name}."
         raise Refusal(problem, Reason.WRONG_KEY, remedy, resumable=False)
     return None

@@ -12,6 +12,7 @@ from dataclasses import replace
 from .._backup.format import backup_files, identity, retention
 from .._backup.format.backup_files import Backup
 from .._backup.format.summary import backup_to_dict
+from .._backup.options import RestoreOptions
 from .._backup.reconnecting_session import OpenSession, RetryingSession
 from .._backup.restoring import choice, damaged_files, restore_obstacles
 from .._backup.restoring.limits import NO_LIMITS, Limits
@@ -32,7 +33,7 @@ from .task import BackupTask, Result
 
 
 def restore(
-    task: BackupTask,
+    task: BackupTask[RestoreOptions],
     backup: Backup,
     *,
     databases: dict[str, str] | None = None,
@@ -47,7 +48,7 @@ def restore(
     saved_identity = _open_identity(task, backup)
     if saved_identity:
         backup = saved_identity.add_to(backup)
-    plan = replace(choice.plan_restore(location, backup, databases, tables, task.params["include"]), limits=limits)
+    plan = replace(choice.plan_restore(location, backup, databases, tables, task.options.include), limits=limits)
     open_session = task.connect(names)
     with RetryingSession(open_session) as session:
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
@@ -62,22 +63,24 @@ def restore(
         return result | {"identity": "opened"}
     if not identity.has_identity(location, backup.folder):
         return result | {"identity": "none"}
-    return result | {"identity": "wrong_key" if task.params["key"] else "closed"}
+    return result | {"identity": "wrong_key" if task.options.key else "closed"}
 
 
-def _open_identity(task: BackupTask, backup: Backup) -> identity.Identity | None:
+def _open_identity(task: BackupTask[RestoreOptions], backup: Backup) -> identity.Identity | None:
     """Return the backup's identity if the key opens it. Rows are not encrypted, so they do not need the right key."""
-    params = task.params
+    options = task.options
     try:
-        return identity.read_identity(task.location, backup.folder, params["key"]) if params["key"] else None
+        return identity.read_identity(task.location, backup.folder, options.key) if options.key else None
     except Refusal as error:
-        if error.reason != Reason.WRONG_KEY or {"users", "settings"} & set(params["include"]):
+        if error.reason != Reason.WRONG_KEY or {"users", "settings"} & set(options.include):
             raise
         task.warn(f"{error.why}. This restore does not need it, but a rebuild from this backup would.")
         return None
 
 
-def _check_files_and_restore(task: BackupTask, guard: Guard, open_session: OpenSession, plan: RestorePlan) -> Result:
+def _check_files_and_restore(
+    task: BackupTask[RestoreOptions], guard: Guard, open_session: OpenSession, plan: RestorePlan
+) -> Result:
     backup, began = plan.backup, time.monotonic()
     run_workers = workers.prepare_loading(task, plan)
     # Then the files of time series are checked when they are loaded.
@@ -85,7 +88,7 @@ def _check_files_and_restore(task: BackupTask, guard: Guard, open_session: OpenS
     if is_large:
         damaged_files.refuse_lost_files(task.location, plan)
     checked = replace(plan, history_later=is_large)
-    damaged_files.refuse_damaged_files(task.location, checked, task.params["parallel"], task.call.show)
+    damaged_files.refuse_damaged_files(task.location, checked, task.options.parallel, task.call.show)
     check_seconds = time.monotonic() - began
     restored = (
         RestoreResult((), {}) if task.call.check else _restore_under_lock(task, guard, open_session, plan, run_workers)
@@ -123,9 +126,13 @@ def _check_files_and_restore(task: BackupTask, guard: Guard, open_session: OpenS
 
 
 def _restore_under_lock(
-    task: BackupTask, guard: Guard, open_session: OpenSession, plan: RestorePlan, run_workers: RunWorkers | None
+    task: BackupTask[RestoreOptions],
+    guard: Guard,
+    open_session: OpenSession,
+    plan: RestorePlan,
+    run_workers: RunWorkers | None,
 ) -> RestoreResult:
-    params = task.params
+    options = task.options
     with guard.hold():
         guard.check()
         try:
@@ -133,9 +140,9 @@ def _restore_under_lock(
                 open_session,
                 task.location,
                 plan,
-                params["parallel"],
+                options.parallel,
                 task.call.show,
-                params["accept_differences"],
+                options.accept_differences,
                 run_workers,
             )
         except TaskError as error:
@@ -147,7 +154,7 @@ def _restore_under_lock(
     return restored
 
 
-def _record_verification(task: BackupTask, plan: RestorePlan, tables: list[dict[str, t.Any]]) -> None:
+def _record_verification(task: BackupTask[RestoreOptions], plan: RestorePlan, tables: list[dict[str, t.Any]]) -> None:
     """Save the result of the comparison in the backup, if all its tables were restored.
 
     Ignore failures to write, because the backup is verified anyway.

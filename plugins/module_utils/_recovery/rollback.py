@@ -10,6 +10,7 @@ from functools import partial
 
 from .._backup.format import backup_files, retention
 from .._backup.format.backup_files import Backup
+from .._backup.options import BackupOptions
 from .._backup.reconnecting_session import InternalSessions, OpenSession, RetryingSession
 from .._backup.restoring import newer_rows, newer_tables, restore
 from .._backup.restoring.loading import TableLoader
@@ -26,7 +27,7 @@ class RollbackBackup:
 
     location: str | None
     connect: t.Callable[[], OpenSession]
-    build_task: t.Callable[[], BackupTask]
+    build_task: t.Callable[[], BackupTask[BackupOptions]]
 
     def list_changed_tables(self, since: float) -> list[str]:
         with RetryingSession(InternalSessions(self.connect())) as session:
@@ -38,7 +39,7 @@ class RollbackBackup:
         while True:  # a continued backup is of an earlier moment
             helpers = run.NO_WORKERS if is_read_only else workers.prepare_saving(task)
             result = run.make_backup(
-                task.location, open_session, task.params, task.call.show, workers=helpers, keeps_older=True
+                task.location, open_session, task.options, task.call.show, workers=helpers, keeps_older=True
             )
             if not result.continued:
                 # It is the only copy of what the rollback does not bring back.
@@ -63,12 +64,12 @@ class RollbackBackup:
             return newer_rows.load_newer_rows(loader, Survey(**survey), partial(workers.prepare_loading, task))
 
 
-def _build_loader(task: BackupTask, folder: str) -> TableLoader:
+def _build_loader(task: BackupTask[BackupOptions], folder: str) -> TableLoader:
     backup = _read_backup(task, folder)
-    return TableLoader(task.connect(task.names), task.location, backup, task.params["parallel"], task.call.show)
+    return TableLoader(task.connect(task.names), task.location, backup, task.options.parallel, task.call.show)
 
 
-def _read_backup(task: BackupTask, folder: str) -> Backup:
+def _read_backup(task: BackupTask[BackupOptions], folder: str) -> Backup:
     if backup := backup_files.read_backup(task.location, folder):
         return backup
     remedy = "Bring it back, or run this on the machine that has it."

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 
+from .._backup.options import CommonOptions
 from .._backup.reconnecting_session import OpenSession
 from .._backup.storage.destination import Destination
 from .._cluster.spec.names import Names
@@ -17,15 +18,16 @@ from .._common.call import ModuleCall
 from .._kube.client import Client
 from .._sql.psycopg_session import WireSession
 
+Options_co = t.TypeVar("Options_co", bound=CommonOptions, covariant=True)
 Result = dict[str, t.Any]
 ChangeCluster = t.Callable[[Options, ModuleCall], Result]  # deploys or removes one, as kaiwudb_cluster does
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
-class BackupTask:
+class BackupTask(t.Generic[Options_co]):
     """A task on one cluster and one location."""
 
-    params: t.Mapping[str, t.Any]  # the module's options
+    options: Options_co
     names: Names
     client: Client
     call: ModuleCall
@@ -34,7 +36,7 @@ class BackupTask:
     connect: t.Callable[[Names], OpenSession]  # raises SqlError if no pod of that cluster runs
     check_guard: t.Callable[[], None] = lambda: None  # raises TaskError if the work must stop
 
-    def guarded_by(self, check: t.Callable[[], None]) -> BackupTask:
+    def guarded_by(self, check: t.Callable[[], None]) -> BackupTask[Options_co]:
         """Return a task that calls `check` before each SQL statement, and while it waits for workers."""
 
         @contextmanager

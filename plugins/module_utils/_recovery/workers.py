@@ -9,10 +9,10 @@ import typing as t
 from functools import cache, partial
 
 from .._backup.format.backup_files import Backup
+from .._backup.options import BackupOptions, CommonOptions
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers, Work, WorkOrder
 from .._backup.saving import run
-from .._backup.storage.bucket import S3_ARGS
 from .._cluster.spec import backup_schedule
 from .._common import text_files
 from .._common.errors import InputError, Reason, TaskError
@@ -22,8 +22,6 @@ from .task import BackupTask
 
 _USUAL_COUNT, _MOST_WORKERS = 4, 32
 _LARGE_WORK = 50_000_000  # values; a run needs some minutes for them
-_OPTIONS_OF_PODS = ("location", *S3_ARGS, "parallel")
-_OPTIONS_OF_BACKUPS = ("databases", "tables", "passwords", "reread")  # the run itself saves the identity, and prunes
 
 
 def choose_worker_count(requested: int | None, values: int) -> int:
@@ -38,21 +36,23 @@ def refuse_invalid_worker_count(count: int | None) -> None:
         raise InputError("workers", f"{count} is not allowed. Use 1 to {_MOST_WORKERS} workers, or 0 for none.")
 
 
-def prepare_loading(task: BackupTask, plan: RestorePlan, values: int | None = None) -> RunWorkers | None:
+def prepare_loading(
+    task: BackupTask[CommonOptions], plan: RestorePlan, values: int | None = None, *, future_claim: str | None = None
+) -> RunWorkers | None:
     """Return the function that lets workers load a plan's time series, or so many values; None if the run does it."""
-    params = task.params
+    options = task.options
     if values is None:
         series = (table.item for table in plan.tables if table.item.series)
         values = sum(plan.backup.count_rows_of(item.id) * len(item.columns) for item in series)
-    count = choose_worker_count(params["workers"], values)
+    count = choose_worker_count(options.workers, values)
     if not count or plan.limits.deadline is not None:
         return None
-    job = _build_job(task, _OPTIONS_OF_PODS)
+    job = _build_job(task)
     if plan.history_later:  # the cluster may not exist yet
-        obstacle = "" if "://" in params["location"] or params["backup_claim"] else LOCAL_DIRECTORY
+        obstacle = "" if "://" in options.location or future_claim else LOCAL_DIRECTORY
     else:
         obstacle = job.find_obstacle()
-    if obstacle and params["workers"]:
+    if obstacle and options.workers:
         job.explain_work_without_workers(obstacle)
     return None if obstacle else partial(_load, job, count)
 
@@ -84,13 +84,16 @@ def _load(
         raise TaskError(f"workers still load other tables, from backup {folder}", Reason.LOCKED, remedy)
 
 
-def prepare_saving(task: BackupTask) -> run.Workers:
+def prepare_saving(task: BackupTask[BackupOptions]) -> run.Workers:
     """Return the workers for a large backup. If those of an earlier run make the same one, wait for them first."""
-    params = task.params
-    if params["workers"] == 0 or params["as_of"] or task.call.check:
+    options = task.options
+    if options.workers == 0 or options.as_of or task.call.check:
         return run.NO_WORKERS
-    job = _build_job(task, (*_OPTIONS_OF_PODS, *_OPTIONS_OF_BACKUPS))
-    request = json.dumps([task.location.url, run.parse_backup_request(params).stored_options])
+    # The run itself saves the identity, and prunes.
+    job = _build_job(
+        task, databases=options.databases, tables=options.tables, passwords=options.passwords, reread=options.reread
+    )
+    request = json.dumps([task.location.url, run.parse_backup_request(options).stored_options])
     earlier = job.read_earlier_state()
     if earlier and earlier.order.request == request:
         job.say(f"the workers of an earlier run go on (Job {job.names.workers}); then this run adds what is new")
@@ -102,12 +105,12 @@ def prepare_saving(task: BackupTask) -> run.Workers:
         other = job.read_earlier_state()
         is_busy = other and (other.order.work is not Work.BACKUP or not other.has_ended)
         obstacle = "they have other work" if is_busy else job.find_obstacle()
-        if obstacle and params["workers"]:
+        if obstacle and options.workers:
             job.explain_work_without_workers(obstacle)
         return not obstacle
 
     def choose_count(values: int) -> int:
-        count = choose_worker_count(params["workers"], values)
+        count = choose_worker_count(options.workers, values)
         if not count or not can_workers_run():
             return 0
         return count if job.allows_several_workers() else 1
@@ -124,17 +127,18 @@ def prepare_saving(task: BackupTask) -> run.Workers:
     return run.Workers(choose_count, save)
 
 
-def _build_job(task: BackupTask, option_names: t.Iterable[str]) -> WorkerJob:
-    params = task.params
-    options = {name: params[name] for name in option_names if params[name] is not None}
-    if "://" in params["location"]:
-        options = read_ca_file(options)
-    if variables := (params.get("backup_options") or {}).get("env"):  # a rebuilt cluster has no schedule yet
-        options |= backup_schedule.parse_backup_options({"env": variables}, ())
+def _build_job(task: BackupTask[CommonOptions], **more_settings: object) -> WorkerJob:
+    options = task.options
+    settings = {"location": options.location, **options.s3, "parallel": options.parallel, **more_settings}
+    settings = {name: value for name, value in settings.items() if value is not None}
+    if "://" in options.location:
+        settings = read_ca_file(settings)
+    if options.worker_env:  # a rebuilt cluster has no schedule yet
+        settings |= backup_schedule.parse_backup_options({"env": options.worker_env}, ())
     return WorkerJob(
         client=task.client,
         names=task.names,
-        options=options,
+        options=settings,
         say=task.call.show,
         warn=task.warn,
         check_guard=task.check_guard,

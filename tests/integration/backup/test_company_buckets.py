@@ -13,6 +13,7 @@ from contextlib import suppress
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, lost_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import open_destination
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -62,8 +63,8 @@ class History:
                 raise Killed
 
         place.write_file = write_or_die
-        wanted = {"name": "orders", "namespace": "shop", "databases": [self.database], "key": "k" * 20, "keep": keep}
-        return run.make_backup(place, self.side.session, run.DEFAULTS | wanted, print).backup
+        wanted = BackupOptions(name="orders", namespace="shop", databases=[self.database], key="k" * 20, keep=keep)
+        return run.make_backup(place, self.side.session, wanted, print).backup
 
     def back_up(self, keep):
         try:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import periods
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     history,
     limits,
@@ -74,7 +75,7 @@ def test_damaged_part_stops_no_other_and_is_tried_again(other, place, name, plan
 
 
 def test_backups_are_refused_until_the_history_is_back(other, place, name, plan):
-    options = {**run.DEFAULTS, "name": "orders", "namespace": "shop", "databases": [f"{name}_new"]}
+    options = BackupOptions(name="orders", namespace="shop", databases=[f"{name}_new"])
     with fails_with("rebuilding"):
         run.make_backup(place, other.session, options, print)
     other.load_history(place, plan)

@@ -42,7 +42,7 @@ def list_clusters():
 
 
 def name_test_cluster(names):
-    task = SimpleNamespace(names=names, params={"test_namespace": None})
+    task = SimpleNamespace(names=names, options=SimpleNamespace(test_namespace=None))
     return Drill(task=task, deploy=None, remove=None, time_limit=None)._test_names
 
 

@@ -13,22 +13,22 @@ from ..._common.wording import user_option_name
 from ..format import backup_files, predecessors
 from ..format.backup_files import Backup
 from ..format.summary import Summary
+from ..options import LATEST, RestoreOptions
 from ..schema.items import join_first_few
 from ..storage.destination import Destination, split_off_backup_folder
 from . import restore_plan
 
-LATEST = "latest"
 Show = t.Callable[[str], None]
 
 
-def choose_cluster_and_backup(params: t.Mapping[str, t.Any]) -> tuple[str, str]:
+def choose_cluster_and_backup(options: RestoreOptions) -> tuple[str, str]:
     """Return the names of the cluster and of the backup to restore.
 
     If the location is that of a single backup, return this one unless the user has named another.
     """
-    folder, _slash, name = (split_off_backup_folder(params["location"])[1] or "").partition("/")
-    requested = params["backup"] or LATEST
-    return params["cluster"] or folder or params["name"], name if name and requested == LATEST else requested
+    folder, _slash, name = (split_off_backup_folder(options.location)[1] or "").partition("/")
+    requested = options.backup or LATEST
+    return options.cluster or folder or options.name, name if name and requested == LATEST else requested
 
 
 def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id: str, warn: Show) -> list[Summary]:

@@ -17,6 +17,7 @@ from ..._common.wording import user_option_name
 from ..format import backup_files, identity, retention
 from ..format.backup_files import Backup, mark_as_begun
 from ..format.summary import Summary
+from ..options import BackupOptions
 from ..reconnecting_session import OpenSession, RetryingSession
 from ..restoring.restore_plan import REBUILD_COMMENT
 from ..schema.items import join_first_few, normalize_table_name
@@ -27,18 +28,6 @@ from .blocking_transactions import report_blocking_transactions
 from .moving_ranges import wait_for_settled_ranges
 
 _MOST_STEPS_WITHOUT_PROGRESS = 5  # backups in a row that reach no further back
-# Values of options that are not set.
-DEFAULTS: t.Mapping[str, t.Any] = {
-    "databases": None,
-    "tables": None,
-    "as_of": None,
-    "passwords": False,
-    "key": None,
-    "reread": False,
-    "keep": None,
-    "keep_for": None,
-    "parallel": 2,
-}
 
 
 class BackupResult(t.NamedTuple):
@@ -65,22 +54,22 @@ class Workers(t.NamedTuple):
 NO_WORKERS = Workers()
 
 
-def parse_backup_request(params: t.Mapping[str, t.Any]) -> planning.BackupRequest:
+def parse_backup_request(options: BackupOptions) -> planning.BackupRequest:
     """Check the options, and return what to back up. Raise InputError if an option is invalid."""
-    for table in params["tables"] or ():
+    for table in options.tables or ():
         if not re.fullmatch(r"[^.]+(\.[^.]+){1,2}", table):
             raise InputError(
                 "tables", f"{table!r} is not a full table name. Write DATABASE.TABLE, such as shop.orders."
             )
-    parse_backup_limits(params)
-    identity.refuse_short_key("key", params["key"])
+    parse_backup_limits(keep=options.keep, keep_for=options.keep_for)
+    identity.refuse_short_key("key", options.key)
     return planning.BackupRequest(
-        {"name": params["name"], "namespace": params["namespace"]},
-        tuple(params["databases"]) if params["databases"] else None,
-        tuple(map(normalize_table_name, params["tables"])) if params["tables"] else None,
-        parse_past_moment("as_of", params["as_of"], time.time()),
-        params["passwords"],
-        params["reread"],
+        {"name": options.name, "namespace": options.namespace},
+        tuple(options.databases) if options.databases else None,
+        tuple(map(normalize_table_name, options.tables)) if options.tables else None,
+        parse_past_moment("as_of", options.as_of, time.time()),
+        options.passwords,
+        options.reread,
     )
 
 
@@ -97,7 +86,7 @@ def parse_duration_option(option: str, value: t.Any) -> float | None:
 def make_backup(
     destination: Destination,
     open_session: OpenSession,
-    params: t.Mapping[str, t.Any],
+    options: BackupOptions,
     say: t.Callable[[str], None],
     *,
     secrets: Secrets | None = None,
@@ -112,7 +101,7 @@ def make_backup(
     unfinished backups.
     """
     attempt = partial(
-        _make_one_backup, destination, open_session, params, say, secrets or {}, check_mode, keeps_older, workers
+        _make_one_backup, destination, open_session, options, say, secrets or {}, check_mode, keeps_older, workers
     )
 
     def attempt_twice() -> BackupResult:
@@ -152,16 +141,16 @@ def _raise_if_steps_do_not_catch_up(steps: t.Sequence[Summary]) -> None:
 def _make_one_backup(
     destination: Destination,
     open_session: OpenSession,
-    params: t.Mapping[str, t.Any],
+    options: BackupOptions,
     say: t.Callable[[str], None],
     secrets: Secrets,
     check_mode: bool,
     keeps_older: bool,
     workers: Workers,
 ) -> BackupResult:
-    limits = parse_backup_limits(params)
+    limits = parse_backup_limits(keep=options.keep, keep_for=options.keep_for)
     warnings = list(limits.warnings)
-    backup, is_begun = _plan_backup(destination, open_session, params, workers)
+    backup, is_begun = _plan_backup(destination, open_session, options, workers)
     _refuse_half_rebuilt_databases(backup)
 
     def remove_older(new: Backup) -> BackupResult:
@@ -186,10 +175,10 @@ def _make_one_backup(
         say(f"continuing the interrupted backup of {backup.formatted_time}")
 
     def save_identity(folder: str) -> None:
-        if params["key"]:
+        if options.key:
             with RetryingSession(open_session) as session:
                 own_identity = identity.query_identity(session.run_sql, secrets)
-            identity.write_identity(destination, folder, own_identity, params["key"])
+            identity.write_identity(destination, folder, own_identity, options.key)
 
     save_identity(backup.folder)
     if backup.share_count and workers.save and workers.save(backup):
@@ -198,23 +187,21 @@ def _make_one_backup(
         saved = backup_files.read_backup(destination, whole.folder) if whole else None
         if saved is None:  # they may have come some steps further
             return _make_one_backup(
-                destination, open_session, params, say, secrets, check_mode, keeps_older, NO_WORKERS
+                destination, open_session, options, say, secrets, check_mode, keeps_older, NO_WORKERS
             )
         if saved.folder != backup.folder:
             save_identity(saved.folder)
         backup = saved
     else:
         with wait_for_settled_ranges(open_session, backup, say, warnings.append):
-            backup = take.save_planned_backup(
-                open_session, destination, backup, params["parallel"], say, warnings.append
-            )
+            backup = take.save_planned_backup(open_session, destination, backup, options.parallel, say, warnings.append)
     return remove_older(backup)
 
 
 def _plan_backup(
-    destination: Destination, open_session: OpenSession, params: t.Mapping[str, t.Any], workers: Workers
+    destination: Destination, open_session: OpenSession, options: BackupOptions, workers: Workers
 ) -> tuple[Backup, bool]:
-    request = parse_backup_request(params)
+    request = parse_backup_request(options)
     with RetryingSession(open_session) as session:
         try:
             return planning.plan_backup(session, request, destination, workers.choose_count)
@@ -223,7 +210,7 @@ def _plan_backup(
                 raise
             tables, gc_seconds = request.tables or (), planning.read_gc_ttl_seconds(session.run_sql)
             raise readable_period.add_readable_period_to_error(
-                error, session, tables, request.as_of, params["as_of"], time.time(), gc_seconds
+                error, session, tables, request.as_of, options.as_of, time.time(), gc_seconds
             ) from error
 
 

@@ -16,6 +16,7 @@ from ..._common.errors import Reason, TaskError
 from ..._common.wording import pluralize
 from ..format import backup_files, slices
 from ..format.backup_files import Backup
+from ..options import BackupOptions
 from ..pace import MESSAGE_INTERVAL
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession
 from ..refusals import ignore_failures
@@ -34,13 +35,13 @@ _MOST_IDLE_SECONDS = 6 * 3600  # without a next step, the first pod has probably
 def save_share(
     destination: Destination,
     open_session: OpenSession,
-    params: t.Mapping[str, t.Any],
+    options: BackupOptions,
     order: WorkOrder,
     share: int,
     say: Say,
 ) -> list[str]:
     """Do one pod's work until the backup is whole. Return warnings for the user."""
-    request = run.parse_backup_request(params)
+    request = run.parse_backup_request(options)
     helped, idle_since = "", time.monotonic()
     while (idle_seconds := time.monotonic() - idle_since) < _MOST_IDLE_SECONDS:
         backups = backup_files.list_backups(destination, order.backup.partition("/")[0]).backups
@@ -50,10 +51,10 @@ def save_share(
             break
         if share == 0:
             workers = run.Workers(lambda _values: order.shares)
-            return run.make_backup(destination, open_session, params, say, workers=workers, keeps_older=True).warnings
+            return run.make_backup(destination, open_session, options, say, workers=workers, keeps_older=True).warnings
         step = None if backups[0].folder == helped else planning.read_backup_to_continue(destination, backups, request)
         if step and step.folder != helped:
-            rows = help_with_step(destination, open_session, step, share, params["parallel"], say)
+            rows = help_with_step(destination, open_session, step, share, options.parallel, say)
             say(f"saved {pluralize(rows, 'row')} of backup {step.name}")
             helped, idle_since = step.folder, time.monotonic()
         else:

@@ -96,7 +96,7 @@ def warn_of_doubtful_age(spec: Spec, observed: Observed, hash_program: t.Callabl
     age = _find_options_in_force(spec, observed).get("keep_for")
     if not spec.backup_schedule or parse_duration(age) is None:
         return []
-    limits = parse_backup_limits({"keep_for": age}, "backup_")
+    limits = parse_backup_limits(keep_for=age, prefix="backup_")
     warnings = [f"{spec.name}: {warning}" for warning in limits.warnings]
     installed = annotations_of(observed.objects["CronJob"].get(observed.names.scheduled_backups)).get(PROGRAM)
     if limits.seconds != parse_duration(age) and installed and installed != hash_program():

@@ -10,6 +10,7 @@ from contextlib import contextmanager, suppress
 from typing import NamedTuple
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import (
     restore,
     restore_plan,
@@ -23,7 +24,7 @@ from tests.integration.backup.lives.database import Database
 from tests.integration.backup.lives.forms import BEGINNING
 from tests.support.local_cluster import Cluster
 
-OPTIONS = {**run.DEFAULTS, "name": "orders", "namespace": "shop"}
+OPTIONS = BackupOptions(name="orders", namespace="shop")
 BEFORE, DURING = "after a backup", "during a backup"
 
 

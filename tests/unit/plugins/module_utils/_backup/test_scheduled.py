@@ -12,6 +12,7 @@ from threading import Thread
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import options as backup_options
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import scheduled
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -33,7 +34,7 @@ def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(directo
     name = results[backup_count - 1].backup.name
     assert {"name": name, "removed": backup_count, "databases": 0, "tables": 0}.items() <= report.items()
     assert len(lines) == backup_count and lines[-1] == "damaged"
-    assert make_backup.call_args.args[2]["s3_ca_cert"] == __file__
+    assert make_backup.call_args.args[2].s3["s3_ca_cert"] == __file__
 
 
 def test_program_of_a_scheduled_backup_names_the_claim_if_it_cannot_write_to_its_volume(tmp_path, monkeypatch):
@@ -86,7 +87,9 @@ def test_pod_uses_its_own_endpoint_and_the_authorities_of_its_image(tmp_path, mo
     monkeypatch.setattr(scheduled.os, "environ", {})
     monkeypatch.setattr(scheduled.signal, "signal", Mock())
     monkeypatch.setattr(scheduled.ssl, "get_default_verify_paths", lambda: Mock(cafile="/etc/roots.pem"))
-    monkeypatch.setattr(scheduled, "open_destination", opened := Mock(side_effect=TaskError("closed", "destination")))
+    monkeypatch.setattr(
+        backup_options, "open_destination", opened := Mock(side_effect=TaskError("closed", "destination"))
+    )
     assert scheduled.main() == 1
     assert opened.call_args.args[0]["s3_endpoint"] == "https://inner.example"
     assert scheduled.os.environ["AWS_CA_BUNDLE"] == bundle

@@ -13,7 +13,7 @@ from tests.support.failures import refuses_option
     [("1M", 720), ("2 M", 1440), ("1M12h", 732), ("1MON", 720), ("90MIN", 1.5), ("1h30m", 1.5), ("30m0s", 0.5)],
 )
 def test_age_with_one_meaning_is_a_limit(age, hours):
-    assert parse_backup_limits({"keep_for": age}) == (None, hours * 3600, ())
+    assert parse_backup_limits(keep_for=age) == (None, hours * 3600, ())
 
 
 @pytest.mark.parametrize(
@@ -29,7 +29,7 @@ def test_age_with_one_meaning_is_a_limit(age, hours):
     ],
 )
 def test_value_with_two_meanings_is_no_limit_but_a_warning(options, advice):
-    number, seconds, [warning] = parse_backup_limits(options)
+    number, seconds, [warning] = parse_backup_limits(**options)
     assert (number, seconds) == (None, None)
     assert advice in warning
 
@@ -37,4 +37,4 @@ def test_value_with_two_meanings_is_no_limit_but_a_warning(options, advice):
 @pytest.mark.parametrize(("option", "value"), [("keep_for", "7 moons"), ("keep_for", "30"), ("keep", 0)])
 def test_value_without_a_meaning_is_refused(option, value):
     with refuses_option(option, str(value)):
-        parse_backup_limits({option: value})
+        parse_backup_limits(**{option: value})

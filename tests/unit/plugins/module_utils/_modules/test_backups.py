@@ -20,7 +20,6 @@ from tests.support.backup.factories import build_backup
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.failures import fails_with, refuses_option
 
-OPTIONS = {"name": "orders", "namespace": "db", "parallel": 1, "login_user": None, "login_password": None}
 NAMES = ["20261221T220000Z-5a2b", "20261221T020000Z-77c1", "20261219T020000Z-0001"]
 SUMMARIES = [replace(build_backup().summary, folder=f"orders-1/{name}") for name in NAMES]
 
@@ -29,7 +28,7 @@ def test_session_for_backups_does_not_suggest_deploy_if_the_cluster_was_removed_
     """The message for a missing cluster suggests to deploy it, which is wrong in this case."""
     gone = TaskError("there is no KaiwuDB cluster orders. Run playbook deploy.", "no_cluster")
     monkeypatch.setattr(backups, "list_running_pods_or_fail", Mock(side_effect=[[], gone]))
-    open_session = backups.build_session_opener(Mock(), OPTIONS)
+    open_session = backups.build_session_opener(Mock(), Mock(), login=Mock(), session_count=1)
     with fails_with("no_cluster") as error:
         open_session(0, None)
     assert "deploy" not in str(error.value)
@@ -41,7 +40,7 @@ def test_session_for_backups_does_not_suggest_deploy_if_the_cluster_was_removed_
 def test_invalid_session_count_or_missing_driver_is_reported_before_any_request(monkeypatch, parallel, reason):
     monkeypatch.setattr(backups, "import_psycopg", Mock(side_effect=TaskError("no psycopg", "library_missing")))
     with fails_with(reason):
-        backups.build_session_opener(Mock(spec=[]), OPTIONS | {"parallel": parallel})
+        backups.build_session_opener(Mock(spec=[]), Mock(), login=Mock(), session_count=parallel)
 
 
 @pytest.mark.parametrize("typed", [NAMES[1], "20261221T02", f"orders-1/{NAMES[1]}", f"s3://b/orders-1/{NAMES[1]}/"])

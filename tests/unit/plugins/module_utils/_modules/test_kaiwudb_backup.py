@@ -8,7 +8,6 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
 
@@ -21,7 +20,7 @@ from tests.support.failures import refuses_option
 @pytest.mark.parametrize("option", ["as_of", "keep_for", "max_age"])
 def test_backup_module_refuses_an_invalid_option_before_it_opens_the_location(monkeypatch, option):
     monkeypatch.setattr(kaiwudb_backup, "build_backup_task", lambda *_arguments: pytest.fail("opened"))
-    params = {**run.DEFAULTS, "name": "orders", "namespace": "db", "max_age": None, option: "soon"}
+    params = {"name": "orders", "namespace": "db", "max_age": None, option: "soon"}
     with refuses_option(option, "soon"):
         kaiwudb_backup.run_module(Mock(params=params), ModuleCall())
 

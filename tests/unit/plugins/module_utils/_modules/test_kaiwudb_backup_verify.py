@@ -6,6 +6,7 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import VerificationOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.limits import Disk
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import drill
@@ -13,7 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery impor
 from tests.support.backup.factories import build_backup, build_part, build_table
 from tests.support.failures import fails_with
 
-NOTHING_GIVEN = {"storage_size": None, "run_as": None}
+NOTHING_GIVEN = VerificationOptions(name="a", namespace="db")
 TABLES = (build_table("orders"), replace(build_table("meters", series=True), id=55))
 BACKUP = build_backup(*TABLES, parts_of={54: (build_part(None, 7),), 55: (build_part(None, 1000),)})
 
@@ -60,7 +61,7 @@ def test_test_cluster_inherits_image_and_storage_but_nothing_that_reaches_outsid
         "outside": "nodeport",
         "backup_schedule": "hourly",
     }
-    options = drill.build_test_options(Names("a", "db"), live, NOTHING_GIVEN | {"storage_size": "9Gi"})
+    options = drill.build_test_options(Names("a", "db"), live, replace(NOTHING_GIVEN, storage_size="9Gi"))
     assert (
         options.items()
         >= {"image": "kwdb:1", "storage_size": "9Gi", "security": "generated", "run_as": "image"}.items()

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import RestoreOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
@@ -113,11 +114,11 @@ def test_restore_is_refused_if_several_other_clusters_have_the_same_name():
 
 def test_backup_to_restore_is_chosen_by_a_location_that_ends_with_its_folder():
     location = "/backup/orders-1c2d3e4f/20261219T080000Z-5a2b"
-    asked = {"location": location, "name": "orders-new", "cluster": None, "backup": "latest"}
+    asked = RestoreOptions(name="orders-new", namespace="db", location=location)
     choose = kaiwudb_restore.choose_cluster_and_backup
     assert choose(asked) == ("orders-1c2d3e4f", "20261219T080000Z-5a2b")
-    assert choose(asked | {"backup": "another", "cluster": "orders"}) == ("orders", "another")
-    assert choose(asked | {"location": "/backup"}) == ("orders-new", "latest")
+    assert choose(replace(asked, backup="another", cluster="orders")) == ("orders", "another")
+    assert choose(replace(asked, location="/backup")) == ("orders-new", "latest")
 
 
 @pytest.mark.parametrize(

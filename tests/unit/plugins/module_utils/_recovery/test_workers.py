@@ -19,8 +19,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     WorkerState,
     read_worker_state,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.log import send_log_to
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.rollback_backup import open_newer_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import job, workers
 
 from tests.support.failures import fails_with, refuses_option
@@ -137,3 +139,11 @@ def test_log_of_a_failed_worker_becomes_part_of_that_of_the_run(monkeypatch):
     with send_log_to(lines.append):
         job.WorkerJob(client=client, names=NAMES, options={}, say=print, warn=print).wait(ORDER)
     assert [line[13:] for line in lines] == ["pod w-0: 12:00:00.000 s3 PutObject /a: 403 (9 ms)"]
+
+
+def test_workers_of_a_rollback_save_all_databases_and_get_neither_key_nor_limits(tmp_path, monkeypatch):
+    used = {"location": str(tmp_path), "s3_region": "north", "parallel": 3, "passwords": True, "env": {"A": "b"}}
+    ignored = {"databases": ["shop"], "key": "k" * 20, "keep": 1, "reread": True}
+    monkeypatch.setattr(workers, "WorkerJob", build_job := Mock())
+    workers.prepare_saving(open_newer_rows(used | ignored, Mock(names=NAMES, call=ModuleCall())).build_task())
+    assert build_job.call_args.kwargs["options"] == used | {"reread": False}

@@ -16,6 +16,7 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, retention
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.rollback import RollbackBackup
 
@@ -200,6 +201,6 @@ def test_backup_of_a_rollback_deletes_no_other_and_outlives_the_next(directory, 
     saved = create_backup(directory, 500)
     monkeypatch.setattr(run.planning, "plan_backup", Mock(return_value=(saved, False)))
     monkeypatch.setattr(run.take, "save_planned_backup", Mock(return_value=saved))
-    task = MagicMock(location=directory, params={**run.DEFAULTS, **saved.cluster, "workers": 0})
+    task = MagicMock(location=directory, options=BackupOptions.from_arguments({**saved.cluster, "workers": 0}))
     RollbackBackup(directory.url, Mock(), lambda: task).save(is_read_only=False)
     assert retention.remove_old_backups(directory, create_backup(directory, 501), 1, None) == [unfinished.name]

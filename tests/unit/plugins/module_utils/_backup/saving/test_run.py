@@ -3,15 +3,17 @@
 """Whole runs that make a backup: their options, and old backups that are removed."""
 
 import time
+from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
 
 from tests.support.backup.factories import HOUR, create_backup, read_all_backups
 from tests.support.failures import fails_with, refuses_option
 
-OPTIONS = {**run.DEFAULTS, "name": "orders", "namespace": "shop"}
+OPTIONS = BackupOptions(name="orders", namespace="shop")
 
 
 @pytest.mark.parametrize(
@@ -31,9 +33,9 @@ def test_new_backup_deletes_those_beyond_keep_or_keep_for(directory, monkeypatch
     monkeypatch.setattr(take, "save_planned_backup", Mock(return_value=new))
     lines = list[str]()
     files = directory.list_files()
-    checked = run.make_backup(directory, Mock(), OPTIONS | options, print, check_mode=True)
+    checked = run.make_backup(directory, Mock(), replace(OPTIONS, **options), print, check_mode=True)
     assert directory.list_files() == files
-    result = run.make_backup(directory, Mock(), OPTIONS | options, lines.append)
+    result = run.make_backup(directory, Mock(), replace(OPTIONS, **options), lines.append)
     assert result == checked
     assert all(name in str(lines) for name in result.removed)
     assert result == (new, is_begun, [backup.name for backup in reversed(older[:removed])], [])
@@ -41,10 +43,10 @@ def test_new_backup_deletes_those_beyond_keep_or_keep_for(directory, monkeypatch
 
 
 def test_backup_option_tables_refuses_a_name_without_its_database():
-    request = run.parse_backup_request(OPTIONS | {"tables": ["shop.public.orders", "shop.crm.people"]})
+    request = run.parse_backup_request(replace(OPTIONS, tables=["shop.public.orders", "shop.crm.people"]))
     assert request.tables == ("shop.orders", "shop.crm.people")
     with refuses_option("tables", "'orders'"):
-        run.parse_backup_request(OPTIONS | {"tables": ["orders"]})
+        run.parse_backup_request(replace(OPTIONS, tables=["orders"]))
 
 
 def make_steps(directory, monkeypatch, *reaches):

@@ -11,6 +11,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import (
     Catalogue,
     SavedDatabase,
@@ -244,10 +245,9 @@ def test_account_that_may_not_read_the_pause_can_restore_but_not_migrate(world, 
 
 def test_run_neither_starts_nor_awaits_workers_during_a_pause(world):
     call = ModuleCall()
-    task = BackupTask(
-        params={"location": "/"}, names=NAMES, client=world, call=call, location=None, warn=print, connect=None
-    )
-    job = workers._build_job(task.guarded_by(Guard(world, NAMES, call).check), ())
+    options = BackupOptions(name="kw", namespace="db", location="/")
+    task = BackupTask(options=options, names=NAMES, client=world, call=call, location=None, warn=print, connect=None)
+    job = workers._build_job(task.guarded_by(Guard(world, NAMES, call).check))
     pause(world)
     with fails_with("paused"):
         job.start(Mock(), 1)
