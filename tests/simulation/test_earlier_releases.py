@@ -7,8 +7,15 @@ tests/tools/record_states.py has recorded the states. Those in *.clusters.json.g
 
 import gzip
 import json
+import re
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
+    FORMAT,
+    Journal,
+    convert_earlier_journal,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.snapshot import Snapshot
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
@@ -37,6 +44,24 @@ def read_recorded_states():
         for number, state in enumerate(known["states"]):
             name = f"{path.name.removesuffix('.json.gz')}-{state['story']}-{number}-{state['ended']}"
             yield pytest.param(release, known["objects"], state, id=name)
+
+
+@pytest.mark.parametrize("release", sorted(path.stem for path in RELEASED.glob("*.json")))
+def test_journals_of_an_earlier_release_are_written_as_they_were_read(release):
+    """Only the first format is converted, and records that the release did not know are added as empty ones."""
+    paths = [*RELEASED.glob(f"{release}.*.gz"), *RELEASED.glob(f"{release}/*.gz")]
+    content = b"".join(gzip.decompress(path.read_bytes()) for path in paths)
+    texts = set(map(json.loads, re.findall(rb'"journal": ?("(?:[^"\\]|\\.)*")', content)))
+    assert texts
+    for text in texts:
+        journal = Journal.from_configmap({"data": {"journal": text}})
+        expected = {name: {} for name in vars(journal)} | convert_earlier_journal(json.loads(text)) | {"format": FORMAT}
+        for operation in (expected["operation"], *expected["history"]):
+            operation.pop("at_step", None)  # only the first release wrote these two
+            operation.pop("node", None)
+        assert journal.to_configmap_data() == {"journal": json.dumps(expected, sort_keys=True)}
+        if journal.snapshot:
+            assert Snapshot.from_journal(journal.snapshot).to_journal() == journal.snapshot
 
 
 def read_rights_of_release(release):
