@@ -191,16 +191,16 @@ def check_version_change(profile: Profile, source: Version | None, target: Versi
     If one of the versions is unknown, the change is allowed.
     """
     if source is None or target is None:
-        return VersionChangeVerdict(True, "one of the versions is not known")
+        return VersionChangeVerdict(allowed=True, why="one of the versions is not known")
     if is_same_release(source, target):
-        return VersionChangeVerdict(True, "same version")
+        return VersionChangeVerdict(allowed=True, why="same version")
     for rule in profile.rules:
         if rule.source[0] <= source < rule.source[1] and rule.target[0] <= target < rule.target[1]:
             return VersionChangeVerdict(rule.allowed, rule.why, rule.needs)
     if target < source:
         why = "older than the running version, which is only possible to undo an upgrade"
-        return VersionChangeVerdict(True, why, downgrade=True)
-    return VersionChangeVerdict(True, "newer")
+        return VersionChangeVerdict(allowed=True, why=why, downgrade=True)
+    return VersionChangeVerdict(allowed=True, why="newer")
 
 
 def is_same_release(one: Version, other: Version) -> bool:
