@@ -100,9 +100,9 @@ class Statement:
         return self.may_write and not has_written_no_row(self.text, command_tag or "")
 
 
-def split_statements(text: str, first_number: int = 1) -> list[Statement]:
+def split_statements(text: str) -> list[Statement]:
     """Split a text into statements, without those that consist only of comments. Raise SplitError if a quote or comment is not closed."""
-    return list(iterate_statements(text, first_number))
+    return list(iterate_statements(text))
 
 
 def iterate_statements(text: str, first_number: int = 1) -> t.Iterator[Statement]:

@@ -21,7 +21,6 @@ from .observed import Observed
 from .volumes import claim_template_size
 
 LABELS = {APP: "kaiwudb", MANAGED_BY: MANAGER}
-HEALTH_STATES = ("ready", "degraded", "down", "stopped", "new")
 
 
 def list_clusters(client: Client, namespaces: t.Sequence[str] = (), own_namespace: str = "") -> list[dict[str, t.Any]]:
@@ -101,7 +100,6 @@ def _build_cluster_state(statefulset: Object, journal: Journal, now: datetime) -
 
 
 def _judge_health_by_ready_pods(ready: int, observed: Observed) -> str:
-    """Return one of `HEALTH_STATES`, judged only by the number of ready pods."""
     if ready and ready >= observed.replicas:
         return "ready"
     if ready:

@@ -93,7 +93,7 @@ def test_inventory_entry_of_a_healthy_cluster_has_its_whole_state():
 )
 def test_health_of_an_inventory_entry_follows_from_the_number_of_ready_pods(ready, journals, health):
     maps = [journal_configmap()] * journals
-    assert live_state(build_statefulset(ready), *maps)["health"] == health and health in cluster_list.HEALTH_STATES
+    assert live_state(build_statefulset(ready), *maps)["health"] == health
 
 
 def test_inventory_has_the_running_operation():

@@ -6,7 +6,11 @@ import tracemalloc
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import statements
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import SplitError, split_statements
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import (
+    SplitError,
+    iterate_statements,
+    split_statements,
+)
 
 
 @pytest.mark.parametrize(
@@ -99,7 +103,7 @@ def test_full_width_characters_in_quotes_are_allowed():
 
 
 def test_split_statements_know_their_number_first_line_and_leading_words():
-    found = split_statements("\n-- first\n(select 1 from t);\n\nselect\n2; select 3", first_number=4)
+    found = list(iterate_statements("\n-- first\n(select 1 from t);\n\nselect\n2; select 3", first_number=4))
     assert [(item.number, item.line) for item in found] == [(4, 2), (5, 5), (6, 6)]
     assert found[0].words == ("SELECT",)
 
