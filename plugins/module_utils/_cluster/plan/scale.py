@@ -11,9 +11,10 @@ from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.parse import NodeRow
 from ..spec.names import CLUSTER_ID, annotations_of, ordinal_in_name
+from ..spec.pod_template import build_database_pod_template
 from ..spec.spec import Spec
 from ..state import volumes
-from ..state.kube_nodes import build_database_pod_template, find_new_pod_obstacle
+from ..state.kube_nodes import find_new_pod_obstacle
 from ..state.observed import Observed, ordinals_to_add
 from ..state.store_identity import identity_from_annotations
 from .machines import may_get_more_machines

@@ -7,10 +7,10 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.quantities import parse_quantity
-from ..._engine.profiles import PROFILES
 from ..._engine.start_command import find_database_container
 from . import pod_template
 from .names import COMPONENT, MANAGER, RESTART, Manifest, drop_empty_fields
+from .pod_template import build_database_pod_template
 from .spec import Spec
 
 # The resources of a pod with a short task, if the database's pods have requests or limits. Quotas demand such values.
@@ -42,7 +42,7 @@ def build_helper_pod_template(
         as_root: whether the pod must run as root, because it changes directories of the Kubernetes node.
         foreign_image: whether the container has another image than the database. Then it never runs as root.
     """
-    database_template = _build_database_pod_template(spec)
+    database_template = build_database_pod_template(spec)
     database_pod = database_template["spec"]
     contexts = [
         item.get("securityContext") or {} for item in (database_pod, find_database_container(database_template))
@@ -81,16 +81,12 @@ def build_helper_pod_template(
     }
 
 
-def _build_database_pod_template(spec: Spec) -> Manifest:
-    return pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
-
-
 def build_node_placement_fields(spec: Spec) -> Manifest:
     """Return the node selector, tolerations and node affinity of the database's pods, for use in another pod.
 
     Empty fields are included. Otherwise an existing CronJob would keep their former values.
     """
-    database_pod = _build_database_pod_template(spec)["spec"]
+    database_pod = build_database_pod_template(spec)["spec"]
     return {
         "nodeSelector": database_pod.get("nodeSelector", {}),
         "tolerations": database_pod.get("tolerations", []),
@@ -100,7 +96,7 @@ def build_node_placement_fields(spec: Spec) -> Manifest:
 
 def list_proxy_env_variables(spec: Spec) -> list[Manifest]:
     """Return the environment variables HTTP_PROXY, HTTPS_PROXY and NO_PROXY of the database's container."""
-    variables = find_database_container(_build_database_pod_template(spec))["env"]
+    variables = find_database_container(build_database_pod_template(spec))["env"]
     return [item for item in variables if item["name"].upper() in ("HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY")]
 
 
@@ -109,7 +105,7 @@ def cap_resources_at_database_values(spec: Spec, maximum: t.Mapping[str, t.Mappi
 
     Resources for which the database's container has no value are left out.
     """
-    resources = find_database_container(_build_database_pod_template(spec)).get("resources") or {}
+    resources = find_database_container(build_database_pod_template(spec)).get("resources") or {}
     limits = resources.get("limits") or {}
     available = {"requests": {**limits, **(resources.get("requests") or {})}, "limits": limits}
     capped = {

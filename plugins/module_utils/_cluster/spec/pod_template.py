@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._engine import start_command
-from ..._engine.profiles import Profile
+from ..._engine.profiles import PROFILES, Profile
 from . import caches
 from .diff import merge_overrides
 from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, ZONE_LABEL, Manifest, drop_empty_fields
@@ -180,6 +180,11 @@ def _build_volumes(spec: Spec, profile: Profile) -> dict[str, tuple[Manifest, Ma
         copies = {"emptyDir": {"medium": "Memory", "sizeLimit": "1Mi"}}
         volumes["certs"] = {"mountPath": start_command.CERTS_DIR}, copies
     return volumes
+
+
+def build_database_pod_template(spec: Spec) -> Manifest:
+    """Return the template of the database's pods, as the scheduler will see it: with option `pod_overrides` applied."""
+    return build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
 
 
 def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:

@@ -7,9 +7,8 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.types import Object
-from ..._engine.profiles import PROFILES
-from ..spec import pod_template
 from ..spec.names import ZONE_LABEL
+from ..spec.pod_template import build_database_pod_template
 from ..spec.spec import Spec
 from . import scheduling
 from .scheduling import HOSTNAME_LABEL
@@ -32,11 +31,6 @@ def os_and_architecture(node: Object) -> tuple[str, str]:
 def runs_linux(node: Object) -> bool:
     """Return whether the Kubernetes node runs Linux. An unknown system counts as Linux."""
     return os_and_architecture(node)[0] in ("", "linux")
-
-
-def build_database_pod_template(spec: Spec) -> Object:
-    """Return the template of the database's pods, as the scheduler will see it: with option `pod_overrides` applied."""
-    return pod_template.build_pod_template(spec, PROFILES[spec.engine], supports_sleep_action=False)
 
 
 def find_new_pod_obstacle(node: Object, pod: Object) -> str | None:

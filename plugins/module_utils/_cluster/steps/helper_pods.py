@@ -15,8 +15,8 @@ from ..context.deletion import delete_object
 from ..context.waiting import wait_until_done
 from ..spec import helper_pods
 from ..spec.names import COMPONENT, RUN, Manifest, annotations_of
+from ..spec.pod_template import build_database_pod_template
 from ..spec.spec import Spec
-from ..state.kube_nodes import build_database_pod_template
 from ..state.ownership import is_own
 from ..state.pods import find_database_container, is_being_deleted
 from ..state.verdict import Verdict, check_each_pod

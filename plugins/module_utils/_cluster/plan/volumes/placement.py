@@ -10,8 +10,9 @@ from ...._common.errors import Reason, Refusal
 from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...spec.names import ordinal_in_name
+from ...spec.pod_template import build_database_pod_template
 from ...spec.spec import Spec
-from ...state.kube_nodes import build_database_pod_template, obstacles_by_kube_node, zones_by_kube_node
+from ...state.kube_nodes import obstacles_by_kube_node, zones_by_kube_node
 from ...state.observed import Observed
 from ...state.scheduling import SpreadRules
 from ...state.volumes import is_retired, kube_node_of

@@ -8,12 +8,14 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.placement import (
     choose_kube_nodes,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.pod_template import (
+    build_database_pod_template,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.volume_manifests import (
     build_local_volume as volume_of,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.kube_nodes import (
     HOSTNAME_LABEL,
-    build_database_pod_template,
     find_hostname_label,
     find_new_pod_obstacle,
 )
