@@ -41,7 +41,7 @@ class Clock:
 def use_clock(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
     """Replace the module `time` by this clock in all imported modules of the collection."""
     for name, module in list(sys.modules.items()):
-        if ".plugins.module_utils._" in name and hasattr(module, "time"):
+        if "kubernetes.plugins.module_utils._" in name and hasattr(module, "time"):
             monkeypatch.setattr(module, "time", clock)
 
 
