@@ -121,7 +121,7 @@ def parse_time(value: object) -> datetime:
 def to_unix_time(value: object) -> float | None:
     """Convert a timestamp, such as `2026-12-21T06:30:00Z`, to Unix time; None if the value is not a timestamp."""
     with suppress(ValueError):
-        return parse_time(value).timestamp()
+        return parse_time(value).timestamp() if value else None
     return None
 
 
