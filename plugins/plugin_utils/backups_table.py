@@ -8,10 +8,10 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ..module_utils._backup.schema.items import join_first_few
 from ..module_utils._common.quantities import format_bytes
 from ..module_utils._common.tables import format_table
 from ..module_utils._common.times import UTC_FORMAT, format_rounded_duration
+from ..module_utils._common.wording import join_first_few
 
 BackupFacts = t.Mapping[str, t.Any]  # a backup as the module returns it
 HEAD = ("backup", "moment (UTC)", "age", "rows", "size", "verified", "")

@@ -23,6 +23,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restori
     worker,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore import restore_backup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.worker import list_ordered_tables
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 
 from tests.bench.backups import back_up, connect, create_series, import_minutes, require_product, time_of
@@ -110,7 +111,7 @@ def devices(bench: Bench) -> list[Figure]:
         def run_workers(count: int, order: Any, record_share: Any, _report: Any) -> None:
             order = order.divide(count)
             parts = table_parts.NumberedParts(
-                place, backup, table_parts.list_table_parts(backup, order.list_tables(backup))
+                place, backup, table_parts.list_table_parts(backup, list_ordered_tables(order, backup))
             )
             rows_by_share[:] = [parts.count_rows(order.list_parts(share)) for share in range(order.shares)]
             for share in range(order.shares):

@@ -35,11 +35,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.wording
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import secrets
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.backups import prepare_options_for_backup_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
     ClusterTask,
     RemovalTask,
     SleepTask,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.schedule_options import (
+    prepare_options_for_backup_pods,
 )
 
 from tests.support.cluster.factories import NAMES, live, spec, spec_for

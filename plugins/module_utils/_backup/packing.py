@@ -13,7 +13,6 @@ import io
 import json
 import os
 import re
-import sys
 import tarfile
 import typing as t
 from hashlib import sha256
@@ -22,7 +21,6 @@ from pathlib import Path
 
 from .._common.errors import Reason, Refusal
 from .._common.wording import OPTION_VARIABLES
-from . import scheduled
 
 PACKAGE = "kaiwudb_backup"
 _MAX_PIECE_BYTES = 1_000_000  # a ConfigMap holds 1 MiB
@@ -63,6 +61,8 @@ def build_archive(archive_name: str, max_pieces: int = 1) -> list[bytes]:
         for target, path in _list_library_files(library)
     }
     if archive_name == "program":
+        from . import scheduled  # a settled run only needs the hash
+
         contents |= _read_program_files()
         contents[f"{PACKAGE}/{scheduled.VARIABLES_FILE}"] = json.dumps(_read_variable_names_of_options()).encode()
     largest_first = sorted(contents.items(), key=lambda file: -len(file[1]))
@@ -98,21 +98,23 @@ def _read_variable_names_of_options() -> dict[str, str]:
 def _read_program_files() -> dict[str, bytes]:
     """Return scheduled.py and the files that it imports, directly or not, by their names in the archive.
 
-    Their loaders read them, because a module in a process of its own runs from a zip file.
+    They are not imported. Their loaders read them, because a module in a process of its own runs from a zip file.
     """
-    root = scheduled.__name__.removesuffix("._backup.scheduled")
+    root = __name__.removesuffix("._backup.packing")
     files = {}
-    pending = [scheduled.__name__]
+    pending = [(f"{root}._backup.scheduled", "")]
     while pending:
-        name = pending.pop()
-        module: t.Any = sys.modules.get(name)
+        name, imported = pending.pop()
         target = f"{PACKAGE}{name.removeprefix(root).replace('.', '/')}.py"
-        if module is None or hasattr(module, "__path__") or target in files:
-            continue  # a function or class, a package, or a file that was read before
-        files[target] = module.__spec__.loader.get_data(module.__file__)
-        for origin, imported in _RELATIVE_IMPORT.findall(files[target].decode()):
-            base = resolve_name(origin, name.rpartition(".")[0])
-            pending += [base, *(f"{base}.{word}" for word in re.findall(r"\w+", imported))]
+        if target in files:
+            continue
+        spec: t.Any = find_spec(name)
+        if spec.submodule_search_locations is not None:  # a package, of which only files are imported
+            pending += [(f"{name}.{word}", "") for word in re.findall(r"(\w+)(?: as \w+)?", imported)]
+            continue
+        files[target] = spec.loader.get_data(spec.origin)
+        for origin, names in _RELATIVE_IMPORT.findall(files[target].decode()):
+            pending.append((resolve_name(origin, spec.parent), names))
     return files
 
 

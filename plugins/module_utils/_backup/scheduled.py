@@ -32,7 +32,7 @@ from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
 from .._sql.psycopg_session import WireSession, import_psycopg
 from .._sql.session import Login
-from .format import backup_files, predecessors
+from .format import backup_files
 from .options import BackupOptions
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 from .restoring.limits import Limits
@@ -40,6 +40,7 @@ from .restoring.loading import TableLoader
 from .restoring.shares import Work, WorkOrder
 from .restoring.worker import load_share
 from .saving import run
+from .saving.run import describe_cluster_hidden_by
 from .saving.worker import save_share
 from .storage.destination import Destination
 
@@ -131,7 +132,7 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
         **{name: len(backup.asked.get(name) or ()) for name in ("databases", "tables")},  # 0: all
         "where": f"{settings.get('claim') or destination.url}/{backup.folder}",
         "removed": len(result.removed),
-        "hides": predecessors.describe_cluster_hidden_by(destination, backup),
+        "hides": describe_cluster_hidden_by(destination, backup),
         "identity": identity_secrets.fingerprint(secrets),
         "slow": time.monotonic() - began > _SLOW_SECONDS and import_psycopg().pq.__impl__ == "python",
     }

@@ -51,3 +51,13 @@ def _parse_age(option: str, value: object) -> tuple[float | None, str]:
     if spellings := spell_out_doubtful_m(text):
         return None, f"{subject} could mean minutes or months, so it deletes no backup. Write {' or '.join(spellings)}."
     return seconds, ""
+
+
+def parse_duration_option(option: str, value: t.Any) -> float | None:
+    """Convert a duration such as `7d` to seconds; None if it is not set. Raise InputError if it is invalid."""
+    if value in (None, ""):
+        return None
+    duration = parse_duration(value)
+    if duration is None:
+        raise InputError(option, f"{value!r} is not a duration. Write a number with m, h, d or w, such as 26h or 30d.")
+    return duration

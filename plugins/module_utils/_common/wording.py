@@ -8,6 +8,7 @@ import functools
 import json
 import os
 import re
+from collections.abc import Sequence
 from shlex import quote
 
 from .awx_job import read_awx_job_id
@@ -48,3 +49,8 @@ def format_playbook_command(playbook: str, **options: object) -> str:
 @functools.lru_cache(maxsize=1)
 def _parse_option_variables(text: str) -> dict[str, str]:
     return dict(json.loads(text))
+
+
+def join_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:
+    """Join the first `count` texts, and say how many were omitted: `a, b and 3 more`."""
+    return separator.join(texts[:count]) + (f" and {len(texts) - count} more" if texts[count:] else "")

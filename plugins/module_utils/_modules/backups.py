@@ -10,22 +10,16 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.format.identity import refuse_short_key
 from .._backup.options import CommonOptions
 from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
-from .._backup.saving.run import parse_duration_option
 from .._backup.storage.bucket import S3_ARGS
-from .._backup.storage.destination import open_destination
-from .._cluster.spec import backup_schedule
 from .._cluster.spec.names import Names
-from .._common.backup_limits import parse_backup_limits
 from .._common.call import ModuleCall
 from .._common.errors import InputError, Reason, TaskError
-from .._common.wording import user_option_name
 from .._kube.client import Client
 from .._kube.connection_options import read_connection_options
 from .._recovery.task import BackupTask
-from .._recovery.workers import read_ca_file, refuse_invalid_worker_count
+from .._recovery.workers import refuse_invalid_worker_count
 from .._sql.login import open_logged_in_session
 from .._sql.psycopg_session import WireSession, import_psycopg
 from .._sql.session import Login
@@ -83,31 +77,3 @@ def build_backup_task(module: AnsibleModule, call: ModuleCall, options: _Options
     return BackupTask(
         options=options, names=names, client=client, call=call, location=location, warn=module.warn, connect=connect
     )
-
-
-def prepare_options_for_backup_pods(requested: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Validate the options of scheduled backups, and return all cluster options in the form that the pods read.
-
-    Without a schedule, leave the backup options out. Raise InputError if the pods cannot use them.
-    """
-    given = requested.get("backup_options")
-    if given is None:
-        return dict(requested)
-    options = backup_schedule.parse_backup_options(given, S3_ARGS)
-    if not requested.get("backup_schedule"):
-        return {name: value for name, value in requested.items() if name != "backup_options"}
-    parse_backup_limits(keep_for=options.get("keep_for"), prefix="backup_")
-    parse_duration_option("backup_max_age", options.get("max_age"))
-    refuse_short_key("backup_key", options.get("key"))
-    location, claim = options.get("location", ""), requested.get("backup_claim")
-    if claim and "://" in location:
-        raise InputError("backup_claim", f"backups cannot go to both {claim} and {location}. Set only one of them.")
-    if not claim and "://" not in location:
-        remedy = f"Set s3://BUCKET/PREFIX, or a PersistentVolumeClaim in {user_option_name('backup_claim')}."
-        if not location:
-            raise InputError("backup_location", f"scheduled backups need a location. {remedy}")
-        raise InputError("backup_location", f"backup pods cannot reach the local directory {location}. {remedy}")
-    if not claim:
-        # Check the bucket's name, and that boto3 is installed here, because the pods get a copy of it.
-        open_destination(options)
-    return {**requested, "backup_options": read_ca_file(options)}

@@ -15,13 +15,14 @@ from .._backup.format.summary import backup_to_dict
 from .._backup.options import BackupOptions
 from .._backup.saving import run
 from .._backup.saving.as_of import explain_assumed_time_zone
-from .._backup.saving.run import parse_backup_request, parse_duration_option
+from .._backup.saving.run import describe_cluster_hidden_by, parse_backup_request
 from .._cluster.spec import manifests
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
 from .._cluster.state.journal import Journal
 from .._cluster.state.snapshot import Snapshot
 from .._common import identity_secrets
+from .._common.backup_limits import parse_duration_option
 from .._common.call import ModuleCall
 from .._common.errors import Reason, Refusal
 from .._common.log import suppress
@@ -77,7 +78,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     url = f"{location.url}/{backup.folder}"
     if not module.check_mode and backup_files.find_newest_backup_of_whole_databases([backup]):
         _record_backup_in_lease(client, backup, url, max_age, identity_secrets.fingerprint(secrets))
-    if hidden := predecessors.describe_cluster_hidden_by(location, backup):
+    if hidden := describe_cluster_hidden_by(location, backup):
         warnings.append(f"{names.name}: {predecessors.explain_hidden_cluster(hidden)}")
     return {
         "changed": True,

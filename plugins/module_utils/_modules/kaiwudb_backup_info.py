@@ -12,11 +12,11 @@ from ansible.module_utils.basic import AnsibleModule
 from .._backup.format import backup_files, budget, lost_files, predecessors
 from .._backup.format.summary import Summary, backup_to_dict
 from .._backup.restoring.choice import explain_missing_backups
-from .._backup.saving.run import parse_duration_option
 from .._backup.storage.destination import open_destination
 from .._cluster.run import lost_cluster
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
+from .._common.backup_limits import parse_duration_option
 from .._common.call import ModuleCall
 from .._common.errors import Reason, TaskError
 from .._common.log import suppress

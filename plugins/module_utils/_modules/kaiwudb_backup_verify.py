@@ -9,7 +9,7 @@ from functools import partial
 from ansible.module_utils.basic import AnsibleModule
 
 from .._backup.options import VerificationOptions
-from .._backup.saving.run import parse_duration_option
+from .._common.backup_limits import parse_duration_option
 from .._common.call import ModuleCall
 from .._kube.connection_options import AUTH_ARGS
 from .._recovery.drill import Drill

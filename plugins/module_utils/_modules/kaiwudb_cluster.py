@@ -30,8 +30,8 @@ from .._cluster.steps.remove import refuse_unconfirmed_removal
 from .._common.call import Handover, ModuleCall
 from .._common.wording import user_option_name
 from .._kube.client import Client
-from .backups import prepare_options_for_backup_pods
 from .rollback_backup import open_newer_rows
+from .schedule_options import prepare_options_for_backup_pods
 from .task_module import build_task_module
 
 _SLEEP_OPTIONS = ("name", "namespace", "waive", "max_runtime", "wait_timeout")

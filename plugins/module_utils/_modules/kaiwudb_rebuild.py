@@ -21,6 +21,7 @@ from .._sql.psycopg_session import import_psycopg
 from . import backups, kaiwudb_restore
 from .kaiwudb_cluster import deploy_cluster
 from .module import ArgumentSpec, Module, Result
+from .schedule_options import prepare_options_for_backup_pods
 
 ARGUMENTS: ArgumentSpec = {
     **backups.LOCATION,
@@ -42,7 +43,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
 
 
 def _parse_cluster_options(module: AnsibleModule) -> Options:
-    requested = backups.prepare_options_for_backup_pods(parse_requested_options(module.params))
+    requested = prepare_options_for_backup_pods(parse_requested_options(module.params))
     for option in ("max_runtime", "operations"):
         if requested.pop(option, None):
             module.warn(f"{user_option_name(option)} has no effect on a rebuild, which runs until all is back.")

@@ -9,12 +9,12 @@ import typing as t
 
 from .._backup.format.backup_files import Backup
 from .._backup.format.identity import Identity
-from .._backup.schema.items import join_first_few
 from .._cluster.spec import cert_manager
 from .._cluster.spec.certificates import APP_USER
 from .._cluster.spec.names import Manifest, Names
 from .._cluster.spec.options import Options
 from .._common.identity_secrets import CERT_MANAGER_CA
+from .._common.wording import join_first_few
 from .._kube.secrets import encode_secret
 from .._sql.objects.declared import parse_declared_objects
 from .._sql.objects.password_hashes import decode_password_hash

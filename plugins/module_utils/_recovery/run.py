@@ -23,7 +23,6 @@ from .._backup.restoring.loading import TableLoader
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers
 from .._backup.restoring.users_and_settings import format_password_update
-from .._backup.schema.items import join_first_few
 from .._backup.storage.destination import Destination
 from .._cluster.context.guard import Guard
 from .._cluster.spec.names import Names
@@ -33,7 +32,7 @@ from .._common.call import ModuleCall
 from .._common.errors import Reason, Refusal, TaskError
 from .._common.log import suppress
 from .._common.times import format_duration
-from .._common.wording import pluralize, user_option_name
+from .._common.wording import join_first_few, pluralize, user_option_name
 from .._kube.client import Client
 from .._kube.errors import KubeError
 from .logins import Logins

@@ -13,8 +13,8 @@ from .._backup.options import BackupOptions, CommonOptions
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers, Work, WorkOrder
 from .._backup.saving import run
+from .._backup.storage.destination import read_ca_file
 from .._cluster.spec import backup_schedule
-from .._common import text_files
 from .._common.errors import InputError, Reason, TaskError
 from .._common.wording import user_option_name
 from .job import LOCAL_DIRECTORY, WorkerJob
@@ -143,18 +143,3 @@ def _build_job(task: BackupTask[CommonOptions], **more_settings: object) -> Work
         warn=task.warn,
         check_guard=task.check_guard,
     )
-
-
-def read_ca_file(given: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Return the options of a location with the content of its CA file, which pods cannot read."""
-    options = dict(given)
-    if certificate := options.pop("s3_ca_cert", None):
-        try:
-            options["s3_ca"] = text_files.read_text_file(certificate, 10**7)
-        except OSError as error:
-            raise InputError(
-                "s3_ca_cert", f"{certificate} cannot be read: {error.strerror}. Check the path."
-            ) from error
-        except ValueError as error:
-            raise InputError("s3_ca_cert", f"{certificate} {error}") from error
-    return options

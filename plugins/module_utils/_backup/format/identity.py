@@ -9,7 +9,7 @@ import json
 from dataclasses import asdict, dataclass, field, replace
 
 from ..._common import stored_format
-from ..._common.errors import InputError, Reason, Refusal
+from ..._common.errors import Reason, Refusal
 from ..._common.identity_secrets import Secrets
 from ..._common.wording import user_option_name
 from ..._sql.objects.password_hashes import decode_password_hash
@@ -21,7 +21,6 @@ from .backup_files import Backup
 
 FILE = "identity.vault"
 _FORMAT = 1
-_MIN_KEY_LENGTH = 20  # the format of Ansible Vault does little to slow down guessing
 
 
 @dataclass(frozen=True, repr=False)
@@ -37,12 +36,6 @@ class Identity:
         saved = backup.catalogue
         users = [{**user, "hash": self.hashes.get(user["name"], user.get("hash"))} for user in saved.users]
         return replace(backup, catalogue=replace(saved, users=users, settings=[*saved.settings, *self.settings]))
-
-
-def refuse_short_key(option: str, key: str | None) -> None:
-    if key and len(key.strip()) < _MIN_KEY_LENGTH:
-        problem = f"has fewer than {_MIN_KEY_LENGTH} characters, so it could be guessed"
-        raise InputError(option, f"{problem}. Use a random text, such as that of: openssl rand -base64 30")
 
 
 def query_identity(run_query: RunQuery, secrets: Secrets) -> Identity:

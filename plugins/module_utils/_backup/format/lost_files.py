@@ -8,8 +8,8 @@ import typing as t
 from collections import Counter
 
 from ..._common.errors import Reason
+from ..._common.wording import join_first_few
 from ..refusals import catch_and_record_refusal
-from ..schema.items import join_first_few
 from ..storage.bucket import ARCHIVE_REMEDY, ARCHIVED
 from ..storage.destination import Destination
 from . import backup_files, periods

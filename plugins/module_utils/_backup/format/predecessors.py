@@ -8,10 +8,9 @@ import typing as t
 
 from ..._common.times import to_unix_time
 from ..._common.wording import pluralize
-from ..storage.destination import Destination
-from . import backup_files
-from .backup_files import Backup
-from .summary import Summary
+
+if t.TYPE_CHECKING:
+    from .summary import Summary
 
 FEW_ROWS = 1000  # migrations and their records put some rows into a cluster that has no data yet
 
@@ -47,16 +46,6 @@ def find_hidden_backup(backups: t.Sequence[Summary], cluster: t.Mapping[str, str
         each for each in backups if each.cluster.get("namespace") == cluster["namespace"]
     )
     return next((each for each in namesakes if own_rows < min(each.rows, FEW_ROWS) and each.seconds < created), None)
-
-
-def describe_cluster_hidden_by(destination: Destination, new: Backup) -> str:
-    """Describe the predecessor of the cluster that has made this backup, if it is empty; else return ""."""
-    if new.row_count or not new.finished or new.asked.get("tables"):
-        return ""
-    backups = backup_files.list_backups(destination, new.cluster["name"]).backups
-    first = min((each.seconds for each in backups if each.is_of_cluster(new.cluster)), default=new.seconds)
-    hidden = find_hidden_backup(backups, new.cluster, first)
-    return describe_cluster_of(hidden) if hidden else ""
 
 
 def explain_hidden_cluster(description: str) -> str:

@@ -23,8 +23,7 @@ from dataclasses import replace
 from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
 from ..._common.times import format_exact_duration
-from ..._common.wording import pluralize
-from ..schema.items import join_first_few
+from ..._common.wording import join_first_few, pluralize
 from ..storage.destination import Destination
 from . import backup_files
 from .backup_files import Backup

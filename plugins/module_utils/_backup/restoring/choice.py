@@ -9,12 +9,11 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, Refusal, TaskError
-from ..._common.wording import user_option_name
+from ..._common.wording import join_first_few, user_option_name
 from ..format import backup_files, predecessors
 from ..format.backup_files import Backup
 from ..format.summary import Summary
 from ..options import LATEST, RestoreOptions
-from ..schema.items import join_first_few
 from ..storage.destination import Destination, split_off_backup_folder
 from . import restore_plan
 

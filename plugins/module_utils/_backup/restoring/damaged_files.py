@@ -11,10 +11,10 @@ from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
 from ..._common.parallel import TaskQueue
+from ..._common.wording import join_first_few
 from ..format import lost_files, part_files, periods
 from ..format.parts import UNKNOWN, Part
 from ..pace import Progress
-from ..schema.items import join_first_few
 from ..storage.destination import Destination
 from .restore_plan import RestoredItem, RestorePlan
 

@@ -15,14 +15,13 @@ from dataclasses import dataclass, field, replace
 from ..._common.errors import Reason, TaskError
 from ..._common.log import log_ignored_error
 from ..._common.times import format_utc, parse_duration
-from ..._common.wording import pluralize, user_option_name
+from ..._common.wording import join_first_few, pluralize, user_option_name
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..._sql.statements import split_statements
 from ..._sql.table_names import TableName, list_table_names, rename_tables
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
 from ..refusals import catch_and_record_refusal, ignore_failures
 from ..schema.functions_and_triggers import ACTIVE_KINDS
-from ..schema.items import join_first_few
 from ..storage.destination import Destination
 from . import check_constraints, creation, loading, restore_obstacles, users_and_settings
 from .loading import TableComparison, TableLoader

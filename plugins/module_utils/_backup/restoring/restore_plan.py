@@ -10,11 +10,12 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.wording import join_first_few
 from ..._sql.objects.change import quote_identifier
 from ..._sql.table_names import TableName, list_table_names, rename_tables
 from ..format.backup_files import Backup
 from ..schema.altered_tables import make_creatable, remove_mismatched_parents
-from ..schema.items import Item, format_object_name, join_first_few, normalize_table_name, remove_quotes
+from ..schema.items import Item, format_object_name, normalize_table_name, remove_quotes
 from .limits import NO_LIMITS, Limits
 
 _NAME = r'(?:"(?:[^"]|"")+"|[^\s.(]+)'  # an SQL identifier

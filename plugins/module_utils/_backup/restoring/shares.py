@@ -12,8 +12,10 @@ import typing as t
 from dataclasses import asdict, dataclass, field, replace
 
 from ..._common.types import StrEnum
-from ..format.backup_files import Backup
-from .restore_plan import RestoredItem
+
+if t.TYPE_CHECKING:
+    from ..format.backup_files import Backup
+    from .restore_plan import RestoredItem
 
 MOST_SHARES = 100
 _USUAL_PARTS_PER_SHARE = 10  # or more; a pod needs some seconds to start
@@ -72,13 +74,6 @@ class WorkOrder:
     def list_parts(self, share: int) -> range:
         start, stop = (self.first + (self.end - self.first) * number // self.shares for number in (share, share + 1))
         return range(start, stop)
-
-    def list_tables(self, backup: Backup) -> list[RestoredItem]:
-        items = {item.id: item for item in backup.catalogue.tables}
-        return [
-            RestoredItem(replace(items[table_id], schema=schema), database, name, name)
-            for table_id, database, schema, name in self.tables
-        ]
 
 
 # Has workers do an order. It calls the first function with the parts of each whole share, and the second now and then.

@@ -11,16 +11,16 @@ from functools import partial
 
 from ..._common.backup_limits import BackupLimits, parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
-from ..._common.identity_secrets import Secrets
-from ..._common.times import parse_duration
-from ..._common.wording import user_option_name
+from ..._common.identity_secrets import Secrets, refuse_short_key
+from ..._common.wording import join_first_few, user_option_name
 from ..format import backup_files, identity, retention
 from ..format.backup_files import Backup, mark_as_begun
+from ..format.predecessors import describe_cluster_of, find_hidden_backup
 from ..format.summary import Summary
 from ..options import BackupOptions
 from ..reconnecting_session import OpenSession, RetryingSession
 from ..restoring.restore_plan import REBUILD_COMMENT
-from ..schema.items import join_first_few, normalize_table_name
+from ..schema.items import normalize_table_name
 from ..storage.destination import Destination
 from . import gaps, planning, readable_period, take
 from .as_of import parse_past_moment
@@ -62,7 +62,7 @@ def parse_backup_request(options: BackupOptions) -> planning.BackupRequest:
                 "tables", f"{table!r} is not a full table name. Write DATABASE.TABLE, such as shop.orders."
             )
     parse_backup_limits(keep=options.keep, keep_for=options.keep_for)
-    identity.refuse_short_key("key", options.key)
+    refuse_short_key("key", options.key)
     return planning.BackupRequest(
         {"name": options.name, "namespace": options.namespace},
         tuple(options.databases) if options.databases else None,
@@ -71,16 +71,6 @@ def parse_backup_request(options: BackupOptions) -> planning.BackupRequest:
         options.passwords,
         options.reread,
     )
-
-
-def parse_duration_option(option: str, value: t.Any) -> float | None:
-    """Convert a duration such as `7d` to seconds; None if it is not set. Raise InputError if it is invalid."""
-    if value in (None, ""):
-        return None
-    duration = parse_duration(value)
-    if duration is None:
-        raise InputError(option, f"{value!r} is not a duration. Write a number with m, h, d or w, such as 26h or 30d.")
-    return duration
 
 
 def make_backup(
@@ -247,3 +237,13 @@ def _refuse_half_rebuilt_databases(backup: Backup) -> None:
             raise Refusal(
                 problem, Reason.REBUILDING, "Wait for playbook rebuild, or run it again if it was interrupted."
             )
+
+
+def describe_cluster_hidden_by(destination: Destination, new: Backup) -> str:
+    """Describe the predecessor of the cluster that has made this backup, if it is empty; else return ""."""
+    if new.row_count or not new.finished or new.asked.get("tables"):
+        return ""
+    backups = backup_files.list_backups(destination, new.cluster["name"]).backups
+    first = min((each.seconds for each in backups if each.is_of_cluster(new.cluster)), default=new.seconds)
+    hidden = find_hidden_backup(backups, new.cluster, first)
+    return describe_cluster_of(hidden) if hidden else ""

@@ -10,13 +10,14 @@ from dataclasses import dataclass, field, fields, replace
 from typing import Any, TypeVar
 
 from ..._common.errors import InputError, Reason, TaskError
+from ..._common.wording import join_first_few
 from ..._engine.profiles import READ_ONLY_SETTING
 from ..._sql.objects import settings
 from ..._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from ..._sql.table_names import list_table_names
 from . import descriptors, functions_and_triggers
 from .functions_and_triggers import StoredProgram
-from .items import IDENTIFIER, Column, Item, Rows, RunQuery, group_rows_by_columns, join_first_few
+from .items import IDENTIFIER, Column, Item, Rows, RunQuery, group_rows_by_columns
 from .table_statements import add_missing_quotes, complete_series_create_statement, has_all_series_clauses
 
 T = TypeVar("T")

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from operator import itemgetter
 from typing import Any
@@ -43,11 +43,6 @@ def remove_quotes(identifier: str) -> str:
 def split_identifiers(text: str) -> list[str]:
     """Return the names in a list such as `a, "B"`, without their quotes."""
     return list(map(remove_quotes, re.findall(IDENTIFIER, text)))
-
-
-def join_first_few(texts: Sequence[str], count: int, separator: str = ", ") -> str:
-    """Join the first `count` texts, and say how many were omitted: `a, b and 3 more`."""
-    return separator.join(texts[:count]) + (f" and {len(texts) - count} more" if texts[count:] else "")
 
 
 @dataclass(frozen=True)

@@ -12,7 +12,8 @@ import tempfile
 import typing as t
 from contextlib import contextmanager
 
-from ..._common.errors import Reason, TaskError
+from ..._common import text_files
+from ..._common.errors import InputError, Reason, TaskError
 from ..._common.log import log_ignored_error, suppress
 from ..._common.paths import parse_local_path
 from .bucket import Bucket
@@ -160,3 +161,18 @@ class Directory:
             )
             cause = os.strerror(error.errno) if error.errno else str(error)
             raise TaskError(f"{self.url} cannot be {operation}: {cause}.{remedy}", Reason.DESTINATION) from error
+
+
+def read_ca_file(given: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Return the options of a location with the content of its CA file, which pods cannot read."""
+    options = dict(given)
+    if certificate := options.pop("s3_ca_cert", None):
+        try:
+            options["s3_ca"] = text_files.read_text_file(certificate, 10**7)
+        except OSError as error:
+            raise InputError(
+                "s3_ca_cert", f"{certificate} cannot be read: {error.strerror}. Check the path."
+            ) from error
+        except ValueError as error:
+            raise InputError("s3_ca_cert", f"{certificate} {error}") from error
+    return options

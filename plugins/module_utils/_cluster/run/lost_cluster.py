@@ -7,8 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._backup.format import backup_files, predecessors
-from ..._backup.format.summary import Summary
+from ..._backup.format import predecessors
 from ..._backup.storage.bucket import IMPATIENT, S3_ARGS
 from ..._backup.storage.destination import open_destination
 from ..._common.errors import TaskError
@@ -24,10 +23,15 @@ from ..state.journal import Journal
 from ..state.observed import Observed
 from ..state.rebuild import Rebuild
 
+if t.TYPE_CHECKING:
+    from ..._backup.format.summary import Summary
+
 _NOT_CHECKED = "not checked for backups of a lost cluster"
 
 
 def list_backups_of_name(options: Options, name: str) -> list[Summary]:
+    from ..._backup.format import backup_files  # a settled run does not need it
+
     destination = open_destination(parse_backup_options(options, S3_ARGS) | {IMPATIENT: True})
     return backup_files.list_backups(destination, name).backups
 

@@ -6,11 +6,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..._backup.schema.items import join_first_few
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.log import suppress
 from ..._common.times import format_rounded_duration
-from ..._common.wording import user_option_name
+from ..._common.wording import join_first_few, user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
 from ..context.context import Context
 from ..context.gate_checks import refuse_failed_gates

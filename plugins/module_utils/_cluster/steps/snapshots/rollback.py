@@ -7,10 +7,9 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ...._backup.schema.items import join_first_few
 from ...._common.errors import Reason, Refusal, TaskError
 from ...._common.log import log_ignored_error, suppress
-from ...._common.wording import user_option_name
+from ...._common.wording import join_first_few, user_option_name
 from ...._engine.errors import EngineError
 from ...._sql.objects import declared
 from ...context.context import Context, NewerRows

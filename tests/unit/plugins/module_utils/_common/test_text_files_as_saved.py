@@ -15,7 +15,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import connection, credentials, secrets
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups, kaiwudb_sql
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_sql
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.schedule_options import (
+    prepare_options_for_backup_pods,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, parse_certificates
@@ -72,7 +75,7 @@ def read_mounted_certificate(file):
 def read_bucket_ca(file):
     options = {"location": "/backups", "s3_ca_cert": str(file)}
     asked = {"backup_schedule": "daily", "backup_claim": "backups", "backup_options": options}
-    return parse_certificates(backups.prepare_options_for_backup_pods(asked)["backup_options"]["s3_ca"])
+    return parse_certificates(prepare_options_for_backup_pods(asked)["backup_options"]["s3_ca"])
 
 
 # Of each kind a text, and what reads its file.

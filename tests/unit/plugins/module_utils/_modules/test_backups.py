@@ -14,6 +14,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.schedule_options import (
+    prepare_options_for_backup_pods,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import restoration
 
 from tests.support.backup.factories import build_backup
@@ -60,7 +63,7 @@ def test_ambiguous_name_of_a_backup_is_refused_with_its_matches():
 )
 def test_options_of_backup_pods_are_refused_without_a_valid_bucket(options, option, problem):
     with refuses_option(option, problem):
-        backups.prepare_options_for_backup_pods({"backup_schedule": "daily", "backup_options": options})
+        prepare_options_for_backup_pods({"backup_schedule": "daily", "backup_options": options})
 
 
 @pytest.mark.parametrize(("tables", "proved"), [(None, True), (["shop.orders"], False)])

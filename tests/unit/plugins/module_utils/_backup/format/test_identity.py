@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.identity_secrets import refuse_short_key
 
 from tests.support.failures import fails_with, refuses_option
 from tests.tools.interface import RELEASED
@@ -34,7 +35,7 @@ def test_truncated_identity_is_refused(directory, length):
 
 def test_short_key_is_refused_without_repeating_it():
     with refuses_option("key") as error:
-        identity.refuse_short_key("key", "s3cret")
+        refuse_short_key("key", "s3cret")
     assert "s3cret" not in str(error.value)
 
 

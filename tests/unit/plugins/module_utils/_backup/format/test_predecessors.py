@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import predecessors
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.run import describe_cluster_hidden_by
 
 from tests.support.backup.factories import build_backup, build_part, create_backup
 
@@ -46,4 +47,4 @@ def test_clusters_with_rows_are_offered_first():
 def test_empty_backup_names_the_predecessor(directory):
     create_backup(directory, 1, build_part(None))
     empty = create_backup(directory, 2, cluster=LIVE, folder=EMPTY.folder)
-    assert predecessors.describe_cluster_hidden_by(directory, empty).startswith("orders-0a1b2c3d (5 rows")
+    assert describe_cluster_hidden_by(directory, empty).startswith("orders-0a1b2c3d (5 rows")
