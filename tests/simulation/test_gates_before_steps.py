@@ -135,7 +135,7 @@ def prepare_run_before_step(kind, clock):
             do_step(stopping, stop)
         step = prepare_step(kind, world)
     ctx = context(world)
-    ctx.spec = spec_for(ctx.refresh_observed_state(), **ASKED.get(kind, {}))
+    ctx = ctx.with_spec(spec_for(ctx.refresh_observed_state(), **ASKED.get(kind, {})))
     if kind == "rollback":
         write_snapshot(ctx, SNAPSHOT)
         ctx.open_newer_rows = Mock(side_effect=TaskError("the step ends here", "rollback_backup"))

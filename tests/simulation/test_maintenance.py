@@ -354,7 +354,7 @@ def test_failed_run_keeps_the_longer_timeout_while_an_evicted_pod_must_stay_away
 def test_maintenance_of_a_missing_cluster_is_refused(clock):
     ctx, _client = context_and_server(observed(), clock)
     with refused("no_cluster"):
-        MaintenanceTask(KW, state="drained", kubernetes_node="w3", window=10800).plan(ctx, is_first=True)
+        MaintenanceTask(KW, state="drained", kubernetes_node="w3", window=10800).plan(ctx)
 
 
 def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clock):

@@ -83,6 +83,16 @@ def test_dataclasses_are_frozen_except_in_files_that_do_input_and_output():
     }  # fmt: skip
 
 
+def test_only_the_progress_of_a_run_is_assigned_to_its_context_and_never_by_plans_or_their_checks():
+    """A value that is planted on the context hides who depends on whom."""
+    progress = {"observed", "current_steps", "run_progress", "measurements", "deadline", "has_next_call"}
+    for path in UTILS.rglob("*.py"):
+        attributes = [node for node in ast.walk(parse(path)) if isinstance(node, ast.Attribute)]
+        assigned = [node for node in attributes if isinstance(node.ctx, ast.Store)]
+        names = {node.attr for node in assigned if ast.unparse(node.value).endswith("ctx")}
+        assert names <= (set() if path.stem in ("planning", "preflight", "snapshots") else progress), path
+
+
 def test_module_kaiwudb_sql_does_not_import_certificate_code():
     """Each task runs in its own process and pays for its imports, and cryptography is slow to import."""
     first = UTILS / "_modules" / "kaiwudb_sql.py"

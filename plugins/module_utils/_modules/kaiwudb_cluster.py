@@ -14,19 +14,30 @@ from functools import partial
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
-from .._cluster.plan.deferred import ROLE_CALL, RoleCall, defer_image_and_replicas, refuse_or_warn_of_undone_changes
+from .._cluster.plan.deferred import (
+    ROLE_CALL,
+    RoleCall,
+    assume_namespace_of_earlier_role,
+    defer_image_and_replicas,
+    refuse_or_warn_of_undone_changes,
+)
 from .._cluster.plan.images import keep_spelling_of_image
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
-from .._cluster.run import dry_run, lost_cluster, planning
+from .._cluster.run import dry_run, lost_cluster, planning, preflight, reading
+from .._cluster.run.differences import list_planned_changes_and_manual_edits
+from .._cluster.run.growth import increase_storage_size_if_nearly_full
+from .._cluster.run.preflight import Draft
 from .._cluster.run.run import run_task
-from .._cluster.run.task import Result, Task
+from .._cluster.run.task import Effect, Result, Task
 from .._cluster.spec import cron
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import BY_NAME, Options, argument_spec
 from .._cluster.spec.spec import Spec
 from .._cluster.state.observed import Observed
+from .._cluster.steps.objects import build_statefulset
 from .._cluster.steps.remove import refuse_unconfirmed_removal
+from .._cluster.steps.rollout import rollback
 from .._common.call import Handover, ModuleCall
 from .._common.wording import user_option_name
 from .._kube.client import Client
@@ -39,55 +50,58 @@ STATE = {"type": "str", "default": "present", "choices": ["present", "absent", "
 
 
 class ClusterTask(Task):
-    """Makes the cluster, or only its volumes, match the options."""
+    """Makes the cluster match the options. Only this task continues a rollback."""
 
     required_options = None
 
     def __init__(
-        self,
-        requested: Options,
-        *,
-        volumes_only: bool = False,
-        backup_options: Options | None = None,
-        role_call: RoleCall | None = None,
+        self, requested: Options, *, backup_options: Options | None = None, role_call: RoleCall | None = None
     ) -> None:
         super().__init__(requested)
         self.role_call = role_call
         self.backup_options = backup_options
-        self.omits_backup_options = backup_options is not None and "backup_schedule" not in requested
-        self.volumes_only = volumes_only
-        self.may_create = volumes_only or "create" in requested.get("operations", BY_NAME["operations"].default)
-        self.writes_journal = self.continues_rollback = self.returns_differences = self.grows_volumes = not volumes_only
-        self.accepts_stopped = not volumes_only and not self.is_removal
-        if volumes_only:  # only the pods that create the volumes' directories need an image
-            self.required_options = ("image",) if requested.get("local_pv_prepare", "pod") == "pod" else ()
 
-    def fill_in_automatic_options(self, client: Client, spec: Spec, observed: Observed) -> Spec:
-        if self.is_removal:
-            return spec
+    def needs_existing_cluster(self) -> bool:
+        return "create" not in self.requested.get("operations", BY_NAME["operations"].default)
+
+    def build_context(self, client: Client, spec: Spec, observed: Observed, call: ModuleCall) -> Context:
+        if cause := rollback.find_rollback_to_continue(spec, observed, call.run_id):
+            spec = rollback.build_spec_for_rollback(spec, observed.journal)
         spec = keep_spelling_of_image(spec, observed)
-        if self.volumes_only or spec.defer:
-            spec = defer_image_and_replicas(spec, observed, ("scale_out",) if self.volumes_only else spec.operations)
+        if spec.defer:
+            spec = defer_image_and_replicas(spec, observed, spec.operations)
         if observed.stopped_since:
-            return limit_spec_to_stopped_cluster(spec, observed)
-        return planning.fill_in_automatic_options(client, spec, observed, volumes_only=self.volumes_only)
-
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        ctx.open_newer_rows = partial(open_newer_rows, self.backup_options)
-        if ctx.observed.stopped_since:
-            plan = planning.plan_while_stopped(ctx, is_first=is_first)
+            spec = limit_spec_to_stopped_cluster(spec, observed)
         else:
-            plan = planning.plan_deployment(ctx, is_first=is_first, volumes_only=self.volumes_only)
-        if is_first:
-            plan = lost_cluster.add_warning_of_earlier_backups(plan, ctx.observed, self.backup_options)
-        if self.role_call is None or not is_first:
-            return plan
-        warnings = refuse_or_warn_of_undone_changes(self.role_call, ctx.spec, ctx.observed, plan)
-        return replace(plan, warnings=(*plan.warnings, *warnings))
+            spec = reading.fill_in_automatic_options(client, spec, observed)
+        if call.check:
+            spec = assume_namespace_of_earlier_role(spec, observed)
+        observed = observed.with_names_of(spec)
+        open_rows = partial(open_newer_rows, self.backup_options)
+        ctx = Context(client, spec, observed, call, resumed_rollback_id=cause.get("run", ""), open_newer_rows=open_rows)
+        if ctx.resumed_rollback_id not in ("", call.run_id):
+            failure = f"{cause['step']} failed in the last run ({cause['reason']})"
+            ctx.report_progress(f"{failure}. This run continues the rollback to {spec.image}.")
+        return ctx
+
+    def read_database(self, ctx: Context) -> Context:
+        ctx.refresh_database_state()
+        return ctx if ctx.observed.stopped_since else ctx.with_spec(increase_storage_size_if_nearly_full(ctx))
+
+    def plan(self, ctx: Context) -> Draft:
+        draft = planning.plan_while_stopped(ctx) if ctx.observed.stopped_since else planning.plan_deployment(ctx)
+        return draft.with_preflight(self._warn_of_earlier_backups, partial(check_role_call, self.role_call))
+
+    def _warn_of_earlier_backups(self, ctx: Context, plan: Plan) -> Plan:
+        return lost_cluster.add_warning_of_earlier_backups(plan, ctx.observed, self.backup_options)
+
+    def describe_plan(self, ctx: Context, plan: Plan) -> Result:
+        build = partial(build_statefulset, ctx, ctx.spec)
+        return {"differences": list_planned_changes_and_manual_edits(plan, ctx.observed, build)}
 
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         """Warn that a kept schedule does not get the given options, which may be meant for playbook backup alone."""
-        if self.omits_backup_options and ctx.spec.backup_schedule:
+        if self.backup_options is not None and "backup_schedule" not in self.requested and ctx.spec.backup_schedule:
             result["warnings"].append(
                 f"{ctx.spec.name}: scheduled backups keep their earlier location, key and other options, because "
                 f"{user_option_name('backup_schedule')} is left out. To apply them, set it to {ctx.spec.backup_schedule!r}."
@@ -95,23 +109,22 @@ class ClusterTask(Task):
         return result
 
 
-class RemovalTask(ClusterTask):
+class RemovalTask(Task):
     """Removes the cluster, and treats its volumes as the option `volumes` says."""
 
-    is_removal = True
-
-    def __init__(self, requested: Options, *, volumes_only: bool = False) -> None:
-        super().__init__(requested, volumes_only=volumes_only)
-        self.writes_journal = self.continues_rollback = self.returns_differences = self.grows_volumes = False
-        self.keeps_lock, self.may_create = volumes_only, True
+    effect = Effect.REMOVES_CLUSTER
 
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:
         if observed.statefulset is not None:
             return observed.options_in_force
         return observed.options_of_unfinished_removal or observed.options_in_force or observed.options_from_claims
 
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        return planning.plan_cluster_removal(ctx, is_first=is_first, volumes_only=self.volumes_only)
+    def read_database(self, ctx: Context) -> Context:
+        """Ask the database only for deletion protection, which must know whether it has tables."""
+        return super().read_database(ctx) if ctx.spec.deletion_protection else ctx
+
+    def plan(self, ctx: Context) -> Draft:
+        return planning.plan_cluster_removal(ctx)
 
 
 class SleepTask(Task):
@@ -121,26 +134,33 @@ class SleepTask(Task):
         state: `stopped` or `started`.
     """
 
-    accepts_stopped = True
-
     def __init__(self, requested: Options, *, state: str) -> None:
         # All other options stay as they are, even if a play gives them.
         super().__init__({name: value for name, value in requested.items() if name in _SLEEP_OPTIONS})
         self.state = state
 
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        planning.refuse_missing_cluster(ctx)
+    def read_database(self, ctx: Context) -> Context:
+        ctx.refresh_database_state()  # also of a stopped cluster
+        return ctx
+
+    def plan(self, ctx: Context) -> Draft:
+        reading.refuse_missing_cluster(ctx)
         if self.state == "stopped":
-            plan = plan_cluster_stop(ctx.spec, ctx.observed)
-        else:
-            plan = plan_cluster_start(ctx.spec, ctx.observed, ctx.profile)
-            plan = planning.plan_follow_up(ctx, plan, repairs_streams=True)
-            if is_first:
-                dry_run.refuse_full_quota(ctx, plan)
-        return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
+            return Draft(plan_cluster_stop(ctx.spec, ctx.observed))
+        plan = plan_cluster_start(ctx.spec, ctx.observed, ctx.profile)
+        plan = planning.plan_follow_up(ctx, plan, repairs_streams=True)
+        return Draft(plan, preflight=(dry_run.refuse_full_quota, *preflight.USUAL_CHECKS))
 
 
-def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
+def read_role_call() -> RoleCall | None:
+    return RoleCall(**json.loads(os.environ[ROLE_CALL])) if ROLE_CALL in os.environ else None
+
+
+def check_role_call(call: RoleCall | None, ctx: Context, plan: Plan) -> Plan:
+    return plan.with_warnings(*refuse_or_warn_of_undone_changes(call, ctx.spec, ctx.observed, plan)) if call else plan
+
+
+def create_task(module: AnsibleModule) -> Task:
     """Return the task that deploys, removes, stops or starts the cluster, as the option `state` says."""
     given = parse_requested_options(module.params)
     requested = prepare_options_for_backup_pods(given)
@@ -152,10 +172,8 @@ def create_task(module: AnsibleModule, *, volumes_only: bool = False) -> Task:
         return SleepTask(requested, state=state)
     if state == "absent":
         refuse_unconfirmed_removal(requested)
-        return RemovalTask(requested, volumes_only=volumes_only)
-    backup_options = given.get("backup_options")
-    role_call = RoleCall(**json.loads(os.environ[ROLE_CALL])) if ROLE_CALL in os.environ else None
-    return ClusterTask(requested, volumes_only=volumes_only, backup_options=backup_options, role_call=role_call)
+        return RemovalTask(requested)
+    return ClusterTask(requested, backup_options=given.get("backup_options"), role_call=read_role_call())
 
 
 def deploy_cluster(client: Client, requested: Options, call: ModuleCall) -> Result:

@@ -22,12 +22,15 @@ from .._cluster.plan.adopt import (
 from .._cluster.plan.adopted_options import Adoption, build_inventory_variables, derive_options_from_cluster
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.step import Changes
-from .._cluster.run import dry_run, missing_rights, planning
+from .._cluster.run import dry_run, planning, preflight
+from .._cluster.run.growth import increase_storage_size_if_nearly_full
+from .._cluster.run.preflight import Draft
 from .._cluster.run.run import run_task
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import PAUSED, Names
 from .._cluster.spec.options import Options, argument_spec
+from .._cluster.spec.spec import Spec
 from .._cluster.state import adopt, look
 from .._cluster.state.adopt import ForeignCluster
 from .._cluster.state.observed import Observed
@@ -48,9 +51,6 @@ class AdoptTask(Task):
     Once the StatefulSet has the collection's labels, the run is the same as for `kaiwudb_cluster`.
     """
 
-    may_create = True  # before the adoption, no object has the collection's labels
-    grows_volumes = True
-
     def __init__(self, requested: Options, client: Client) -> None:
         super().__init__(requested)
         self.client = client
@@ -61,27 +61,25 @@ class AdoptTask(Task):
         found_cluster = adopt.read_foreign_cluster(self.client, names, hints.get("certificates_secret", ""))
         return found_cluster, derive_options_from_cluster(found_cluster, hints)
 
+    def needs_existing_cluster(self) -> bool:
+        return False  # before the adoption, no object has the collection's labels
+
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:
         return observed.options_in_force if observed.statefulset else self._read_cluster_and_options()[1].options
 
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        steps, changes = self._plan_adoption(ctx) if ctx.observed.statefulset is None else ([], {})
-        if steps and is_first:
-            # Before the old StatefulSet is deleted, make sure that the API server accepts the new one.
-            dry_run.refuse_plan_if_dry_run_fails(ctx, Plan("", tuple(steps)))
-        plan = planning.plan_deployment(ctx, is_first=is_first)
-        if steps:
-            headline = f"{ctx.spec.name}: adopt {ctx.observed.replicas} pods of {ctx.spec.image} as they run"
-            plan = replace(plan, headline=headline)
-            plan = plan.with_early_warnings(warn_of_shared_budgets(self._read_cluster_and_options()[0]))
-        other_steps = [replace(step, operation=OPERATION) if step.operation and steps else step for step in plan.steps]
-        plan = replace(plan, steps=(*steps, *other_steps), changes={**changes, **plan.changes}, kept=())
-        if plan.steps and is_first:
-            missing_rights.refuse_missing_rights(ctx.client, plan, ctx.spec.namespace)
-        return plan
+    def read_database(self, ctx: Context) -> Context:
+        return ctx.with_spec(increase_storage_size_if_nearly_full(super().read_database(ctx)))
 
-    def _plan_adoption(self, ctx: Context) -> tuple[list[t.Any], Changes]:
-        """Return the steps of the adoption and their changes. Set `ctx.observed` to the state after these steps."""
+    def plan(self, ctx: Context) -> Draft:
+        found_cluster = self._observe_as_if_adopted(ctx) if ctx.observed.statefulset is None else None
+        draft = planning.plan_deployment(ctx)
+        draft = replace(draft, plan=replace(draft.plan, kept=()))
+        if found_cluster is not None:
+            draft = _put_adoption_first(ctx.spec, found_cluster, draft)
+        return draft.with_preflight(preflight.refuse_missing_rights)
+
+    def _observe_as_if_adopted(self, ctx: Context) -> ForeignCluster:
+        """Read and return the foreign cluster. Set `ctx.observed` to the state after its adoption."""
         found_cluster, adoption = self._read_cluster_and_options()
         if paused_by := find_who_paused(found_cluster.statefulset):  # playbook pause does not know this cluster yet
             refusal = build_pause_refusal(ctx.spec.name, paused_by)
@@ -94,8 +92,7 @@ class AdoptTask(Task):
         refuse_unready_cluster(ctx.observed)
         remarks = [*describe_found_cluster(found_cluster), *(f"not kept: {text}" for text in adoption.unsupported)]
         ctx.handover.notes.setdefault("found", remarks)
-        changes: Changes = {}
-        return plan_adoption(ctx.spec, found_cluster, changes), changes
+        return found_cluster
 
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         headline, *lines = result["plan_lines"]
@@ -111,6 +108,25 @@ class AdoptTask(Task):
             "found": remarks,
             "variables": {name: value for name, value in inventory.items() if name not in secrets},
         }
+
+
+def _put_adoption_first(spec: Spec, found_cluster: ForeignCluster, deployment: Draft) -> Draft:
+    """Add the steps of the adoption after the checks of the deployment, which assume that these are done."""
+    changes: Changes = {}
+    steps = tuple(plan_adoption(spec, found_cluster, changes))
+
+    def try_steps(ctx: Context, _plan: Plan) -> None:
+        # Before the old StatefulSet is deleted, make sure that the API server accepts the new one.
+        dry_run.refuse_plan_if_dry_run_fails(ctx, Plan("", steps))
+
+    def add_steps(ctx: Context, plan: Plan) -> Plan:
+        headline = f"{spec.name}: adopt {ctx.observed.replicas} pods of {spec.image} as they run"
+        other_steps = [replace(step, operation=OPERATION) if step.operation else step for step in plan.steps]
+        plan = replace(plan, headline=headline, steps=(*steps, *other_steps), changes={**changes, **plan.changes})
+        return plan.with_early_warnings(warn_of_shared_budgets(found_cluster))
+
+    checks = (try_steps, *deployment.preflight, add_steps)
+    return Draft(deployment.plan, preflight=checks, recheck=(*deployment.recheck, add_steps))
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:

@@ -13,7 +13,8 @@ from .._cluster.context.context import Context
 from .._cluster.plan import single_replica
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.step import CloseOperationStep, NodeStep, Step
-from .._cluster.run import planning
+from .._cluster.run import planning, reading
+from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import Options, argument_spec
@@ -47,13 +48,13 @@ class DecommissionTask(Task):
             raise InputError("node", f"{node!r} is not a node; allowed are {allowed}")
         self._number = number
 
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        planning.refuse_missing_cluster(ctx)
+    def plan(self, ctx: Context) -> Draft:
+        reading.refuse_missing_cluster(ctx)
         self._row = self._find_node(ctx)
         plan = self._plan_decommission_or_recommission(ctx, self._row)
         if self.state == "active":  # streams may have waited for this node to stay
             plan = planning.plan_follow_up(ctx, plan)
-        return planning.validate_plan_and_add_gates(ctx, plan, is_first=is_first)
+        return Draft(plan)
 
     def _find_node(self, ctx: Context) -> NodeRow:
         """Return the node's row of the database's node table. Raise Refusal if there is none, or no node answers."""

@@ -10,9 +10,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
 from .._cluster.plan import maintenance as plans
-from .._cluster.plan.plan import Plan
 from .._cluster.plan.step import Step
-from .._cluster.run import planning
+from .._cluster.run import planning, reading
+from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_kubernetes_name, parse_requested_options
 from .._cluster.spec.options import Options, argument_spec
@@ -51,15 +51,15 @@ class MaintenanceTask(Task):
         super().__init__(requested)
         self.node, self.state, self.window = parse_kubernetes_name("kubernetes_node", kubernetes_node), state, window
 
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        planning.refuse_missing_cluster(ctx)
+    def plan(self, ctx: Context) -> Draft:
+        reading.refuse_missing_cluster(ctx)
         node = ctx.client.get("Node", self.node)
         plan = (
             plans.plan_kube_node_drain(ctx.spec, ctx.observed, self.node, node, self.window)
             if self.state == "drained"
             else plans.plan_end_of_maintenance(ctx.spec, ctx.observed, self.node, node)
         )
-        return planning.validate_plan_and_add_gates(ctx, planning.plan_follow_up(ctx, plan), is_first=is_first)
+        return Draft(planning.plan_follow_up(ctx, plan))
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         """Restore the timeout for dead nodes if that is safe. Tell in the error which changes of the drain remain."""

@@ -10,10 +10,11 @@ from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
 from .._cluster.plan import single_replica
-from .._cluster.plan.plan import Plan, refuse_steps_during_pause
+from .._cluster.plan.plan import Plan
 from .._cluster.plan.replace import plan_replacement
 from .._cluster.plan.step import Step
-from .._cluster.run import missing_rights, planning, storage_class
+from .._cluster.run import planning, preflight, reading, storage_class
+from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_optional_boolean, parse_requested_options
 from .._cluster.spec.names import ordinal_in_name
@@ -50,8 +51,8 @@ class ReplaceTask(Task):
         super().__init__(requested)
         self.pod, self.target, self.lost = parse_pod_name(requested["name"], node), kubernetes_node, lost
 
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        planning.refuse_missing_cluster(ctx)
+    def plan(self, ctx: Context) -> Draft:
+        reading.refuse_missing_cluster(ctx)
         self._refuse_irreplaceable_pod(ctx)
         ordinal, nodes = ordinal_in_name(self.pod) or 0, fallback_if_forbidden(lambda: ctx.client.list("Node")[0], None)
         health = ctx.read_health() if ctx.observed.nodes is not None else None
@@ -69,13 +70,9 @@ class ReplaceTask(Task):
             keeps_volume=keeps_volume,
         )
         self._save_loss_for_result(ctx, plan, loss)
-        refuse_steps_during_pause(ctx.observed, plan.steps)
-        plan = planning.evaluate_gates_of_first_gated_step(ctx, planning.plan_follow_up(ctx, plan))
-        if plan.steps and is_first:
-            planning.refuse_foreign_objects(ctx, plan)
-            storage_class.refuse_missing_storage_class(ctx, plan)
-            missing_rights.refuse_missing_rights(ctx.client, plan, ctx.spec.namespace)
-        return plan
+        obstacles = (preflight.refuse_foreign_objects, storage_class.refuse_missing_storage_class)
+        checks = (*preflight.PAUSE_AND_GATES, *obstacles, preflight.refuse_missing_rights)
+        return Draft(planning.plan_follow_up(ctx, plan), preflight=checks)
 
     def _does_volume_outlive_claim(self, ctx: Context, ordinal: int) -> bool:
         """Return whether the pod's volume will still exist after its claim is deleted. A local volume always does."""
@@ -85,7 +82,7 @@ class ReplaceTask(Task):
         can_retain = ctx.spec.volumes == "archive" or (
             ctx.spec.volumes == "retain" and ctx.client.can_i("patch", "persistentvolumes", "", None)
         )
-        return can_retain or not planning.find_claims_whose_deletion_erases_data(ctx, [claim])
+        return can_retain or not reading.find_claims_whose_deletion_erases_data(ctx, [claim])
 
     def _is_confirmed_lost(self, ctx: Context, loss: lost_node.PodDiagnosis) -> bool:
         """Return whether option `lost` confirms the loss of the Kubernetes node on which the pod is now.

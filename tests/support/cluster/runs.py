@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RemovalStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.preflight import Draft
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec
@@ -50,17 +51,18 @@ def plan_of_steps(*ids: str) -> Plan:
 class FixedPlanTask(Task):
     """A task with a plan, or an error, that the test provides."""
 
-    may_create = True
-
     def __init__(self, options: dict[str, Any], *, make_plan: Callable[[], Plan | TaskError]) -> None:
         super().__init__(options)
         self.make_plan = make_plan
 
-    def plan(self, _ctx: Context, *, is_first: bool) -> Plan:
+    def needs_existing_cluster(self) -> bool:
+        return False
+
+    def plan(self, _ctx: Context) -> Draft:
         outcome = self.make_plan()
         if isinstance(outcome, TaskError):
             raise outcome
-        return outcome
+        return Draft(outcome, preflight=(), recheck=())
 
 
 def context(client: Any, state: Observed | None = None, options: Spec | None = None, **call: Any) -> Context:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import time
 import typing as t
+from copy import copy
 from dataclasses import replace
 
 from ..._common.call import Handover, ModuleCall
@@ -65,15 +66,31 @@ class NewerRows(t.Protocol):
 
 
 class Context:
-    """The state that all steps share during one call of the module: clients, last observation, journal and deadline."""
+    """The state that all steps share during one call of the module: clients, last observation, journal and deadline.
 
-    def __init__(self, client: Client, spec: Spec, observed: Observed, call: ModuleCall) -> None:
+    Args:
+        resumed_rollback_id: the id of the earlier run whose rollback this one completes.
+        open_newer_rows: None if this task cannot return to a snapshot.
+    """
+
+    def __init__(
+        self,
+        client: Client,
+        spec: Spec,
+        observed: Observed,
+        call: ModuleCall,
+        *,
+        resumed_rollback_id: str = "",
+        open_newer_rows: t.Callable[[Context], NewerRows] | None = None,
+    ) -> None:
         self.client = client
-        self.spec = spec
+        self._spec = spec
         self.call = call
+        self.resumed_rollback_id = resumed_rollback_id
+        self.open_newer_rows = open_newer_rows
         self.profile = PROFILES[spec.engine]
         self.names = spec.names
-        self.observed = observed  # the last observation
+        self._shared = {"observed": observed}  # with the contexts that `with_spec` returns
         self.sql_session = QueryRunner(
             client,
             spec.namespace,
@@ -97,14 +114,37 @@ class Context:
         # End of the call as a time.monotonic() value; None for no limit.
         self.deadline = None if call.seconds is None else time.monotonic() + call.seconds
         self.guard = Guard(client, self.names, call)
-        self.resumed_rollback_id = ""  # id of the earlier run whose rollback this one completes
-        self.growth_warnings: tuple[str, ...] = ()  # why nearly full volumes cannot grow
-        self.open_newer_rows: t.Callable[[Context], NewerRows] | None = None  # None: this task cannot roll back
         self.has_next_call = False  # whether another call follows, for which the lock is kept
         self.run_progress = RunProgress()  # what the run is doing, for others who look at the cluster
         # Resource version from which the next watch of the pods starts; "" if they must be listed first.
         self._pods_version = ""
         self._shortest_pause = 0.0  # seconds between two polls, from the number of ranges
+
+    @property
+    def spec(self) -> Spec:
+        return self._spec
+
+    def with_spec(self, spec: Spec) -> Context:
+        """Return a context to plan with other options. It shares the observation and the SQL session with this one."""
+        if spec is self._spec:
+            return self
+        other = copy(self)
+        other._spec = spec
+        return other
+
+    def turn_back_to(self, earlier_spec: Spec) -> None:
+        """Make the earlier image and options the goal of the run, which keeps its lock during a rollback."""
+        self._spec = earlier_spec
+        self.refresh_observed_state()
+
+    @property
+    def observed(self) -> Observed:
+        """The last observation."""
+        return self._shared["observed"]
+
+    @observed.setter
+    def observed(self, observed: Observed) -> None:
+        self._shared["observed"] = observed
 
     @property
     def handover(self) -> Handover:

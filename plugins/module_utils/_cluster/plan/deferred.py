@@ -65,6 +65,14 @@ def defer_image_and_replicas(spec: Spec, observed: Observed, operations: t.Colle
     return replace(spec.with_options_in_force(deferred, in_force), deferred=changes)
 
 
+def assume_namespace_of_earlier_role(spec: Spec, observed: Observed) -> Spec:
+    """Return the spec for check mode, which plans the namespace that an earlier role would have created."""
+    if not spec.defer or observed.namespace is not None or spec.create_namespace:
+        return spec
+    warning = f"there is no namespace {spec.namespace}. A real run needs an earlier role that creates it."
+    return replace(spec, values={**spec.values, "create_namespace": True}, warnings=(warning,))
+
+
 def list_deferred_steps(spec: Spec) -> list[Step]:
     """Return a step for each deferred operation, to list it as remaining."""
     return [Step(operation, change, operation, requested=True) for operation, change in spec.deferred.items()]

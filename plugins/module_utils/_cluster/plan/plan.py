@@ -52,6 +52,9 @@ class Plan:
         """Whether the plan changes anything. Steps that only wait do not."""
         return any(not step.has(Trait.ONLY_WAITS) for step in self.steps)
 
+    def with_warnings(self, *warnings: str) -> Plan:
+        return replace(self, warnings=(*self.warnings, *warnings))
+
     def with_early_warnings(self, warnings: t.Sequence[str]) -> Plan:
         """Return a copy with warnings that are also notices. Ansible shows other warnings only when the task ends."""
         return replace(self, notices=(*self.notices, *warnings), warnings=(*self.warnings, *warnings))
@@ -141,7 +144,7 @@ def add_warning_of_pause(spec: Spec, observed: Observed, plan: Plan) -> Plan:
     if not observed.paused_by or "paused" in spec.requested:
         return plan
     warning = f"{spec.name} is paused ({observed.paused_by}), so any change waits until the pause has ended."
-    return replace(plan, warnings=(*plan.warnings, warning))
+    return plan.with_warnings(warning)
 
 
 # The playbook that allows an operation. All other operations are allowed by playbook deploy.

@@ -37,7 +37,6 @@ def plan_removal(
     spec: Spec,
     observed: Observed,
     *,
-    volumes_only: bool = False,
     has_lock: bool = False,
     erased_claims: t.Collection[str] = (),
     logins: t.Collection[str] = (),
@@ -45,13 +44,10 @@ def plan_removal(
     """Return the plan that deletes all objects of the cluster in a safe order.
 
     Args:
-        volumes_only: whether to delete only the volumes of a cluster that no longer exists.
         has_lock: whether the cluster's lock exists. An interrupted removal may have left nothing else.
         erased_claims: names of the claims whose storage class erases the data when they are deleted.
         logins: the login Secrets of declared users, as NAMESPACE/NAME.
     """
-    if volumes_only:
-        observed = _reduce_to_unused_volumes(spec, observed)
     if observed.paused_by:
         raise build_pause_refusal(spec.name, observed.paused_by)
     are_claims_kept = bool(observed.claims) and removal_keeps_claims(spec)
@@ -101,7 +97,7 @@ def plan_removal(
             *_name_all(observed, "ConfigMap"),
         ]
         steps.append(_build_removal_step("remove/journal", observed.names.journal, records))
-    if has_lock and not steps and not volumes_only:
+    if has_lock and not steps:
         steps.append(_build_removal_step("remove/lock", observed.names.lock, ()))
     # Kept claims would be deleted with the namespace. Kept local volumes need it too: erasing them later takes pods.
     needs_namespace = are_claims_kept or kept_passwords or (observed.volumes and is_kind_kept["PersistentVolume"])
@@ -128,7 +124,7 @@ def _refuse_to_keep_unfinished_stores(spec: Spec, snapshot: Snapshot) -> None:
         raise Refusal(f"an upgrade or rollback of {spec.name} is unfinished", Reason.INTERRUPTED, remedy)
 
 
-def _reduce_to_unused_volumes(spec: Spec, observed: Observed) -> Observed:
+def reduce_to_unused_volumes(spec: Spec, observed: Observed) -> Observed:
     """Return a copy of the state that has only the PersistentVolumes. Raise Refusal if they are still in use."""
     used_claims = sorted(name for name, claim in observed.claims.items() if not is_being_wiped(claim))
     if used_claims or observed.statefulset is not None:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ..._common import quantities
 from ..._common.log import suppress
@@ -25,7 +26,7 @@ from . import claim_sizes, storage_class
 _MAX_QUERY_SECONDS = 5.0  # time limit of queries for the growth of time series
 
 
-def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str, ...]]:
+def increase_storage_size_if_nearly_full(ctx: Context) -> Spec:
     """Return the spec, with a larger `storage_size` if a volume is nearly full, and a warning if it cannot grow.
 
     Without option `storage_limit`, volumes never grow by themselves. With larger volumes, the plan has the same steps
@@ -34,15 +35,15 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str,
     spec, observed = ctx.spec, ctx.observed
     size = volumes.claim_template_size(observed.statefulset)
     if not spec.storage_limit or size is None or not observed.initialized or "reconfigure" not in spec.operations:
-        return spec, ()
+        return spec
     if spec.storage == "local":
-        return spec, (f"{spec.name}: {growth.LOCAL_VOLUME_ADVICE}",)
+        return replace(spec, warnings=(f"{spec.name}: {growth.LOCAL_VOLUME_ADVICE}",))
     if volumes.is_smaller(size, spec.storage_size):  # they grow already
-        return spec, ()
+        return spec
     stores = read_database_stores(ctx)
     fullest = growth.find_nearly_full_volume(_measure_volume_use(ctx, size, stores))
     if fullest is None:
-        return spec, ()
+        return spec
     growth_plan = growth.calculate_volume_growth(fullest, spec.storage_limit, _estimate_daily_growth_bytes(ctx, stores))
     obstacle = (
         growth_plan.obstacle
@@ -53,12 +54,12 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> tuple[Spec, tuple[str,
         warning = f"{fullest.pod}: its volume is {fullest.used_percent} % full and cannot grow: {obstacle}"
         if len(observed.ready_pods) < observed.replicas:  # the run may fail, and a failure has no warnings
             ctx.report_progress(warning)
-        return spec, (warning,)
+        return replace(spec, warnings=(warning,))
     new_size = growth_plan.size
     ctx.report_progress(
         f"{fullest.pod}: its volume is {fullest.used_percent} % full. All volumes grow from {size} to {new_size}"
     )
-    return growth.copy_spec_with_volume_size(spec, new_size), ()
+    return growth.copy_spec_with_volume_size(spec, new_size)
 
 
 def read_database_stores(ctx: Context) -> tuple[Store, ...]:

@@ -16,12 +16,12 @@ from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Journal, O
 from ..state.records import OperationDetails, Rollback
 from ..steps.close import build_journal_without_stale_pods
 from ..steps.rollout import release_gates, rollback
-from .task import Task
+from .task import Effect, Task
 
 
 def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Step) -> None:
     """Record in the journal that this step and its operation are under way. Do nothing if the plan changes nothing."""
-    if not task.writes_journal or not plan.has_writing_steps or not step.operation:
+    if task.effect is not Effect.CHANGES_CLUSTER or not plan.has_writing_steps or not step.operation:
         return
     name, who = step.operation, ctx.call.who
     journal = _move_completed_steps_into_journal(ctx, ctx.observed.journal)

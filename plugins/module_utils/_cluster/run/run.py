@@ -3,7 +3,7 @@
 """The sequence of every run.
 
 1. Read the cluster, and combine the given options with those in force. Only a rollback changes them later.
-2. Make a plan. Refuse what must not be done, while nothing is changed. Check mode ends here.
+2. Make a plan. Its preflight checks refuse what must not be done, while nothing is changed. Check mode ends here.
 3. Take the cluster's lock.
 4. Read and plan again, because another run may have ended meanwhile. Return here after a temporary error.
 5. For each step: write it into the journal, check its gates, do it, and wait until it has taken effect.
@@ -37,7 +37,7 @@ from ..plan.step import PullImageStep, RestartStep, Step
 from ..plan.step_kinds import Kind, Trait, kind_of_step
 from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
-from ..state import copied_namespace, look, sleep
+from ..state import copied_namespace, look
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.rebuild import omit_options_that_wait
 from ..state.records import Rollback
@@ -49,11 +49,9 @@ from ..steps.actions import run_step_parts
 from ..steps.rollout import rollback
 from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
-from .deletions import add_deletions_to_plan
-from .differences import list_planned_changes_and_manual_edits
 from .foreign_objects import check_names_of_plan
-from .growth import increase_storage_size_if_nearly_full
-from .planning import is_namespace_usable
+from .preflight import add_deletions_to_plan
+from .reading import is_namespace_usable
 from .result import (
     build_plan_result,
     build_run_result,
@@ -61,7 +59,7 @@ from .result import (
     format_current_operation,
     list_standing_warnings,
 )
-from .task import Result, Task
+from .task import Effect, Result, Task
 from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_temporary_error
 
 # How many temporary errors in a row a run tolerates.
@@ -129,7 +127,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
         client, task.names, requested, needs_volumes=needs_volumes, needs_schedule="backup_schedule" in requested
     )
     copied_namespace.refuse_guarded_copy(observed)
-    if not task.may_create and observed.has_no_cluster:
+    if task.needs_existing_cluster() and observed.has_no_cluster:
         raise build_missing_cluster_error(client, task.names)
     requested = omit_options_that_wait(requested, observed.rebuild)
     remembered = task.options_in_force(observed)
@@ -140,50 +138,39 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     if continued_restart_id:
         requested = {**requested, "restart_id": continued_restart_id}
     spec = resolve_spec(requested, remembered, task.required_options)
-    rollback_cause = rollback.find_rollback_to_continue(spec, observed, call.run_id) if task.continues_rollback else {}
-    if rollback_cause:
-        spec = rollback.build_spec_for_rollback(spec, observed.journal)
-    spec = task.fill_in_automatic_options(client, spec, observed)
-    ctx = Context(client, spec, replace(observed, names=spec.names, sql_port=spec.sql_port), call)
-    ctx.resumed_rollback_id = rollback_cause.get("run", "")
-    if ctx.resumed_rollback_id not in ("", call.run_id):
-        step = rollback_cause["step"]
-        reason = rollback_cause["reason"]
-        ctx.report_progress(
-            f"{step} failed in the last run ({reason}). This run continues the rollback to {spec.image}."
-        )
+    ctx = task.build_context(client, spec, observed, call)
     if continued_restart_id and continued_restart_id != task.requested["restart_id"]:
         ctx.report_progress(
             f"This run continues the interrupted restart of {continued_restart_id}. To restart all pods again, set "
             f"{user_option_name('restart_id')} to a new value."
         )
-    # A removal only asks the database whether it has tables, and only if deletion protection is on.
-    if not task.is_removal or spec.deletion_protection:
-        if ctx.observed.stopped_since and not task.accepts_stopped:
-            raise sleep.build_stopped_refusal(ctx.observed)
-        ctx.refresh_database_state()
-    if task.grows_volumes and not ctx.observed.stopped_since:
-        ctx.spec, ctx.growth_warnings = increase_storage_size_if_nearly_full(ctx)
-    return ctx
+    return task.read_database(ctx)
 
 
 # ---- 2. plan
 
 
-def _make_plan(task: Task, ctx: Context, *, is_first: bool) -> Plan:
-    plan = task.plan(ctx, is_first=is_first)
+def _plan_with_preflight(task: Task, ctx: Context) -> Plan:
+    return _check_pause(ctx, task.plan(ctx).run_preflight(ctx))
+
+
+def _plan_again(task: Task, ctx: Context) -> Plan:
+    return _check_pause(ctx, task.plan(ctx).run_recheck(ctx))
+
+
+def _check_pause(ctx: Context, plan: Plan) -> Plan:
     refuse_steps_during_pause(ctx.observed, plan.steps)
     return add_warning_of_pause(ctx.spec, ctx.observed, plan)
 
 
 def _make_first_plan(task: Task, ctx: Context) -> Plan:
     """Return the first plan of this call. If this is the run's first call, keep the plan for the run's result."""
-    handover = ctx.handover
-    plan = _make_plan(task, ctx, is_first=not handover.first)
-    if not handover.first:
-        plan = add_warning_of_outdated_snapshot(plan, ctx.observed)
+    if ctx.handover.first:
+        plan = _plan_again(task, ctx)
+    else:
+        plan = add_warning_of_outdated_snapshot(_plan_with_preflight(task, ctx), ctx.observed)
         plan = add_deletions_to_plan(ctx, check_names_of_plan(ctx, plan))
-    handover.first = handover.first or build_plan_result(plan)
+        ctx.handover.first = build_plan_result(plan)
     _mark_interrupted_step_done_if_unplanned(ctx, plan)
     return plan
 
@@ -195,11 +182,7 @@ def _build_no_op_result(task: Task, ctx: Context, plan: Plan) -> Result:
     for line in list_terminating_volume_warnings(ctx.observed):
         ctx.report_progress(line)
     result = build_run_result(ctx, plan)
-    if ctx.call.check and task.returns_differences:
-        result["differences"] = list_planned_changes_and_manual_edits(
-            plan, ctx.observed, lambda: objects.build_statefulset(ctx, ctx.spec)
-        )
-    return result
+    return result | task.describe_plan(ctx, plan) if ctx.call.check else result
 
 
 # ---- 3. lock
@@ -222,12 +205,12 @@ def _apply_plan_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
         handover.changed = True
         ctx.refresh_observed_state()
         # Now also check what needs the namespace: rights in it, and dry runs.
-        _make_plan(task, ctx, is_first=True)
+        _plan_with_preflight(task, ctx)
     if ctx.observed.namespace is None or (task.is_removal and not is_namespace_usable(ctx.observed.namespace)):
         return _replan_and_apply_with_retries(task, ctx)  # there is no namespace for a lock, or it is being deleted
     with hold_lock(ctx):
         result = _replan_and_apply_with_retries(task, ctx)
-    if task.is_removal and not task.keeps_lock and not result["in_progress"]:
+    if task.effect is Effect.REMOVES_CLUSTER and not result["in_progress"]:
         delete_by_name(ctx, "Lease", ctx.names.lock)
     return result
 
@@ -246,7 +229,7 @@ def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
                     ctx.refresh_objects()
                 else:
                     ctx.refresh_observed_state()
-                plan = _make_plan(task, ctx, is_first=False)
+                plan = _plan_again(task, ctx)
                 _mark_interrupted_step_done_if_unplanned(ctx, plan)  # another run may have ended it meanwhile
                 if ctx.call.again and ctx.call.seconds:
                     # The call's time begins now. Otherwise a slow look at the cluster would leave none for the work.
@@ -308,19 +291,18 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
         except TaskError as error:
             earlier_spec = rollback.begin_rollback_if_possible(ctx, step, error)
             if earlier_spec is None:
-                if task.writes_journal and isinstance(error, Refusal):
+                if task.effect is Effect.CHANGES_CLUSTER and isinstance(error, Refusal):
                     journal_entries.remove_unstarted_operation_from_journal(ctx)
                 task.on_failure(ctx, step, error)
                 if stopped := ", ".join(ctx.observed.journal.streams):
                     error.add_remedy(f"Streams stay stopped until a run succeeds, or playbook start: {stopped}.")
                 kept_options.add_kept_options_to_crash_error(error, plan.kept)
                 raise
-            ctx.spec = earlier_spec
+            ctx.turn_back_to(earlier_spec)
             needs_new_plan = True
             has_restarted_pod = False
-            ctx.refresh_observed_state()
         if needs_new_plan:
-            plan = _make_plan(task, ctx, is_first=False)
+            plan = _plan_again(task, ctx)
             if has_restarted_pod and step.pod not in list_outdated_pods(ctx.spec, ctx.observed):
                 # The journal still names this step, so the plan has it once more.
                 plan = replace(plan, steps=tuple(item for item in plan.steps if item.id != step.id))
@@ -424,7 +406,7 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
     Raise TaskError after a rollback, or if a restarted pod is down.
     """
     operation = next((step.operation for step in plan.steps if step.operation), "")
-    if operation and task.writes_journal:
+    if operation and task.effect is Effect.CHANGES_CLUSTER:
         journal_entries.write_operation_end(ctx, plan, operation, rollback_cause)
     range_state = None
     if not task.is_removal:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.log import suppress
@@ -24,6 +25,7 @@ from ..state.observed import are_all_pods_serving
 from ..state.snapshot import Method, Snapshot, Stage
 from ..steps.rollout import release_gates
 from ..steps.snapshots import file_copies, outage, rollback, upgrade, volume_snapshots
+from .preflight import USUAL_CHECKS, Draft
 
 _MOST_NAMED_TABLES = 10
 
@@ -61,11 +63,8 @@ def _choose_snapshot(ctx: Context, step: Step) -> Snapshot:
     return snapshot
 
 
-def plan_rollback_if_due(ctx: Context, *, is_first: bool) -> Plan | None:
-    """Return the plan of a rollback that is requested or unfinished; None if there is none.
-
-    Raise Refusal if it is not confirmed, or would lose rows without a waiver.
-    """
+def plan_rollback_if_due(ctx: Context) -> Draft | None:
+    """Plan a rollback that is requested or unfinished. Return None if there is none."""
     snapshot, spec = ctx.observed.snapshot, ctx.spec
     if snapshot is None or not _is_rollback_due(ctx, snapshot):
         return None
@@ -77,11 +76,16 @@ def plan_rollback_if_due(ctx: Context, *, is_first: bool) -> Plan | None:
     loads = not obstacle if has_newer_rows else bool(snapshot.backup)
     saves_first = has_newer_rows and ctx.observed.nodes is not None and "save" not in ctx.handover.steps
     plan = planned.plan_rollback(spec, ctx.observed, ctx.profile, snapshot, saves_first=saves_first, loads=loads)
-    if not (is_first and plan.steps):
-        return plan
+    if not plan.steps:
+        return Draft(plan)
     if not has_newer_rows:
-        _refuse_other_location(ctx, snapshot)
-        return plan
+        return Draft(plan, preflight=(partial(_refuse_other_location, snapshot=snapshot), *USUAL_CHECKS))
+    return Draft(plan, preflight=(partial(_check_losses, snapshot=snapshot, obstacle=obstacle), *USUAL_CHECKS))
+
+
+def _check_losses(ctx: Context, plan: Plan, snapshot: Snapshot, obstacle: str) -> Plan:
+    """Raise Refusal if the rollback is not confirmed, or would lose rows without a waiver."""
+    spec = ctx.spec
     losses = _describe_losses(ctx, snapshot, obstacle)
     if obstacle:
         waiver = f"To accept that, set {user_option_name('waive')} to {rollback.GATE}."
@@ -135,7 +139,7 @@ def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
     )
 
 
-def _refuse_other_location(ctx: Context, snapshot: Snapshot) -> None:
+def _refuse_other_location(ctx: Context, _plan: Plan, snapshot: Snapshot) -> None:
     if snapshot.backup and rollback.open_newer_rows(ctx).location != snapshot.location:
         command = snapshot.format_rollback_command(ctx.spec.name, backup_location=snapshot.location)
         raise InputError("backup_location", f"the unfinished rollback needs its backup. Run: {command}")

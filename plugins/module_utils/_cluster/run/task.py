@@ -4,8 +4,10 @@
 
 from __future__ import annotations
 
+import enum
 import typing as t
 
+from ..._common.call import ModuleCall
 from ..._common.errors import TaskError
 from ..._kube.client import Client
 from ..context.context import Context
@@ -14,25 +16,29 @@ from ..plan.step import Step
 from ..spec.names import Names
 from ..spec.spec import Spec
 from ..state.observed import Observed
+from ..state.sleep import build_stopped_refusal
+from .preflight import Draft
 
 Result = dict[str, t.Any]
 Options = t.Mapping[str, t.Any]  # options that were given, in the form of the options table
 
 
+class Effect(enum.Enum):
+    """What a task does, and so what becomes of the cluster's journal and lock."""
+
+    CHANGES_CLUSTER = enum.auto()  # only this is written into the journal
+    CREATES_VOLUMES = enum.auto()
+    REMOVES_CLUSTER = enum.auto()  # with its journal and lock
+    REMOVES_VOLUMES = enum.auto()
+
+
 class Task:
-    """What one module does with a cluster. Subclasses define the plan; most of them keep the other defaults."""
+    """What one module does with a cluster. The run calls the methods in this order; most tasks only define `plan`."""
 
     requested: Options  # the options that the user has given
     # Options that must be given if there is no cluster; None: as for a new cluster.
     required_options: t.Collection[str] | None = ()
-    may_create = False  # whether the cluster may be missing
-    is_removal = False  # whether the cluster is removed, with its journal and lock
-    keeps_lock = False  # whether the lock stays when the cluster is removed
-    writes_journal = True  # whether the operation is written into the journal
-    accepts_stopped = False  # whether it can work on a stopped cluster
-    continues_rollback = False  # whether it continues a rollback for which an earlier run had no time
-    grows_volumes = False  # whether it enlarges volumes that are nearly full
-    returns_differences = False  # whether check mode returns `differences`
+    effect = Effect.CHANGES_CLUSTER
 
     def __init__(self, requested: Options) -> None:
         self.requested = requested
@@ -44,21 +50,35 @@ class Task:
             self.requested["name"], self.requested["namespace"], self.requested.get("cluster_domain", "cluster.local")
         )
 
+    @property
+    def is_removal(self) -> bool:
+        return self.effect in (Effect.REMOVES_CLUSTER, Effect.REMOVES_VOLUMES)
+
+    def needs_existing_cluster(self) -> bool:
+        return self.effect is Effect.CHANGES_CLUSTER
+
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:
         """Return the cluster's current options, which the requested ones override; None if there is no cluster."""
         return observed.options_in_force
 
-    def fill_in_automatic_options(self, _client: Client, spec: Spec, _observed: Observed) -> Spec:
-        """Return the spec, with automatically chosen values for options that the user has not set."""
-        return spec
+    def build_context(self, client: Client, spec: Spec, observed: Observed, call: ModuleCall) -> Context:
+        """Return the context. A task may first choose values for options that the user has not set."""
+        return Context(client, spec, observed.with_names_of(spec), call)
 
-    def plan(self, ctx: Context, *, is_first: bool) -> Plan:
-        """Return the plan for the cluster as it was last read.
+    def read_database(self, ctx: Context) -> Context:
+        """Ask the database for its nodes, and return the context to plan with. Refuse a stopped cluster."""
+        if ctx.observed.stopped_since:
+            raise build_stopped_refusal(ctx.observed)
+        ctx.refresh_database_state()
+        return ctx
 
-        Raise TaskError if the change is not allowed. `is_first` says that this is the first plan of the run. Only then
-        check for missing rights, and for objects of the same name that belong to somebody else.
-        """
+    def plan(self, ctx: Context) -> Draft:
+        """Return the plan for the cluster as it was last read, and its checks. Raise TaskError if there can be none."""
         raise NotImplementedError
+
+    def describe_plan(self, ctx: Context, plan: Plan) -> Result:
+        """Return the values that this task returns only in check mode."""
+        return {}
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         """Handle the failure of a step: reset temporary changes, and add advice to the error."""

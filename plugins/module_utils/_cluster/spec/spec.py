@@ -42,6 +42,7 @@ class Spec(OptionTypes):
     decided: t.Mapping[str, str] = field(default_factory=dict, hash=False)
     # Operations that the option `defer` leaves to another run, each with the change that the user has asked for.
     deferred: t.Mapping[str, str] = field(default_factory=dict, hash=False)
+    warnings: tuple[str, ...] = ()  # about the choice of these values, such as why full volumes cannot grow
     guards_namespace: bool = False  # whether the pod template refuses to start in another namespace
 
     if not t.TYPE_CHECKING:

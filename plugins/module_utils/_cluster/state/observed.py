@@ -61,6 +61,10 @@ class Observed:
     unreadable: t.Mapping[str, str] = field(default_factory=dict)  # entries of that Secret that are no texts, and why
     at: datetime = field(default_factory=lambda: datetime.now(timezone.utc), compare=False)  # time of the observation
 
+    def with_names_of(self, spec: Spec) -> Observed:
+        """Return a copy with the domain and port of the spec, which were not known at the first look."""
+        return replace(self, names=spec.names, sql_port=spec.sql_port)
+
     def with_replaced_objects(self, **by_kind: t.Mapping[str, Object]) -> Observed:
         """Return the observed state with the objects of these kinds replaced."""
         return replace(self, objects={**self.objects, **by_kind})

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import contextlib
 import typing as t
-from copy import copy
 from dataclasses import asdict, replace
 from types import MappingProxyType
 
@@ -23,7 +22,7 @@ from ..context.context import Context
 from ..plan import backup_schedule, kept_options
 from ..plan.images import keep_spelling_of_image
 from ..plan.volumes import growth, placement
-from ..run import lost_cluster, planning
+from ..run import lost_cluster, planning, reading
 from ..run.growth import increase_storage_size_if_nearly_full
 from ..run.result import classify_replication_state, summarize_cluster, summarize_ranges
 from ..run.task import Options, Result
@@ -256,19 +255,16 @@ def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:
     if requested.get("backup_schedule") and not backup_schedule.is_backup_location_known(ctx.observed):
         # The status does not know where backups are stored, but can still say that a schedule is missing.
         all_options["backup_options"] = {}
-    inventory_ctx = copy(ctx)  # a second context with the inventory's options, which uses the same SQL session
     try:
         copied_namespace.refuse_guarded_copy(ctx.observed)
         spec = keep_spelling_of_image(resolve_spec(all_options, ctx.observed.options_in_force), ctx.observed)
-        inventory_ctx.spec = planning.fill_in_automatic_options(ctx.client, spec, ctx.observed)
-        inventory_ctx.spec, inventory_ctx.growth_warnings = increase_storage_size_if_nearly_full(inventory_ctx)
-        plan = planning.plan_deployment(inventory_ctx).to_module_result()
+        ctx = ctx.with_spec(reading.fill_in_automatic_options(ctx.client, spec, ctx.observed))
+        ctx = ctx.with_spec(increase_storage_size_if_nearly_full(ctx))
+        plan = planning.plan_deployment(ctx).run_recheck(ctx).to_module_result()
         # If only the name was given, nobody knows which options the inventory has.
         return plan if requested.keys() - {"name", "namespace"} else {**plan, "kept": []}
     except TaskError as error:
         return {"headline": error.msg, **NO_PLAN, "unknown": error.msg}
-    finally:
-        ctx.observed = inventory_ctx.observed  # the plan has asked the database for the cluster version that it holds
 
 
 def list_kube_nodes_if_allowed(client: Client) -> t.Sequence[Object]:

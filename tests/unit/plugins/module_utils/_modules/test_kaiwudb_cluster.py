@@ -5,6 +5,8 @@
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Effect
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_local_volume
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
     ClusterTask,
     RemovalTask,
@@ -36,21 +38,23 @@ def test_option_state_decides_the_task(state, task):
     assert type(create_task(module_with(state=state, confirm="kw"))) is task  # pylint: disable=unidiomatic-typecheck
 
 
-@pytest.mark.parametrize(("task", "flags"), [
-    (ClusterTask(KW), "writes_journal may_create grows_volumes continues_rollback returns_differences accepts_stopped"),
-    (RemovalTask(KW), "may_create is_removal"),
-    (SleepTask, "writes_journal accepts_stopped"),
-    (AdoptTask, "writes_journal may_create grows_volumes"),
-    *((task, "writes_journal") for task in (DecommissionTask, MaintenanceTask, ReplaceTask)),
+@pytest.mark.parametrize(("task", "effect", "own_methods"), [
+    (ClusterTask, Effect.CHANGES_CLUSTER, "needs_existing_cluster build_context read_database describe_plan"),
+    (RemovalTask, Effect.REMOVES_CLUSTER, "read_database"),
+    (SleepTask, Effect.CHANGES_CLUSTER, "read_database"),
+    (AdoptTask, Effect.CHANGES_CLUSTER, "needs_existing_cluster read_database"),
+    *((task, Effect.CHANGES_CLUSTER, "") for task in (DecommissionTask, MaintenanceTask, ReplaceTask)),
 ])  # fmt: skip
-def test_each_task_of_the_cluster_modules_may_do_only_what_its_module_is_for(task, flags):
+def test_each_task_of_the_cluster_modules_may_do_only_what_its_module_is_for(task, effect, own_methods):
     """For example, the maintenance of a node must not enlarge volumes or continue a rollback."""
-    assert {name for name in dir(task) if getattr(task, name) is True} == set(flags.split())
+    methods = ("needs_existing_cluster", "build_context", "read_database", "describe_plan")
+    assert [name for name in methods if name in vars(task)] == own_methods.split()
+    assert task.effect is effect
 
 
 @pytest.mark.parametrize(("prepare", "required"), [("pod", ("image",)), ("ssh", ())])
-def test_cluster_module_with_volumes_only_requires_an_image_only_if_pods_prepare_the_volumes(prepare, required):
-    assert create_task(module_with(local_pv_prepare=prepare), volumes_only=True).required_options == required
+def test_module_for_volumes_requires_an_image_only_if_pods_prepare_the_volumes(prepare, required):
+    assert kaiwudb_local_volume.create_task(module_with(local_pv_prepare=prepare)).required_options == required
 
 
 def test_cluster_module_with_state_stopped_is_refused_if_the_cluster_does_not_exist():

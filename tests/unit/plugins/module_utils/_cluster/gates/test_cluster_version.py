@@ -108,13 +108,13 @@ def test_journal_is_corrected_if_the_database_holds_back_another_cluster_version
 )
 def test_database_is_asked_for_a_held_back_cluster_version_only_if_the_plan_depends_on_it(case, state, requested, asks):
     ctx = context_with_settings(state, **requested)
-    planning.plan_deployment(ctx)
+    planning.plan_deployment(ctx).run_recheck(ctx)
     assert (OPTION in ctx.engine.asked) is asks, case
 
 
 def planned_step_ids(state, held, **requested):
     ctx = context_with_settings(state, settings={OPTION: held, "version": "20.1-3"}, **requested)
-    return ids(planning.plan_deployment(ctx))
+    return ids(planning.plan_deployment(ctx).run_recheck(ctx))
 
 
 def test_upgrade_holds_back_the_cluster_version_again_if_somebody_reset_the_setting():

@@ -6,6 +6,8 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.deferred import ROLES, RoleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import VOLUME_OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.volumes import kube_node_of
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import ClusterTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_local_volume import VolumesTask
 
 from tests.support.cluster.factories import OLD
 from tests.support.cluster.living_world import LivingWorld
@@ -36,7 +38,7 @@ def play(world, shared=(), **variables_by_role):
         "local_pv": run_once(
             world,
             options=given | variables_by_role.get("local_pv", {}),
-            volumes_only=True,
+            task_class=VolumesTask,
             check=check,
             role_call=RoleCall("local_pv", ROLES, strict=True),
         )
@@ -107,7 +109,9 @@ def test_diff_of_a_role_has_nothing_that_it_leaves_to_another(clock):
 def run_role(world, role, options, **call):
     if role != "local_pv":
         options = {**options, "operations": OPERATIONS[role], "defer": True}
-    return run_once(world, options=options, volumes_only=role == "local_pv", role_call=RoleCall(role, **call))
+    return run_once(
+        world, VolumesTask if role == "local_pv" else ClusterTask, options, role_call=RoleCall(role, **call)
+    )
 
 
 @pytest.mark.parametrize(

@@ -22,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     warn_of_same_name_in_other_namespace,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_local_volume import VolumesTask
 
 from tests.support.cluster.factories import (
     NAMES,
@@ -138,7 +139,7 @@ def test_plan_shows_the_chosen_storage_and_the_reason():
 
 
 def test_run_that_only_creates_volumes_chooses_local_storage():
-    only = run_once(server(STANDARD), options=REQUIRED, check=True, volumes_only=True)
+    only = run_once(server(STANDARD), VolumesTask, REQUIRED, check=True)
     assert only["steps"] == ["volume/kw-0", "volume/kw-1", "volume/kw-2"]
     assert "create 3 volumes" in only["plan_lines"][0]
     assert {line.partition("/")[0] for line in only["diff"]["after"].splitlines()} == {"PersistentVolume"}

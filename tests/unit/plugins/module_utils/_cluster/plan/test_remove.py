@@ -42,7 +42,7 @@ from tests.support.cluster.factories import (
     volume,
     without_engine,
 )
-from tests.support.cluster.runs import KW, lose_lock, refused, run_once
+from tests.support.cluster.runs import KW, context, lose_lock, refused, run_once
 from tests.support.cluster.single_steps import context_and_server, helper_pod
 from tests.support.cluster.volume_factories import DYNAMIC, PV, bound_claim
 
@@ -146,14 +146,13 @@ def test_removal_keeps_a_namespace_that_it_did_not_create(where):
 
 
 def test_removal_deletes_the_lock_that_a_killed_removal_left():
-    def left(state, **how):
-        return ids(plan_removal(REMOVE, state, has_lock=True, **how))
+    def left(state):
+        return ids(plan_removal(REMOVE, state, has_lock=True))
 
     assert left(observed()) == left(observed(volume(0))) == ["remove/lock"]
     assert left(observed(namespace=namespace_created_for("kw"))) == ["remove/lock", "remove/namespace"]
     assert plan_removal(REMOVE, observed(), has_lock=True).steps[0].requested
     assert "remove/lock" not in left(live()), "it goes with the rest"
-    assert left(observed(), volumes_only=True) == [], "it is not the volumes' lock"
 
 
 def test_removal_of_a_missing_cluster_has_no_steps():
@@ -168,18 +167,22 @@ def test_plan_that_removes_a_cluster_is_refused_if_option_operations_lacks_remov
 
 def test_removal_of_volumes_is_refused_while_they_are_in_use():
     wipe = spec(volumes="wipe", operations=["remove"])
-    found = plan_removal(wipe, observed(volume(0), volume(1), named("ConfigMap", "kw-journal")), volumes_only=True)
+    found = planning.plan_volume_removal(
+        context(None, observed(volume(0), volume(1), named("ConfigMap", "kw-journal")), wipe)
+    ).plan
     assert ids(found) == ["remove/volumes"]
     assert set(found.changes) == {"PersistentVolume/db.kw-0", "PersistentVolume/db.kw-1"}
     wiping = claim(0, **{"kaiwudb.kubernetes/wiping": "now"})  # a wipe has created this claim
-    assert ids(plan_removal(wipe, observed(volume(0), wiping), volumes_only=True)) == ["remove/volumes"]
+    assert ids(planning.plan_volume_removal(context(None, observed(volume(0), wiping), wipe)).plan) == [
+        "remove/volumes"
+    ]
     for state, what in (
         (live(), "datadir-kw-0, datadir-kw-1, datadir-kw-2"),
         (observed(volume(0), statefulset(spec())), "its StatefulSet exists"),
         (live(without=["StatefulSet/kw"]), "datadir-kw-0, datadir-kw-1, datadir-kw-2"),
     ):
         with refused("volumes_in_use", what, resumable=False):
-            plan_removal(wipe, state, volumes_only=True)
+            planning.plan_volume_removal(context(None, state, wipe))
 
 
 def test_removal_of_a_paused_cluster_is_refused():
@@ -240,7 +243,8 @@ def plan_by_module(clock, state, *objects, is_first=False, **requested):
     """Return the module's plan of a removal, and the server."""
     ctx, client = context_and_server(state, clock, *objects, operations=["remove"], **requested)
     ctx.fixed_health = engine_health()
-    return RemovalTask(KW).plan(ctx, is_first=is_first), client
+    draft = RemovalTask(KW).plan(ctx)
+    return draft.run_preflight(ctx) if is_first else draft.run_recheck(ctx), client
 
 
 @pytest.mark.parametrize(
@@ -293,7 +297,8 @@ def test_removal_plan_has_a_step_for_the_lock_if_nothing_else_of_the_cluster_is_
         (observed(has_namespace=False), [lock], []),
     ):
         ctx, _client = context_and_server(state, clock, *objects, operations=["remove"])
-        assert ids(planning.plan_cluster_removal(ctx, is_first=False)) == steps
+        assert ids(planning.plan_cluster_removal(ctx).run_recheck(ctx)) == steps
+        assert ids(planning.plan_volume_removal(ctx).plan) == [], "it is not the volumes' lock"
 
 
 def test_wipe_of_volumes_is_refused_if_the_namespace_is_missing(clock):
@@ -301,7 +306,7 @@ def test_wipe_of_volumes_is_refused_if_the_namespace_is_missing(clock):
         state = observed(volume(0), has_namespace=there)
         ctx, _client = context_and_server(state, clock, operations=["remove"], volumes=policy)
         with refused("namespace_missing") if is_refused else contextlib.nullcontext():
-            assert ids(planning.plan_cluster_removal(ctx, is_first=False, volumes_only=True)) == ["remove/volumes"]
+            assert ids(planning.plan_volume_removal(ctx).run_recheck(ctx)) == ["remove/volumes"]
 
 
 CLAIM_NAMES = [f"PersistentVolumeClaim/datadir-kw-{ordinal}" for ordinal in range(3)]

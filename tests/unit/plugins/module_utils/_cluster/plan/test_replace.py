@@ -520,7 +520,8 @@ def plan_by_module(clock, state, *objects, is_first=True, denied="", **requested
     ctx, client = context_and_server(state, clock, *nodes, *objects, **requested)
     ctx.fixed_health = engine_health(kept_for=15.0, apart=15.0)
     client.allowed = lambda _verb, resource, *_where: resource != denied
-    return ReplaceTask(KW, node="2").plan(ctx, is_first=is_first)
+    draft = ReplaceTask(KW, node="2").plan(ctx)
+    return draft.run_preflight(ctx) if is_first else draft.run_recheck(ctx)
 
 
 PAUSED = statefulset(spec())

@@ -142,7 +142,7 @@ def test_dead_node_of_a_single_replica_cluster_makes_its_ranges_unavailable():
 def test_single_replica_cluster_refuses_to_replace_or_decommission_a_node():
     for task in (ReplaceTask(KW, node="1", lost=True), DecommissionTask(KW, node="1", state="decommissioned")):
         with refused("single_replica"):
-            task.plan(context(None, single_replica_cluster(), ONE), is_first=True)
+            task.plan(context(None, single_replica_cluster(), ONE))
 
 
 def test_status_describes_the_risks_only_for_a_single_replica_cluster():

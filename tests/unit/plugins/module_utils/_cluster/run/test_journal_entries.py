@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     ClusterTask,
     RemovalTask,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_local_volume import VolumesTask
 
 from tests.support.cluster.factories import JOURNAL, NEW, OLD, journal_during, live, row, spec
 from tests.support.cluster.fakes import Client, Clock
@@ -101,7 +102,7 @@ def test_nodes_that_will_leave_are_recorded_before_a_scale_in():
         (Step("close", "x"), CLUSTER),
         (Step("pause", "x"), CLUSTER),
         (Step("remove/pods", "x", "remove"), RemovalTask(KW)),
-        (Step("volume/kw-3", "x", "create"), ClusterTask(KW, volumes_only=True)),
+        (Step("volume/kw-3", "x", "create"), VolumesTask(KW)),
     ],
 )
 def test_step_without_an_operation_or_in_a_plan_that_only_waits_is_not_recorded(step, task):

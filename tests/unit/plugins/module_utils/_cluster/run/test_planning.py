@@ -2,10 +2,18 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """What a run reads from Kubernetes while it plans, and the refusals and warnings that it passes on."""
 
+from dataclasses import replace
+
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning, preflight, reading
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
+    ClusterTask,
+    RemovalTask,
+    SleepTask,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_local_volume import VolumesTask
 
 from tests.support.cluster.factories import claim, live, observed, pod, spec
 from tests.support.cluster.fakes import Client
@@ -70,7 +78,7 @@ def test_planning_of_a_stop_refuses_it_before_any_change_if_a_right_is_missing(w
 
 def test_planning_for_volumes_only_gives_a_headline_that_says_what_is_created(empty_world):
     def read_headline(check):
-        return run_once(empty_world, options=NEW_WITH_NAMESPACE, volumes_only=True, check=check)["plan"]["headline"]
+        return run_once(empty_world, VolumesTask, NEW_WITH_NAMESPACE, check=check)["plan"]["headline"]
 
     assert read_headline(check=False) == "kw: create 3 volumes"
     assert read_headline(check=True) == "kw: nothing to do"
@@ -80,7 +88,7 @@ def test_planning_for_volumes_only_gives_a_headline_that_says_what_is_created(em
 
 @pytest.mark.parametrize("has_namespace", [True, False])
 def test_same_name_elsewhere_causes_a_warning_only_in_a_new_namespace(empty_world, monkeypatch, has_namespace):
-    monkeypatch.setattr(planning, "warn_of_same_name_in_other_namespace", lambda *_args: ["same name"])
+    monkeypatch.setattr(preflight, "warn_of_same_name_in_other_namespace", lambda *_args: ["same name"])
     if not has_namespace:
         del empty_world.objects["Namespace", "db"]
     warnings = run_once(empty_world, options=NEW_WITH_NAMESPACE, check=True)["warnings"]
@@ -88,35 +96,39 @@ def test_same_name_elsewhere_causes_a_warning_only_in_a_new_namespace(empty_worl
 
 
 @pytest.mark.parametrize(
-    ("requested", "volumes_only", "warnings"),
+    ("requested", "task", "warnings"),
     [
-        ({"image": NEWER, "replicas": 4}, False, ["stream", "upgrade"]),
-        ({"restart_id": "7"}, False, ["stream"]),
-        ({}, False, ["stream"]),
-        ({}, True, []),
+        ({"image": NEWER, "replicas": 4}, ClusterTask, ["stream", "upgrade"]),
+        ({"restart_id": "7"}, ClusterTask, ["stream"]),
+        ({}, ClusterTask, ["stream"]),
+        ({}, VolumesTask, []),
     ],
 )
 def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_concern(
-    world, monkeypatch, requested, volumes_only, warnings
+    world, monkeypatch, requested, task, warnings
 ):
-    monkeypatch.setattr(planning.sql_objects, "warn_of_missing_objects", lambda _ctx: ["stream"])
+    monkeypatch.setattr(preflight.sql_objects, "warn_of_missing_objects", lambda _ctx: ["stream"])
     monkeypatch.setattr(
-        planning.upgrade_warnings, "add_upgrade_warnings", lambda _ctx, plan: plan.with_early_warnings(["upgrade"])
+        preflight.upgrade_warnings, "add_upgrade_warnings", lambda _ctx, plan: plan.with_early_warnings(["upgrade"])
     )
-    result = run_once(world, options=requested, volumes_only=volumes_only, check=True)
+    result = run_once(world, task, requested, check=True)
     assert sorted(text for text in result["warnings"] if text in ("stream", "upgrade")) == warnings
 
 
 def test_planning_reads_the_pods_of_the_given_kubernetes_nodes_or_none_if_that_is_forbidden(clock):
     client = Client(clock, pod(0), pod(1), pod(2))
-    pods = planning._list_pods_on_kube_nodes(client, ["w1", "w3"])
+    pods = reading._list_pods_on_kube_nodes(client, ["w1", "w3"])
     assert [item["metadata"]["name"] for item in pods or ()] == ["kw-0", "kw-2"]
     client.fail["list", "Pod"] = KubeError(403, "Forbidden", "no")
-    assert planning._list_pods_on_kube_nodes(client, ["w1", "w3"]) is None
+    assert reading._list_pods_on_kube_nodes(client, ["w1", "w3"]) is None
 
 
 def test_planning_passes_on_the_warning_that_full_volumes_cannot_grow(world, monkeypatch):
-    monkeypatch.setattr(run, "increase_storage_size_if_nearly_full", lambda ctx: (ctx.spec, ("cannot grow",)))
+    monkeypatch.setattr(
+        kaiwudb_cluster,
+        "increase_storage_size_if_nearly_full",
+        lambda ctx: replace(ctx.spec, warnings=("cannot grow",)),
+    )
     assert "cannot grow" in run_once(world, check=True)["warnings"]
 
 
@@ -127,7 +139,7 @@ def test_planning_reads_from_the_storage_class_whether_volumes_can_be_expanded(c
     options = {"replicas": 4, "storage": "dynamic"}
     cluster = live(4, options=spec(**options, storage_size="10Gi"), extra=claims)
     client = Client(clock, {"kind": "StorageClass", "metadata": {"name": "fast"}, "allowVolumeExpansion": expands})
-    plan = planning.plan_deployment(context(client, cluster, spec(**options, storage_size="20Gi")))
+    plan = planning.plan_deployment(context(client, cluster, spec(**options, storage_size="20Gi"))).plan
     assert ("expand/kw" in [step.id for step in plan.steps]) is expands
 
 

@@ -221,7 +221,7 @@ def test_decommission_refuses_an_invalid_option_node(node):
 
 def test_decommission_in_a_missing_cluster_is_refused(clock):
     with refused("no_cluster"):
-        DecommissionTask(KW, node="1", state="active").plan(context(Client(clock), observed()), is_first=True)
+        DecommissionTask(KW, node="1", state="active").plan(context(Client(clock), observed()))
 
 
 EMPTY = {"is_decommissioning": True, "gossiped_replicas": 0}

@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.v
     explain_full_volume,
     find_nearly_full_volume,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import growth, planning
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import growth, reading
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
@@ -123,8 +123,8 @@ def grow(monkeypatch):
         client.log_text[True] = log
         ctx = context(client, found if answers else without_engine(found), of)
         ctx.engine = engine_with_disks(free)
-        ctx.spec, warnings = growth.increase_storage_size_if_nearly_full(ctx)
-        return ctx.spec.storage_size, warnings, ctx
+        ctx = ctx.with_spec(growth.increase_storage_size_if_nearly_full(ctx))
+        return ctx.spec.storage_size, ctx.spec.warnings, ctx
 
     return decide
 
@@ -224,7 +224,7 @@ def test_measured_volume_use_takes_the_larger_one_of_requested_and_actual_size(c
 def test_grown_volumes_keep_their_size_if_storage_size_is_still_the_smaller_one():
     snapshot = live(options=spec(**GROWS, storage_size="20Gi"), extra=claims_of_size("20Gi"))
     requested = spec_for(snapshot, storage_size="10Gi", storage_limit="50Gi")
-    wanted = planning.fill_in_automatic_options(Client(Clock()), requested, snapshot)
+    wanted = reading.fill_in_automatic_options(Client(Clock()), requested, snapshot)
     planned = plan_of(wanted, snapshot, None)
     assert wanted.storage_size == "20Gi" and ids(planned) == [] and planned.kept == ()
 

@@ -261,7 +261,7 @@ def test_mark_of_a_retired_store_is_removed_only_from_claims_and_volumes_that_ha
 def test_wipe_of_old_stores_without_an_image_is_refused_before_any_request():
     server = Server(*CLAIMED)
     ctx = context_for(server)
-    ctx.spec = type(ctx.spec)(ctx.spec.requested, {**ctx.spec.values, "image": None})
+    ctx = ctx.with_spec(type(ctx.spec)(ctx.spec.requested, {**ctx.spec.values, "image": None}))
     with pytest.raises(InputError, match="image"):
         wipe.erase_data_of_claims(ctx, [3], "x")
     assert server.sent == []

@@ -352,7 +352,7 @@ def test_claim_that_is_not_bound_is_not_expanded():
 def test_claim_of_a_pod_that_is_not_added_yet_is_not_expanded():
     ctx, client = context_with_expanding_claims()
     client.put(sized_claim(3))
-    ctx.spec = spec(**DYNAMIC, **GROW, replicas=4)
+    ctx = ctx.with_spec(spec(**DYNAMIC, **GROW, replicas=4))
     expand_claims(ctx, EXPAND)
     assert "patch PersistentVolumeClaim/datadir-kw-3" not in client.writes
 

@@ -176,6 +176,6 @@ def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value, warn
     ctx = context_with_settings(cluster_with_builds("V3.1.0", "V3.1.0", "V3.1.0", image=WAS), image=NOW)
     rows = [{"value": value}] if value else []
     ctx.engine.run_query = lambda statement: rows if "ts.compress.stage" in statement else []
-    warnings = planning.plan_deployment(ctx, is_first=True).warnings
+    warnings = planning.plan_deployment(ctx).run_preflight(ctx).warnings
     assert len(warnings) == warned
     assert all(re.match(r"ts.compress.stage is 2\. .* 3\.2 on 3 ", text) for text in warnings)

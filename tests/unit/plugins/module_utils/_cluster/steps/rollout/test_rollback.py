@@ -26,6 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
     ClusterTask,
     RemovalTask,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_local_volume import VolumesTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
@@ -299,7 +300,7 @@ ROLLBACK = {**KW, "on_failure": "rollback"}
 OTHERS = [DecommissionTask(ROLLBACK, node="id=3", state="decommissioned"), RemovalTask(ROLLBACK)]
 
 
-@pytest.mark.parametrize("task", [*OTHERS, ClusterTask(ROLLBACK, volumes_only=True)])
+@pytest.mark.parametrize("task", [*OTHERS, VolumesTask(ROLLBACK)])
 def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task):
     """Its on_failure only concerns itself. Without an image of its own, it seems to request the one that failed."""
     ctx = begin_run(task, cluster_during_rollback(paused=True, target={"image": NEW}), "r2")
@@ -309,7 +310,8 @@ def test_run_that_restarts_no_pod_does_not_continue_a_rollback(task):
 @pytest.mark.parametrize(("ready", "outcome"), [(True, "All pods run."), (False, "kw-2 is still")])
 def test_continued_rollback_fails_with_the_reason_of_the_first_run(monkeypatch, ready, outcome):
     ctx = upgrade_context(cluster_during_rollback(paused=True), run_id="r2", **SAME)
-    ctx.resumed_rollback_id, ctx.spec = "r1", rollback.build_spec_for_rollback(ctx.spec, ctx.observed.journal)
+    ctx.resumed_rollback_id = "r1"
+    ctx.turn_back_to(rollback.build_spec_for_rollback(ctx.spec, ctx.observed.journal))
     ctx.read_health = lambda: None
     ctx.observed = ctx.observed.with_replaced_objects(Pod=index_by_name(pod(0), pod(1), pod(2, ready=ready)))
     monkeypatch.setattr(run, "_run_step_batch", lambda *_what: None)

@@ -250,6 +250,6 @@ def test_archive_is_named_after_the_time_when_its_node_left_or_the_operation_beg
 
 def test_script_in_the_directory_of_a_volume_is_refused_without_an_image_before_any_write(world):
     ctx = context(world)
-    ctx.spec = replace(ctx.spec, values={**ctx.spec.values, "image": None})
+    ctx = ctx.with_spec(replace(ctx.spec, values={**ctx.spec.values, "image": None}))
     with refused("invalid_option", "image", untouched=world):
         directories.run_script_in_directories(ctx, [directories.DataDirectory(0, "w1", "/data/0")], "look", "x")
