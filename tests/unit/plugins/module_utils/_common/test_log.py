@@ -7,6 +7,7 @@ import json
 import queue
 import re
 import socket
+import subprocess
 import sys
 
 import pytest
@@ -84,3 +85,22 @@ def test_failed_task_shows_its_log_from_any_process_unless_it_has_no_log(tmp_pat
         assert set(re.findall(rf"<(\S+)> \S+ {line}", output)) == set(pythons)
     assert "<apart> runs in Ansible's own process" not in output
     assert "kaiwudb_log" not in output
+
+
+CRASHING_MODULE = """
+import sys
+from ansible.module_utils.basic import AnsibleModule
+from plugins.module_utils._common.log import LOGGER
+from plugins.module_utils._modules.module import Module
+AnsibleModule.log = lambda _module, line: print(line, file=sys.stderr)
+Module({}, lambda *_: [LOGGER.debug("%d", 1 // number) for number in range(3000, -1, -1)]).main()
+"""
+
+
+def test_module_that_crashes_returns_its_last_lines_and_has_written_all_to_the_system_log(monkeypatch):
+    monkeypatch.setenv("KAIWUDB_LOG", "1")
+    command = [sys.executable, "-c", CRASHING_MODULE]
+    done = subprocess.run(command, input=b'{"ANSIBLE_MODULE_ARGS": {}}', cwd=REPO, capture_output=True, check=False)
+    lines = json.loads(done.stdout)["kaiwudb_log"]
+    assert (len(lines), lines[-1][13:]) == (2000, "1")
+    assert done.stderr.count(b"<> ") == 3000
