@@ -6,6 +6,8 @@ pure files, frozen dataclasses, and parameters in docstrings.
 
 import ast
 import re
+import subprocess
+import sys
 from functools import cache
 from graphlib import TopologicalSorter
 
@@ -105,6 +107,14 @@ def test_module_kaiwudb_sql_does_not_import_certificate_code():
                     needed.add(file)
                     left.append(file)
     assert len(needed) > 20 and not [path for path in needed if path.parent.name == "_tls"]
+
+
+def test_deployment_imports_no_code_that_only_changes_or_backups_need():
+    code = "import sys, plugins.action.kaiwudb_cluster; print(*sys.modules)"
+    names = subprocess.check_output([sys.executable, "-c", code], cwd=UTILS.parents[1], text=True).split()
+    unneeded = r"boto|_recovery|_live|_backup\.(saving|schema)|dry_run|steps\.(actions|snapshots|helper_pods|scale)"
+    assert "plugins.module_utils._cluster.run.run" in names
+    assert [name for name in names if re.search(unneeded, name)] == []
 
 
 def test_docstrings_explain_parameters_that_exist():

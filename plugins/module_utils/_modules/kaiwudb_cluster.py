@@ -23,8 +23,9 @@ from .._cluster.plan.deferred import (
 )
 from .._cluster.plan.images import keep_spelling_of_image
 from .._cluster.plan.plan import Plan
+from .._cluster.plan.remove import refuse_unconfirmed_removal
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
-from .._cluster.run import dry_run, lost_cluster, planning, preflight, reading
+from .._cluster.run import lost_cluster, planning, preflight, reading
 from .._cluster.run.differences import list_planned_changes_and_manual_edits
 from .._cluster.run.growth import increase_storage_size_if_nearly_full
 from .._cluster.run.preflight import Draft
@@ -36,7 +37,6 @@ from .._cluster.spec.options import BY_NAME, Options, argument_spec
 from .._cluster.spec.spec import Spec
 from .._cluster.state.observed import Observed
 from .._cluster.steps.objects import build_statefulset
-from .._cluster.steps.remove import refuse_unconfirmed_removal
 from .._cluster.steps.rollout import rollback
 from .._common.call import Handover, ModuleCall
 from .._common.wording import user_option_name
@@ -144,6 +144,8 @@ class SleepTask(Task):
         return ctx
 
     def plan(self, ctx: Context) -> Draft:
+        from .._cluster.run import dry_run
+
         reading.refuse_missing_cluster(ctx)
         if self.state == "stopped":
             return Draft(plan_cluster_stop(ctx.spec, ctx.observed))

@@ -11,6 +11,7 @@ from ansible.module_utils.basic import AnsibleModule
 from .._cluster.context.context import Context
 from .._cluster.plan.deferred import RoleCall, defer_image_and_replicas
 from .._cluster.plan.images import keep_spelling_of_image
+from .._cluster.plan.remove import refuse_unconfirmed_removal
 from .._cluster.run import planning, reading
 from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Effect, Task
@@ -18,7 +19,6 @@ from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import VOLUME_OPTIONS, Options, argument_spec
 from .._cluster.spec.spec import Spec
 from .._cluster.state.observed import Observed
-from .._cluster.steps.remove import refuse_unconfirmed_removal
 from .._common.call import ModuleCall
 from .._kube.client import Client
 from .kaiwudb_cluster import RemovalTask, check_role_call, read_role_call

@@ -8,20 +8,20 @@ import typing as t
 from dataclasses import replace
 from functools import partial
 
-from .._backup.options import BackupOptions
 from .._backup.storage.bucket import S3_ARGS
 from .._cluster.context.context import Context, NewerRows
 from .._cluster.spec import backup_schedule
 from .._common.errors import InputError
 from .._common.paths import refuse_path_in_installed_collection
-from .._recovery.task import BackupTask
 from .._sql.session import Login
-from .backups import build_session_opener
 
 
 def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerRows:
     """Return the backup for a rollback. It has all databases and removes no older one, whatever options are given."""
-    from .._recovery.rollback import RollbackBackup  # other runs need not load the code for restores
+    from .._backup.options import BackupOptions
+    from .._recovery.rollback import RollbackBackup
+    from .._recovery.task import BackupTask
+    from .backups import build_session_opener
 
     scheduled = backup_schedule.parse_backup_options(given or {}, S3_ARGS)
     options = BackupOptions(

@@ -7,7 +7,8 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ..._common.errors import Reason, Refusal
+from ..._common.errors import InputError, Reason, Refusal
+from ..gates import remove as removal
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pause import build_pause_refusal
@@ -157,3 +158,9 @@ def _build_removal_step(
     step_id: str, title: str, objects: t.Iterable[str], *, policy: str = "", local: bool = False
 ) -> Step:
     return RemovalStep(step_id, title, "remove", objects=tuple(objects), requested=True, policy=policy, local=local)
+
+
+def refuse_unconfirmed_removal(options: t.Mapping[str, t.Any]) -> None:
+    """Raise InputError unless option `confirm` repeats the cluster's name."""
+    if options.get("confirm") != options["name"]:
+        raise InputError("confirm", removal.describe_required_confirmation(options["name"]))

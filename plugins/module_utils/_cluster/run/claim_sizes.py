@@ -15,7 +15,7 @@ from ..plan.plan import Plan
 from ..plan.step_kinds import Trait
 from ..plan.volumes import migration, resize
 from ..state import look, quota, volumes
-from ..steps.volumes.resize import request_larger_size
+from ..steps.volumes.binding import request_larger_size
 
 
 def quota_needed_for_size(ctx: Context, size: str) -> dict[str, Decimal]:

@@ -26,7 +26,7 @@ from ..plan.step_kinds import Trait
 from ..spec.spec import Spec
 from ..state.login_secrets import LoginSecrets, read_login_secrets
 from ..state.streams import read_streams_if_possible
-from . import dry_run, preflight, reading, snapshots
+from . import preflight, reading
 from .login_secrets import mark_undeletable_as_denied
 from .preflight import Draft
 
@@ -34,8 +34,11 @@ from .preflight import Draft
 def plan_deployment(ctx: Context) -> Draft:
     """Plan to create or change the cluster, or to return to its snapshot. Raise TaskError if that is not allowed."""
     reading.refresh_held_cluster_version(ctx)
-    if rollback := snapshots.plan_rollback_if_due(ctx):
-        return replace(rollback, plan=plan_follow_up(ctx, add_resume_step(ctx.spec, ctx.observed, rollback.plan)))
+    if ctx.observed.snapshot:
+        from .snapshots import plan_rollback_if_due
+
+        if rollback := plan_rollback_if_due(ctx):
+            return replace(rollback, plan=plan_follow_up(ctx, add_resume_step(ctx.spec, ctx.observed, rollback.plan)))
     kube_nodes = reading.read_kube_nodes(ctx)
     can_expand = reading.can_expand_volumes(ctx)
     declared = reading.read_declared_objects(ctx)
@@ -54,7 +57,10 @@ def plan_deployment(ctx: Context) -> Draft:
     )
     plan = replace(plan, decided=new_cluster.list_automatically_chosen_options(ctx.spec))
     plan = plan.with_warnings(*login_secrets.warn_of_denied_login_secrets(declared.logins), *ctx.spec.warnings)
-    plan = snapshots.add_snapshot_to_plan(ctx, plan)
+    if plan.steps or ctx.observed.snapshot:
+        from .snapshots import add_snapshot_to_plan
+
+        plan = add_snapshot_to_plan(ctx, plan)
     login_secrets.refuse_ca_switch_with_outdated_logins(ctx.observed, declared.logins, plan.steps)
     plan = plan_follow_up(ctx, plan)
 
@@ -107,6 +113,8 @@ def _keep_only_volume_steps(spec: Spec, plan: Plan) -> Plan:
 
 def plan_while_stopped(ctx: Context) -> Draft:
     """Plan to change the pod template of a stopped cluster. Raise TaskError if it needs no other one."""
+    from . import dry_run
+
     reading.refuse_unassigned_user(ctx)
     plan = plan_change_of_stopped_cluster(ctx.spec, ctx.observed, ctx.profile)
     return Draft(plan).with_preflight(dry_run.refuse_plan_if_dry_run_fails)

@@ -29,10 +29,8 @@ from ..state.no_cluster import warn_of_same_name_in_other_namespace
 from ..state.ownership import is_own
 from ..state.store_identity import identity_from_annotations
 from ..steps import objects, sql_objects
-from ..steps.actions import evaluate_step_gates
-from ..steps.remove import check_deletion_protection, check_no_backup_runs, refuse_removal_without_helper_image
 from ..steps.rollout import release_gates, upgrade_warnings
-from . import dry_run, missing_rights, storage_class
+from . import missing_rights, storage_class
 from .growth import read_database_stores
 from .login_secrets import refuse_unwritable_login_secrets
 from .reading import has_pods_with_unknown_options, is_namespace_usable, is_new_cluster
@@ -55,6 +53,10 @@ def check_first_gates(ctx: Context, plan: Plan) -> Plan:
 
     Raise a Refusal if a gate fails, unless waiting or an earlier step of the plan may let it pass.
     """
+    if not plan.steps:
+        return plan
+    from ..steps.actions import evaluate_step_gates
+
     for step in plan.steps:
         if not step.has(Trait.HARMLESS) and (gates := evaluate_step_gates(ctx, step)):
             break
@@ -176,6 +178,8 @@ def refuse_unwritable_objects(ctx: Context, plan: Plan, logins: LoginSecrets) ->
     """Raise TaskError if a right, a name or storage is not available, or if the API server refuses a dry run."""
     if not plan.steps:
         return
+    from . import dry_run
+
     if ctx.observed.namespace is not None:
         refuse_missing_rights(ctx, plan)
     refuse_foreign_objects(ctx, plan)
@@ -220,6 +224,8 @@ def _refuse_missing_backup_claim(ctx: Context, plan: Plan) -> None:
 
 def check_removal_gates(ctx: Context, plan: Plan) -> Plan:
     """Return the plan with its gates, which are only checked before anything is removed."""
+    from ..steps.remove import check_deletion_protection, check_no_backup_runs, refuse_removal_without_helper_image
+
     spec = ctx.spec
     observed = ctx.observed
     if spec.volumes in ("archive", "wipe") and observed.volumes and not is_namespace_usable(observed.namespace):

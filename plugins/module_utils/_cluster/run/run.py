@@ -45,9 +45,8 @@ from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
 from ..state.run_progress import RunProgress
 from ..steps import objects
-from ..steps.actions import run_step_parts
+from ..steps.health import raise_if_pods_are_down
 from ..steps.rollout import rollback
-from ..steps.rollout.restart import raise_if_pods_are_down
 from . import journal_entries
 from .foreign_objects import check_names_of_plan
 from .preflight import add_deletions_to_plan
@@ -355,6 +354,8 @@ def _select_next_step_batch(steps: t.Sequence[Step]) -> t.Sequence[Step]:
 
 def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step]) -> None:
     """Run one step, or several of the same kind at once, and record them in the journal and the handover."""
+    from ..steps.actions import run_step_parts
+
     step = batch[0]
     handover = ctx.handover
     ctx.raise_if_time_over_or_lock_lost()

@@ -6,11 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.errors import Reason, TaskError
 from ..context.context import Context
 from ..context.waiting import wait_until_done
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..state.lost_majority import check_majority
+from ..state.not_serving import explain_pod_outage
 from ..state.pods import check_database_container_running, check_pod_ready
 from ..state.verdict import DONE, Verdict, check_each_pod
 from .part import Part
@@ -57,3 +59,11 @@ def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:
 PARTS = {
     Kind.SETTLE: [Part(wait_until_pods_serve)],
 }
+
+
+def raise_if_pods_are_down(ctx: Context) -> None:
+    """Raise TaskError (pod_down) if pods that were down before the run are still down."""
+    if down := ctx.observed.unready_pods:
+        why_pod_is_down = "; ".join(explain_pod_outage(ctx.observed, pod) for pod in down)
+        cause = f"{why_pod_is_down}. It was down before the run and still is. Every other pod is as requested"
+        raise TaskError(cause, Reason.POD_DOWN, "Correct this and run again.", node=down[0])

@@ -9,7 +9,6 @@ import typing as t
 from dataclasses import replace
 
 from ..._backup.reconnecting_session import APPLICATION_NAME
-from ..._common.errors import InputError
 from ..._common.log import suppress
 from ..._common.times import format_utc
 from ..._common.wording import pluralize, user_option_name
@@ -40,12 +39,6 @@ from .volumes import old_stores
 from .volumes.directories import DataDirectory, refuse_missing_helper_image
 
 _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHERE application_name = '{}'"
-
-
-def refuse_unconfirmed_removal(options: t.Mapping[str, t.Any]) -> None:
-    """Raise InputError unless option `confirm` repeats the cluster's name."""
-    if options.get("confirm") != options["name"]:
-        raise InputError("confirm", removal.describe_required_confirmation(options["name"]))
 
 
 def check_deletion_protection(ctx: Context) -> Gate:

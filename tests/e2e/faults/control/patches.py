@@ -41,7 +41,7 @@ PATCHES = {
         "steps/scale.py:check_pod_joined": "return health.check_pods_serve(ctx)",
     }),
     "confirm": Patch("a removal needs no confirmation", {
-        "steps/remove.py:refuse_unconfirmed_removal": "return",
+        "plan/remove.py:refuse_unconfirmed_removal": "return",
         "gates/remove.py:check_removal_confirmed": "return Gate('confirmed', '', '', True, '')",
         "steps/remove.py:check_deletion_protection": "return removal.check_deletion_protection([], is_enabled=False)",
     }),

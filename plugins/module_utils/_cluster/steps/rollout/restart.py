@@ -26,7 +26,6 @@ from ...plan.restart_batches import choose_pods_to_restart_together
 from ...plan.step import RestartStep
 from ...plan.step_kinds import Kind
 from ...state import pods, releases, revisions, verdict
-from ...state.not_serving import explain_pod_outage
 from ...state.pods import find_database_container, is_pod_ready, is_within_grace_period
 from .. import health
 from ..part import Part
@@ -218,14 +217,6 @@ def _delete_old_pods(ctx: Context, step: RestartStep, outdated: t.Sequence[str])
         if live_pod is not None and not statefulset.is_pod_up_to_date(ctx, pod):
             with suppress_http_status(409):  # the controller has deleted it already
                 statefulset.delete_pod(ctx, live_pod)
-
-
-def raise_if_pods_are_down(ctx: Context) -> None:
-    """Raise TaskError (pod_down) if pods that were down before the run are still down."""
-    if down := ctx.observed.unready_pods:
-        why_pod_is_down = "; ".join(explain_pod_outage(ctx.observed, pod) for pod in down)
-        cause = f"{why_pod_is_down}. It was down before the run and still is. Every other pod is as requested"
-        raise TaskError(cause, Reason.POD_DOWN, "Correct this and run again.", node=down[0])
 
 
 def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict:

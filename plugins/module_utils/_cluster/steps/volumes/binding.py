@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Reads claims and volumes, and binds the claims of local volumes before their pods start."""
+"""Reads claims and volumes, enlarges claims, and binds the claims of local volumes before their pods start."""
 
 from __future__ import annotations
 
@@ -47,3 +47,11 @@ def create_and_bind_claims(ctx: Context, statefulset: Object, ordinals: t.Sequen
         if not list_unbound_claims(ctx, ordinals):
             return
         time.sleep(0.05)
+
+
+def request_larger_size(ctx: Context, ordinal: int, *, dry_run: bool = False) -> None:
+    """Let the claim of this pod request the size of the spec."""
+    patch = {"spec": {"resources": {"requests": {"storage": ctx.spec.storage_size}}}}
+    ctx.client.patch(
+        "PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch, dry_run=dry_run
+    )

@@ -27,7 +27,7 @@ from ..objects import refuse_foreign_name
 from ..part import Part
 from ..rollout import pod_places, statefulset
 from . import claims, identity
-from .binding import read_claim, read_volume
+from .binding import read_claim, read_volume, request_larger_size
 from .claims import gates_before_claim_replacement, give_volume_to_new_claim
 
 
@@ -87,14 +87,6 @@ def _end_migration_if_complete(ctx: Context) -> None:
 
 def _is_claim_outdated(ctx: Context, claim: types.Object | None) -> bool:
     return claims.is_claim_too_small(ctx, claim) or migration.must_migrate(ctx.spec, ctx.observed, claim)
-
-
-def request_larger_size(ctx: Context, ordinal: int, *, dry_run: bool = False) -> None:
-    """Let the claim of this pod request the size of the spec."""
-    patch = {"spec": {"resources": {"requests": {"storage": ctx.spec.storage_size}}}}
-    ctx.client.patch(
-        "PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch, dry_run=dry_run
-    )
 
 
 def expand_claims(ctx: Context, step: Step) -> None:
