@@ -110,6 +110,7 @@ options:
       - Run all statements in one transaction. Either all of them take effect or none. Statements that change cluster settings do not work in it.
       - Time series know no transactions. The database refuses changes of their schema in one, and does not roll back their rows.
       - If the transaction fails only because of a conflict with another one (SQLSTATE 40001), the module runs it again, at most three times.
+        It does not if a write in it has named a time series.
     type: bool
     default: false
   statement_timeout:
@@ -144,7 +145,7 @@ options:
 notes:
   - The module reports a change according to the kind of statement. C(SELECT), C(SHOW), C(EXPLAIN) and statements about the session or transaction are no
     change. C(INSERT), C(UPDATE), C(UPSERT) and C(DELETE) are a change if they affect a row. All other statements are a change. It does not notice if a function
-    in a C(SELECT) changes something.
+    in a C(SELECT) changes something, or if C(DELETE) removes the tags of a device that has no rows.
   - Integers, floats, booleans, JSON and arrays keep their type. C(DECIMAL), C(INTERVAL), C(UUID), C(INET) and C(TIME) are returned as text, so that no digit is
     lost, C(DATE), C(TIMESTAMP) and C(TIMESTAMPTZ) as ISO 8601, and C(BYTES) as Base64 (use C(b64decode) in Jinja). NULL is V(null). If two columns have the
     same name, the second becomes C(name_2).

@@ -85,7 +85,7 @@ class SqlError(Exception):
         if count := self.kept_statements:
             kept = "Statement 1 stays" if count == 1 else f"Statements 1 to {count} stay"
             text += f". {kept} applied"
-        if self.is_partly_applied:
+        if self.is_partly_applied and not self.is_rolled_back:
             text += ". What the statement had committed before it failed stays"
         return text
 

@@ -20,9 +20,11 @@ from .pods import DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Outcome, Session
 from .statements import Statement
+from .table_names import list_table_names
 
 SERIALIZATION_RETRIES = 3
 PODS_TO_TRY = 3
+_SERIES_QUERY = """SELECT table_name FROM "".information_schema.tables WHERE table_type = 'TIME SERIES TABLE'"""
 
 
 @dataclass(frozen=True)
@@ -64,10 +66,13 @@ def run_statements(
     Another pod is tried only as long as no statement can have run. Raise SqlError, or KubeError if the API server refuses access or cannot be reached.
     """
     last_error: Exception = SqlError(Reason.NO_POD, "no database pod is running")
+    interruption: SqlError | None = None  # of a statement at an earlier pod
     for target in targets[:PODS_TO_TRY]:
         report = StatementReport(pod=target.pod)
         try:
             with open_session(target) as session:
+                if interruption:
+                    _raise_if_rollback_was_incomplete(session, request, interruption)
                 run_request_in_session(session, request, report)
             return report
         except SqlError as error:
@@ -76,6 +81,8 @@ def run_statements(
                 raise
             log_retry()
             last_error = error
+            if error.statement:
+                interruption = error
         except KubeError as error:
             if error.status in (401, 403) or report.outcomes:
                 raise
@@ -93,7 +100,7 @@ def run_request_in_session(session: Session, request: StatementRequest, report: 
         for statement in request.statements:
             _try_statement_for_check_mode(session, statement, request, report)
     elif request.single_transaction:
-        _retry_after_serialization_failures(partial(_run_in_transaction, session, request, report))
+        _retry_after_serialization_failures(session, request, partial(_run_in_transaction, session, request, report))
     else:
         _run_one_by_one(session, request, report)
 
@@ -108,7 +115,7 @@ def _run_one_by_one(session: Session, request: StatementRequest, report: Stateme
             if is_in_transaction or statement.commits_in_parts:
                 run()  # after a conflict, only a whole transaction can be repeated
             else:
-                _retry_after_serialization_failures(run)
+                _retry_after_serialization_failures(session, request, run)
         except SqlError as error:
             error.kept_statements = kept
             error.is_partly_applied = statement.commits_in_parts and _may_have_begun(error)
@@ -170,14 +177,31 @@ def _run_in_transaction(session: Session, request: StatementRequest, report: Sta
     session.commit()
 
 
-def _retry_after_serialization_failures(action: Callable[[], None]) -> None:
-    """Run the action, and repeat it if it conflicts with another transaction; such an attempt has no effect."""
+def _raise_if_rollback_was_incomplete(session: Session, request: StatementRequest, error: SqlError) -> None:
+    """Raise the error of a single transaction that has sent a write with the name of a time series.
+
+    Their rows stay after a rollback, so a second attempt would store a row with the time `now()` twice.
+    """
+    if not request.single_transaction:
+        return
+    series = {row["table_name"] for row in session.run(Statement(0, _SERIES_QUERY), None).text_rows}
+    writes = (statement for statement in request.statements[: error.statement] if statement.may_write)
+    if series and any(name[-1] in series for write in writes for name in list_table_names(write.text)):
+        error.is_rolled_back = error.is_partly_applied = True
+        raise error
+
+
+def _retry_after_serialization_failures(
+    session: Session, request: StatementRequest, action: Callable[[], None]
+) -> None:
+    """Run the action, and repeat it if it conflicts with another transaction and has left nothing behind."""
     for _attempt in range(SERIALIZATION_RETRIES):
         try:
             return action()
         except SqlError as error:
             if error.reason != Reason.SERIALIZATION:
                 raise
+            _raise_if_rollback_was_incomplete(session, request, error)
             log_retry()
     return action()
 

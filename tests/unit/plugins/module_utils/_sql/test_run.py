@@ -35,6 +35,8 @@ class Server:
         self.log.append("closed")
 
     def run(self, statement, _arguments, _collector=None, mode=""):
+        if "TIME SERIES TABLE" in statement.text:
+            return Outcome(0, "SELECT 1", 1, rows=[{"table_name": "meters"}])
         self.log.append(mode + statement.text)
         answer = self.take_next_answer(statement.keyword)
         if isinstance(answer, list):
@@ -178,6 +180,17 @@ def test_single_transaction_is_repeated_whole_after_a_serialization_failure():
 def test_single_transaction_runs_at_the_next_pod_if_the_connection_is_lost_before_commit():
     server = Server(INSERT=[SqlError("connection", "lost", may_have_run=True), "INSERT 0 1"])
     assert run_script(server, "DELETE FROM t; INSERT INTO t VALUES (1)", single_transaction=True).pod == "kw-1"
+
+
+@pytest.mark.parametrize("reason", ["serialization", "connection"])
+@pytest.mark.parametrize("write", ["INSERT INTO plant.Meters (ts) VALUES (now())", "DELETE FROM meters"])
+def test_single_transaction_is_repeated_only_until_it_has_written_to_a_time_series(reason, write):
+    server = Server(UPDATE=[SqlError(reason, "again", statement=1), "UPDATE 1"])
+    assert run_script(server, f"UPDATE t SET a = 1; {write}", single_transaction=True).changed
+    server = Server(UPDATE=[SqlError(reason, "again", statement=2), "UPDATE 1"])
+    with fails_with(reason, is_partly_applied=True):
+        run_script(server, f"{write}; UPDATE t SET a = 1", single_transaction=True)
+    assert server.log.count(write) == 1
 
 
 def test_single_transaction_may_have_run_if_its_commit_was_lost():
