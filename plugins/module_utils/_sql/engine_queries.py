@@ -62,7 +62,10 @@ class QueryRunner:
             reason = _RETRIED_REASONS.get(error.reason, "sql")
             if reason == "timeout":
                 self._timeout.double_after_timeout()
-            if reason != "sql":
+            if reason == "sql":
+                with suppress(SqlError):  # after an error, the server skips the ROLLBACK at the end of a text
+                    session.rollback()
+            else:
                 self.close()
                 if may_retry:
                     log_retry()

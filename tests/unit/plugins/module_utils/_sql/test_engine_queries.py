@@ -48,6 +48,9 @@ class Server:
     def __exit__(self, *_exc):
         self.log.append(f"close {self.pod}")
 
+    def rollback(self):
+        self.log.append("rollback")
+
     def run_internal_sql(self, text, _arguments):
         self.log.append(f"{self.pod} {text}")
         rows = self.take_next_answer(self.answers, self.pod, [{"a": 1}])
@@ -115,7 +118,7 @@ def test_query_with_a_syntax_error_keeps_its_session_and_is_not_sent_to_another_
     query = build_runner(2)
     with fails_with("sql", sqlstate="42601"):
         query("selec 1")
-    assert query("SELECT 1") and server.log == ["open kw-0", "kw-0 selec 1", "kw-0 SELECT 1"]
+    assert query("SELECT 1") and server.log == ["open kw-0", "kw-0 selec 1", "rollback", "kw-0 SELECT 1"]
 
 
 def test_no_session_is_raised_without_pods_or_certificates_or_if_two_pods_refuse(server):
