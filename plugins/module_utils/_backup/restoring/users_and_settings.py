@@ -28,6 +28,7 @@ from ..schema.items import Item
 from .restore_plan import RestorePlan, parse_first_identifier, replace_database_names
 
 _UNQUOTED_TIME = re.compile(r"(?<=^ts_merge\.days = )(\w.*)$")
+_PLACEMENT = re.compile(r"(constraints|lease_preferences) = (e?')(.*)")
 INCLUDE = ("users", "grants", "zones", "settings")
 # The engine allows this one only while there is no time series table (KWDB/KWDB, set_cluster_setting.go of V3.2.1).
 _BEFORE_TABLES = "ts.raftlog_combine_wal.enabled"
@@ -69,7 +70,7 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
     left_out |= _apply_cluster_settings(session, _list_settings_to_restore(plan))
     if "zones" in plan.include:
         for row in catalogue.zones:
-            if sql := _build_zone_statement(row, plan.databases):
+            if sql := correct_zone_statement(_build_zone_statement(row, plan.databases)):
                 with catch_and_record_refusal(left_out, f"zone of {row['target']}"):
                     session.run_sql(sql)
     return left_out
@@ -99,8 +100,8 @@ def _apply_cluster_settings(session: RetryingSession, desired: t.Sequence[Settin
 def _build_zone_statement(zone: t.Mapping[str, str], databases: t.Mapping[str, str]) -> str:
     """Return the SQL that restores a zone configuration; an empty text if its database is not restored."""
     kind, _space, name = zone["target"].partition(" ")
-    sql = correct_zone_statement(zone["sql"])
-    if zone["target"] == "RANGE default" or not sql:
+    sql = zone["sql"]
+    if zone["target"] == "RANGE default":
         return sql
     if kind == "DATABASE":
         renamed = databases.get(parse_first_identifier(name))
@@ -149,7 +150,8 @@ def format_password_update(user: str, saved_hash: str) -> str:
 def correct_zone_statement(statement: str) -> str:
     """Correct the engine's statement for a zone configuration, so that the engine accepts it.
 
-    The engine writes times without quotes, and empty lists, but refuses both. Return "" if the zone sets nothing.
+    The engine writes times without quotes, and empty lists, but refuses both. It takes constraints and lease
+    preferences only as YAML, except for partitions, so they get statements of their own. Return "" if the zone sets nothing.
     """
     head, using, rest = statement.partition(" USING\n")
     values = [
@@ -157,7 +159,17 @@ def correct_zone_statement(statement: str) -> str:
     ]
     if not using:
         return statement
-    return f"{head}{using}\t" + ",\n\t".join(values) if any(values) else ""
+    plain_values = []
+    statements = []
+    for value in filter(None, values):
+        if (match := _PLACEMENT.fullmatch(value)) and head.split()[1] != "PARTITION":
+            name, quote, text = match.groups()
+            statements.append(f"{head} = {quote}{name}: {text}")
+        else:
+            plain_values.append(value)
+    if plain_values:  # first, because constraints for some of the replicas need num_replicas
+        statements.insert(0, f"{head}{using}\t" + ",\n\t".join(plain_values))
+    return "; ".join(statements)
 
 
 def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_users: t.Collection[str]) -> dict[str, str]:

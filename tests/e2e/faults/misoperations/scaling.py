@@ -148,7 +148,7 @@ def scale_in_during_a_schema_change(stage: Stage) -> None:
 def scale_in_a_node_that_a_zone_needs(stage: Stage) -> None:
     """Ask for four nodes although a zone requires replicas on the fifth; delete the zone and ask again."""
     region = f"[+region=NODE{stage.node(4)['id']}]"
-    stage.query(f"ALTER TABLE workload.t00 CONFIGURE ZONE USING constraints = '{region}'")
+    stage.query(f"ALTER TABLE workload.t00 CONFIGURE ZONE = 'constraints: {region}'")
     try:
         stage.asks_and_looks(replicas="4")
     finally:

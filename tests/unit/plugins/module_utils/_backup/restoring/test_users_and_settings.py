@@ -149,6 +149,15 @@ def test_zone_statement_gets_quotes_around_durations_and_loses_only_empty_lists(
     assert users_and_settings.correct_zone_statement(correct) == correct
 
 
+def test_constraints_of_a_table_are_restored_as_yaml_after_its_other_values():
+    zone = saved_zone("TABLE t", "num_replicas = 3", "constraints = '{+region=a: 1}'", "lease_preferences = '[[+ssd]]'")
+    assert users_and_settings.correct_zone_statement(zone["sql"]).split("; ") == [
+        "ALTER TABLE t CONFIGURE ZONE USING\n\tnum_replicas = 3",
+        "ALTER TABLE t CONFIGURE ZONE = 'constraints: {+region=a: 1}'",
+        "ALTER TABLE t CONFIGURE ZONE = 'lease_preferences: [[+ssd]]'",
+    ]
+
+
 def test_restore_grants_privileges_and_creates_programs_only_in_restored_databases():
     """New users get their privileges, too. Users that the cluster does not have are left out."""
 
