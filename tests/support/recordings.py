@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Results of the engine's commands, recorded in tests/fixtures."""
+"""Results of the engine's commands, as the real database gave them."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 
 from tests import REPO
 
-FIXTURES = REPO / "tests" / "fixtures"
+COMMANDS = REPO / "tests/integration/database/recordings/commands"
 
 
 def read_recorded_result(name: str) -> ExecResult:
     """Return the result of a recorded command of the engine."""
-    text = (FIXTURES / f"{name}.txt").read_text()
+    text = (COMMANDS / f"{name}.txt").read_text()
     match = re.fullmatch(r"\$ .*?\n# exit code (\d+)\n# stdout\n(.*?)# stderr\n?(.*)", text, re.DOTALL)
     assert match, name
     return ExecResult(int(match[1]), match[2], match[3])

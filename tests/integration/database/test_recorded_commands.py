@@ -16,7 +16,7 @@ from tests.support.local_cluster import Cluster, until
 
 pytestmark = [pytest.mark.subjects("simulator"), pytest.mark.part("conformance")]
 
-FIXTURES = REPO / "tests" / "fixtures"
+COMMANDS = REPO / "tests/integration/database/recordings/commands"
 NOBODY = 9  # number of a node that is never started
 
 
@@ -69,7 +69,7 @@ def normalize(command, code, stdout, stderr):
 def assert_recorded_outputs(cluster, *names):
     """Repeat recorded commands until their output equals the recorded one, for at most 25 seconds each."""
     for name in names:
-        command, _comment, rest = (FIXTURES / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
+        command, _comment, rest = (COMMANDS / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
         expected = normalize(command, *re.split(r"\n# stdout\n|# stderr\n", rest))
         end = time.monotonic() + 25
         while (found := normalize(command, *run_recorded_command(cluster, command))) != expected:
