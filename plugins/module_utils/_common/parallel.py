@@ -60,10 +60,13 @@ class TaskQueue(t.Generic[T]):
         try:
             for thread in threads:
                 thread.start()
-            while any(thread.is_alive() for thread in threads):
+            while alive := [thread for thread in threads if thread.is_alive()]:
                 with self._changed:
-                    if self._running or self._tasks:
+                    has_work = bool(self._running or self._tasks) and not self._error
+                    if has_work:
                         self._changed.wait(1.0)
+                if not has_work:  # the threads are ending, which they do not announce
+                    alive[0].join(1.0)
                 call_every_second()
         finally:  # also if a signal ends this thread
             self.ended.set()

@@ -3,7 +3,7 @@
 """Work in several threads."""
 
 import threading
-from contextlib import nullcontext
+from contextlib import contextmanager, nullcontext
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.parallel import TaskQueue, run_parallel
@@ -76,3 +76,15 @@ def test_added_task_starts_in_an_idle_thread_while_its_parent_runs():
 
     queue = TaskQueue([True])
     run_queue(queue, 2, meet_added_task)
+
+
+def test_task_queue_does_not_spin_while_a_worker_closes():
+    reports = []
+
+    @contextmanager
+    def open_worker(_number):
+        yield str
+        threading.Event().wait(0.05)  # the time that a session takes to close
+
+    TaskQueue([1]).run(1, open_worker, lambda: reports.append(None))
+    assert len(reports) < 20
