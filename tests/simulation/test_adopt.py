@@ -32,7 +32,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 
 from tests.support.cluster.factories import JOURNAL, LABELS, NAMES, POD_LABELS, live, spec, statefulset
 from tests.support.cluster.runs import failure, killed, refused, run_once
-from tests.support.cluster.world import Killed, World
+from tests.support.cluster.world import World
+from tests.support.failures import Killed
 
 COMMAND = (
     "exec /kaiwudb/bin/kwbase start --logtostderr --insecure --advertise-host $(hostname -f) --http-addr 0.0.0.0 --join kw-0.kw,kw-1.kw,kw-2.kw "

@@ -45,8 +45,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.schedu
 )
 
 from tests.support.cluster.factories import NAMES, live, spec, spec_for
+from tests.support.cluster.fakes import Client
 from tests.support.cluster.runs import KW, context, failure, lose_lock, refused, run_once
-from tests.support.cluster.single_steps import Server
 from tests.support.typed import NONSENSE
 
 BUCKET = {"location": "s3://backups/kaiwudb", "s3_access_key": "who", "s3_secret_key": "s3cret", "keep_for": "14d"}
@@ -121,14 +121,14 @@ def test_pods_mount_every_piece_of_a_large_archive_and_no_piece_outlives_it(worl
 
 
 def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled_world, clock):
-    server = Server(clock, scheduled_world["CronJob/kw-backups"], scheduled_world["Job/kw-backups-now"])
+    server = Client(clock, scheduled_world["CronJob/kw-backups"], scheduled_world["Job/kw-backups-now"])
     server.deletes_slowly = True
     backup_schedule.install_backup_program(context(server), ScheduleStep("schedule/kw-backups", "", starts_backup=True))
     assert server.writes[-3:] == ["delete Job/kw-backups-now", "create Job/kw-backups-now", "patch CronJob/kw-backups"]
 
 
 def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world, clock):
-    server = Server(clock, scheduled_world["CronJob/kw-backups"])
+    server = Client(clock, scheduled_world["CronJob/kw-backups"])
     ctx = context(server)
     lose_lock(ctx, lambda: "ben")
     with refused("lock_lost"):

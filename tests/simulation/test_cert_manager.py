@@ -47,7 +47,7 @@ class WorldWithCertManager(World):
     `installed` says whether its kinds exist. `issuer_error` is the message of an issuer that does not issue.
     """
 
-    installed, issuer_error = True, ""
+    issuer_error = ""
 
     def __init__(self, *how):
         super().__init__(*how)
@@ -93,11 +93,6 @@ class WorldWithCertManager(World):
         entry = "client.root" if name == NAMES.root else "node"
         pair = {"tls.crt": leaves[f"{entry}.crt"], "tls.key": leaves[f"{entry}.key"], CA: ca.certificate}
         self.put(manifests.build_secret(spec(), wanted["secretName"], pair))
-
-    def list(self, kind, *args, **how):
-        if kind in cert_manager.KINDS and not self.installed:
-            raise KubeError(404, "NotFound", "404 page not found")
-        return super().list(kind, *args, **how)
 
     def cert_manager_objects(self):
         return {f"{kind}/{name}" for kind, name in self.objects if kind in cert_manager.KINDS or name.endswith("-tls")}
@@ -224,13 +219,14 @@ def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run
 
 
 def test_switch_to_cert_manager_is_refused_if_it_is_not_installed(world):
-    world.installed, before = False, list(world.writes)
+    missing = {("list", kind): KubeError(404, "NotFound", "404 page not found") for kind in cert_manager.KINDS}
+    world.fail, before = missing, list(world.writes)
     with refused("cert_manager_missing"):
         run_once(world, options=ISSUED)
     assert world.writes == before
-    world.installed = True
+    world.fail = {}
     run_once(world, options=ISSUED)
-    world.installed = False
+    world.fail = missing
     assert_next_run_writes_nothing(world)  # cert-manager was uninstalled, and its certificates stay in use
     with refused("cert_manager_missing"):
         run_once(world, options=ISSUED)

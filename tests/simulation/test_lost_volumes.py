@@ -14,7 +14,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.lost_volumes import (
     recreate_lost_volume,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
 from tests.support.cluster.factories import ID, live, plan, store_annotation
@@ -93,12 +92,8 @@ def test_volume_is_not_recreated_if_its_directory_cannot_be_checked(world):
 
 
 def test_search_for_the_store_of_a_deleted_volume_is_refused_without_the_right_to_list_nodes(world):
-    def forbid_listing_nodes(verb, kind):
-        if (verb, kind) == ("list", "Node"):
-            raise KubeError(403, "Forbidden", "may not")
-
     world.delete("Pod", "kw-1", "db")
-    world._authorize = forbid_listing_nodes
+    world.forbid("list", "Node")
     with refused("store_missing", "may not list"):
         run_once(world)
 

@@ -330,12 +330,8 @@ def test_drain_that_would_lose_the_majority_is_refused_even_with_waived_gates(wo
 
 
 def test_dead_node_timeout_stays_raised_if_uncordon_fails(world):
-    def denied(verb, kind):
-        if (verb, kind) == ("patch", "Node"):
-            raise KubeError(403, "Forbidden", "may not patch nodes")
-
     maintain(world, "drained")
-    world._authorize = denied
+    world.forbid("patch", "Node")
     assert "stays raised" in failure(maintain, world, "ready").msg
     assert world.settings[STORE_DEAD] == "03:00:00" and world.journal.window
 

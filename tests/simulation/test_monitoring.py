@@ -19,26 +19,18 @@ from tests.support.cluster.runs import kill_at_each_write, refused, run_once
 from tests.support.cluster.world import World
 
 ON, OFF = {"monitoring": "pod_monitor"}, {"monitoring": "none"}
+NO_OPERATOR = {("list", kind): KubeError(404, "NotFound", "404 page not found") for kind in monitoring.MONITORS}
 OBJECTS = ["ConfigMap/kw-dashboard", "PodMonitor/kw", "PrometheusRule/kw"]
 
 
-class WorldWithPrometheus(World):
-    operator = True  # whether the kinds of the Prometheus Operator exist
-
-    def list(self, kind, *args, **how):
-        if kind in monitoring.MONITORS and not self.operator:
-            raise KubeError(404, "NotFound", "404 page not found")
-        return super().list(kind, *args, **how)
-
-    @property
-    def monitoring_objects(self):
-        return sorted(name for name in map("/".join, self.objects) if name in OBJECTS)
+def list_monitoring_objects(world):
+    return sorted(filter(world.has, OBJECTS))
 
 
 @pytest.fixture
 def world(clock):
     """Create a settled cluster that remembers its options."""
-    world = WorldWithPrometheus(clock)
+    world = World(clock)
     run_once(world)
     world.writes.clear()
     return world
@@ -47,13 +39,13 @@ def world(clock):
 def test_monitoring_is_switched_on_and_off_without_pod_restart(world):
     pods = [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
     assert run_once(world, options=ON)["changed"]
-    assert world.monitoring_objects == OBJECTS
+    assert list_monitoring_objects(world) == OBJECTS
     world.writes.clear()
     assert not run_once(world, options=ON)["changed"]
     assert not run_once(world)["changed"]  # an option that is not given keeps its value
     assert world.writes == []
     assert run_once(world, options=OFF)["changed"]
-    assert world.monitoring_objects == []
+    assert list_monitoring_objects(world) == []
     assert pods == [world[f"Pod/kw-{ordinal}"]["metadata"]["uid"] for ordinal in range(3)]
 
 
@@ -73,13 +65,13 @@ def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world
     assert len(result["diff"]["after"]) < 1000  # the text of the dashboard is not shown
     assert world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] == "1m"
     assert list(world["ConfigMap/kw-dashboard"]["data"]) == ["mine.json", "kaiwudb.db.kw.json"]
-    assert world.monitoring_objects == OBJECTS
+    assert list_monitoring_objects(world) == OBJECTS
 
 
 @pytest.mark.parametrize(("before", "requested"), [({}, ON), (ON, OFF)])
 def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(clock, before, requested):
     def create_world():
-        world = WorldWithPrometheus(clock)
+        world = World(clock)
         run_once(world, options=before)
         return world
 
@@ -90,14 +82,14 @@ def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(clock,
 
 
 def test_pod_monitor_is_refused_without_prometheus_operator(world):
-    world.operator = False
+    world.fail = NO_OPERATOR
     with refused("monitoring_missing", untouched=world):
         run_once(world, options=ON)
 
 
 def test_deploy_succeeds_after_prometheus_operator_was_removed(world):
     run_once(world, options=ON)
-    world.operator = False
+    world.fail = NO_OPERATOR
     assert not run_once(world)["changed"]
     assert run_once(world, options={"monitoring": "annotations"})["changed"]
 

@@ -267,11 +267,7 @@ def test_offline_upgrade_keeps_the_policy_and_secrets_of_others(world):
 
 
 def test_offline_upgrade_needs_no_right_to_network_policies(world):
-    def authorize(verb, kind):
-        if kind == "NetworkPolicy":
-            raise KubeError(403, "Forbidden", "no", verb, kind)
-
-    world._authorize = authorize
+    world.fail["NetworkPolicy"] = KubeError(403, "Forbidden", "no")
     assert "full_stop/kw" in run_once(world, options={"image": NEW, "upgrade_offline": True})["steps"]
 
 

@@ -25,6 +25,10 @@ FINAL_REASONS = {
 }  # fmt: skip
 
 
+class Killed(BaseException):
+    """The run was killed, or was dead already."""
+
+
 def check_resumable(error: BaseException) -> None:
     """Check that an error with a final reason tells automation not to repeat the run."""
     if isinstance(error, TaskError) and error.reason in FINAL_REASONS:

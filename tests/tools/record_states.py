@@ -28,7 +28,8 @@ from tests.support.cluster import living_world
 from tests.support.cluster.snapshot_world import SnapshotWorld
 from tests.support.cluster.stories import CLUSTERS, STORIES, Command, Story
 from tests.support.cluster.story_runs import run_story_command
-from tests.support.cluster.world import Killed, use_fake_clock
+from tests.support.cluster.world import use_fake_clock
+from tests.support.failures import Killed
 
 ROOT = Path(__file__).resolve().parents[2]
 Result = dict[str, Any]

@@ -37,7 +37,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.report im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import parse_certificates
 
 from tests.simulation.histories.changes import ALL_NODES, APPS, NOW
-from tests.support.cluster.world import Killed
+from tests.support.failures import Killed
 
 COMPARED_KINDS = ("StatefulSet", "Service", "ServiceAccount", "PodDisruptionBudget", "NetworkPolicy", "CronJob")
 OWN_SECRETS = ("app", "users", "certificates", "ca", "backups")  # after the cluster's name

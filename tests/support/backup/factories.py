@@ -25,6 +25,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
+from tests.support.failures import Killed
+
 TABLE = Item("shop", "public", "orders", "table", 54, "", columns=(Column("id", "INT8"),), key=("id",))
 HOUR = 3600.0
 
@@ -78,10 +80,6 @@ def create_backup_chain(directory: Directory) -> list[Backup]:
     two = create_backup(directory, 2, first, build_part(None, file=second), follows=one.name)
     three = create_backup(directory, 3, first, build_part(None, file=second, backup=two.name), follows=two.name)
     return [one, two, three, create_backup(directory, 4, first, build_part(None, file=second), follows=three.name)]
-
-
-class Killed(BaseException):
-    """The run was killed."""
 
 
 class KilledDirectory(Directory):

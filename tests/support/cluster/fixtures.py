@@ -7,7 +7,6 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
 from tests.support.cluster.fakes import Clock
 from tests.support.cluster.world import World, use_fake_clock
@@ -26,15 +25,12 @@ def world(clock: Clock) -> World:
 
 
 @pytest.fixture
-def deny(world: World, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
+def deny(world: World) -> Callable[..., None]:
     """Return a function that revokes the right to read objects of one kind, and all other rights to some resources."""
 
     def revoke(unreadable_kind: str, *resources: str) -> None:
-        def authorize(verb: str, kind: str) -> None:
-            if (verb, kind) == ("get", unreadable_kind):
-                raise KubeError(403, "Forbidden", "no", verb, kind)
-
-        monkeypatch.setattr(world, "_authorize", authorize)
-        monkeypatch.setattr(world, "can_i", lambda _verb, resource, *_scope: resource not in resources)
+        world.fail.clear()
+        world.forbid("get", unreadable_kind)
+        world.allowed = lambda _verb, resource, *_scope: resource not in resources
 
     return revoke

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
 
 from tests.support.cluster.factories import claim, pod, volume
 from tests.support.cluster.fakes import Clock, copied, finished_status
@@ -206,15 +207,13 @@ class LivingWorld(World):
     def _authorize(self, verb: str, kind: str) -> None:
         if self.rights is None:
             return
-        from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
-
         resource = f"/{kind}" if "/" in kind else f"{KINDS[kind].group}/{KINDS[kind].plural}"
         if f"{resource} {verb}" not in self.rights:
             raise KubeError(403, "Forbidden", f"{resource} may not be used", verb, resource)
 
-    def can_i(self, verb: str, resource: str, group: str = "", *_namespace: Any) -> bool:
-        self._begin_request("reads")
-        return self.rights is None or f"{group}/{resource} {verb}" in self.rights
+    def can_i(self, verb: str, resource: str, group: str = "", *scope: Any) -> bool:
+        is_granted = self.rights is None or f"{group}/{resource} {verb}" in self.rights
+        return super().can_i(verb, resource, group, *scope) and is_granted
 
     def list(self, kind: str, namespace: str | None = None, labels: Any = None, **options: Any) -> tuple[Any, str]:
         found, version = super().list(kind, namespace, labels, **options)
@@ -224,17 +223,13 @@ class LivingWorld(World):
             found = [{"kind": kind, "metadata": meta, "provisioner": "disks.test"}]
         return found, version
 
-    def create(self, obj: Object, *, dry_run: bool = False) -> Object:
-        self._authorize("create", obj["kind"])
+    def on_create(self, obj: Object) -> Object:
         containers = obj.get("spec", {}).get("containers") or [{}]
-        if dry_run or containers[0].get("name") != "pull":
-            return super().create(obj, dry_run=dry_run)
-        self._begin_request("writes", f"create Pod/{obj['metadata']['name']}")
+        if containers[0].get("name") != "pull":
+            return super().on_create(obj)
         if build := self.builds.get(containers[0]["image"]):
             self.pod_logs[obj["metadata"]["name"]] = f"KaiwuDB Version:  {build}\n"
-        stored = copied(self.put({**obj, "status": finished_status(container="pull")}))
-        self._finish_request()
-        return stored
+        return {**obj, "status": finished_status(container="pull")}
 
     def apply(self, obj: Object, *, dry_run: bool = False) -> Object:
         """Apply an object. A StatefulSet keeps its status, generation and the annotations of other managers."""

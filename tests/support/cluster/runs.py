@@ -26,8 +26,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import ClusterTask
 
 from tests.support.cluster.factories import live, spec
-from tests.support.cluster.world import Killed, World
-from tests.support.failures import check_resumable
+from tests.support.cluster.fakes import Client
+from tests.support.cluster.world import World
+from tests.support.failures import Killed, check_resumable
 
 KW = {"name": "kw", "namespace": "db"}
 _numbers = itertools.count(1)
@@ -128,7 +129,7 @@ def run_in_calls(
 
 
 @contextlib.contextmanager
-def killed(world: World, at: int = 0, *, before: bool = False, after: str | Callable[[], bool] = "") -> Iterator[None]:
+def killed(world: Client, at: int = 0, *, before: bool = False, after: str | Callable[[], bool] = "") -> Iterator[None]:
     """Kill the run inside the block right after a write, or before it. Then let the world work again.
 
     Args:

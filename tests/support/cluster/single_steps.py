@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Contexts, a server and an engine for tests of single steps and waits."""
+"""Contexts and engines for tests of single steps and waits."""
 
 from __future__ import annotations
 
@@ -37,41 +37,6 @@ from tests.support.cluster.factories import (
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import context as run_context
 from tests.support.cluster.runs import removal_step
-from tests.support.cluster.world import Killed
-
-
-class Server(Client):
-    """A server that records its writes, such as `delete Pod/kw-1`.
-
-    If `deletes_slowly` is set, deleted objects exist until the next watch. `ending` holds them until then.
-
-    Args:
-        after: The number of writes after which the run is killed.
-    """
-
-    def __init__(self, clock: Clock, *objects: Any, after: int | None = None) -> None:
-        super().__init__(clock, *objects)
-        self.after, self.writes = after, list[str]()
-        self.deletes_slowly, self.ending = False, dict[tuple[str, str], Any]()
-
-    def delete(self, kind: str, name: str, namespace: str | None = None, **options: Any) -> bool:
-        live = self.objects.get((kind, name))
-        found = super().delete(kind, name, namespace, **options)
-        if self.deletes_slowly and live is not None:
-            self.objects[kind, name] = self.ending[kind, name] = live
-        return found
-
-    def watch(self, kind: str, namespace: str | None = None, **options: Any) -> Any:
-        self.objects = {key: item for key, item in self.objects.items() if key not in self.ending}
-        self.ending.clear()
-        return super().watch(kind, namespace, **options)
-
-    def _record_request(self, verb: str, kind: str, name: str) -> None:
-        super()._record_request(verb, kind, name)
-        if verb in ("create", "patch", "delete", "apply"):
-            self.writes.append(f"{verb} {kind}/{name}")
-            if self.after is not None and len(self.writes) > self.after:
-                raise Killed
 
 
 class ContextWithFixedEngine(Context):
@@ -103,13 +68,13 @@ def existing_objects(state: Observed) -> list[Any]:
 
 def context_and_server(
     state: Observed, clock: Clock, *extra: Any, **options: Any
-) -> tuple[ContextWithFixedEngine, Server]:
+) -> tuple[ContextWithFixedEngine, Client]:
     """Return a context and a server with the objects of this state.
 
     Args:
         extra: Additional objects on the server.
     """
-    client = Server(clock, *existing_objects(state), *extra)
+    client = Client(clock, *existing_objects(state), *extra)
     wanted = spec_for(state, **options) if state.options_in_force else spec(**options)
     ctx = ContextWithFixedEngine(client, wanted, PROFILES["kwdb"], ModuleCall("ann", "r1"))  # type: ignore[arg-type]
     ctx.observed, ctx.rows = state, state.nodes

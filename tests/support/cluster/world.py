@@ -17,7 +17,7 @@ import csv
 import io
 import json
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -33,15 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 
 from tests.support.cluster.factories import ID, JOURNAL, NAMES, kube_node, live, store_annotation
-from tests.support.cluster.fakes import (
-    Clock,
-    apply_patch,
-    copied,
-    finished_status,
-    list_namespace_content,
-    merge,
-    use_clock,
-)
+from tests.support.cluster.fakes import Client, Clock, copied, finished_status, use_clock
 
 Object = dict[str, Any]
 STORE_DEAD = "server.time_until_store_dead"
@@ -49,10 +41,6 @@ SERIES_DEFAULTS = {"ts.force_sync_file.enabled": "false", "ts.wal.wal_level": "2
 DELETED_AT = "2026-11-23T10:00:00Z"
 UNSCHEDULABLE = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}
 ALL_MOVED = "\nNo more data reported on target nodes. Please verify cluster health before removing the nodes.\n"
-
-
-class Killed(BaseException):
-    """The run was killed, or was dead already."""
 
 
 def use_fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
@@ -75,29 +63,21 @@ class Stream:
     missed: set[int] = field(default_factory=set)  # nodes that have served while it ran without them
 
 
-class World:
+class World(Client):
     """The cluster kw in the namespace db, with one pod on each of the Kubernetes nodes w1, w2 and so on.
 
-    It is also the client that a run uses. A "write" is a request or an engine command that changes something. A
-    directory is written as `NODE:PATH`, and engine nodes are identified by their ids.
+    A directory is written as `NODE:PATH`, and engine nodes are identified by their ids.
 
     Args:
         workers: The number of Kubernetes nodes. Those without a pod are free.
     """
 
-    server, context, contexts = "https://world", None, ()
-    list_namespace_content = list_namespace_content
+    server = "https://world"
 
     def __init__(self, clock: Clock, replicas: int = 3, workers: int = 4, ranges: int = 6) -> None:
-        self.clock, self.replicas = clock, replicas
-        self.objects: dict[tuple[str, str], Object] = {}
+        super().__init__(clock)
+        self.replicas = replicas
         self.version, self.next_id = 100, replicas + 1
-        self.counts: dict[str, int] = {"reads": 0, "writes": 0, "execs": 0, "dry_runs": 0}
-        self.write_count = 0  # number of writes so far
-        self.kill_at = 0  # number of the write at which the run is killed; 0 for never
-        self.kill_before = False  # whether it is killed before that write takes effect, instead of after it
-        self.was_killed = False  # whether the run was killed; then all its requests fail
-        self.writes: list[str] = []
         self.beside: dict[str, str] = {}  # directory -> content of the identity file beside its store
         self.settings = {STORE_DEAD: "00:30:00"}
         self.series: list[str] = []  # tables of time series in the database plant
@@ -115,15 +95,12 @@ class World:
         self.mesh = False  # whether a webhook puts an init container and a proxy into every helper pod
         self.archived: set[tuple[str, str]] = set()  # directory, and the suffix of its archive
         self.gossip_lag = 0.0  # seconds until gossip reports that a node is leaving
-        self.latency = 0.0  # seconds that every request takes
         self.stuck: set[str] = set()  # names of pods that stay Terminating
         # Engine nodes that were down during a full restart. They have no address until they are back.
         self.forgotten: set[int] = set()
         self.pod_logs: dict[str, str] = {}  # name of a helper pod -> its log
         self.mounted: dict[str, str] = {}  # uid of a pod -> its directory, even after the volume is deleted
         self.crashing: set[str] = set()  # directories on which the database does not start
-        self.after_request: Callable[[], None] = lambda: None  # called after each request
-        self.validate: Callable[[Object], None] = lambda _obj: None  # called in dry runs; raises to reject
         self.blueprints = live(replicas, journal=Journal()).objects  # what the controllers create objects from
         for by_name in self.blueprints.values():
             for item in by_name.values():
@@ -145,13 +122,6 @@ class World:
         self.ranges: dict[int, set[int]] = {number: set(ids) for number, ids in enumerate(spread, 1)}
 
     # ---- faults and questions for tests
-
-    def __getitem__(self, name: str) -> Object:
-        kind, name = name.split("/")
-        return self.objects[kind, name]
-
-    def has(self, name: str) -> bool:
-        return tuple(name.split("/")) in self.objects
 
     def _pod(self, ordinal: int) -> Object | None:
         return self.objects.get(("Pod", NAMES.pod_name(ordinal)))
@@ -212,12 +182,9 @@ class World:
     # ---- controllers
 
     def put(self, item: Object) -> Object:
-        self.version += 1
-        stored = copied(item)
-        old = self.objects.get((stored["kind"], stored["metadata"]["name"]))
+        old = self.objects.get((item["kind"], item["metadata"]["name"]))
+        stored = super().put(item)
         stored["metadata"]["uid"] = old["metadata"]["uid"] if old else f"uid-{self.version}"
-        stored["metadata"]["resourceVersion"] = str(self.version)
-        self.objects[stored["kind"], stored["metadata"]["name"]] = stored
         return stored
 
     @staticmethod
@@ -379,86 +346,24 @@ class World:
 
     # ---- the API server
 
-    def _authorize(self, verb: str, kind: str) -> None:
-        """Raise an error if the API server refuses this request. Tests replace this method."""
-
-    def _begin_request(self, counter: str, write: str = "") -> None:
-        """Count a request, and record it if it is a write. Raise Killed if the run is to die before it."""
-        if self.was_killed:
-            raise Killed
-        self.counts[counter] += 1
-        self.clock.now += self.latency
-        if not write:
-            return
-        self.write_count += 1
-        if self.write_count == self.kill_at and self.kill_before:
-            self.was_killed = True
-            raise Killed
-        self.writes.append(write)
-
-    def _finish_request(self, changed: bool = True) -> None:
-        """Let the controllers and the test react to a request. Raise Killed if the run is to die after it."""
-        if changed:
-            self.settle()
-        self.after_request()
-        if self.kill_at and self.write_count == self.kill_at:
-            self.was_killed = True
-            raise Killed
-
-    def get(self, kind: str, name: str, namespace: str | None = None) -> Object | None:
-        self._authorize("get", kind)
-        self._begin_request("reads")
+    def _find_object(self, kind: str, name: str) -> Object | None:
         item = self.objects.get((kind, name))
         if item is not None and "ends" in item and self.clock.now >= item["ends"]:
             del item["ends"]
             item["status"] = self._run_helper_pod(item)
-        found = copied(item)
-        self._finish_request(changed=False)
-        return found
+        return item
 
-    def list(
-        self, kind: str, namespace: str | None = None, labels: Mapping[str, str] | None = None, **_options: Any
-    ) -> tuple[Any, str]:
-        self._authorize("list", kind)
-        self._begin_request("reads")
-        wanted = (labels or {}).items()
-        items = [item for (item_kind, _name), item in self.objects.items() if item_kind == kind]
-        found = [copied(item) for item in items if wanted <= (item["metadata"].get("labels") or {}).items()]
-        self._finish_request(changed=False)
-        return found, str(self.version)
-
-    def watch(self, kind: str, namespace: str | None = None, *, timeout: float, **_options: Any) -> Iterator[Any]:
-        self._begin_request("reads")
-        self.clock.now += timeout
-        self._finish_request()
-        return iter(())
-
-    def _dry_run(self, obj: Object) -> Object:
-        """Answer a dry run. Raise an error if the test rejects the object."""
-        self._begin_request("dry_runs")
-        self.validate(obj)
-        return copied(obj)
-
-    def create(self, obj: Object, *, dry_run: bool = False) -> Object:
-        self._authorize("create", obj["kind"])
-        if dry_run:
-            return self._dry_run(obj)
-        self._begin_request("writes", f"create {obj['kind']}/{obj['metadata']['name']}")
-        if obj["kind"] == "Pod":
-            helper_pods = [name for kind, name in self.objects if kind == "Pod" and ".volume-" in name]
-            if len(helper_pods) >= self.quota:
-                raise KubeError(403, "Forbidden", "pods is forbidden: exceeded quota: team, requested: pods=1")
-            if self.mesh:
-                obj = {**obj, "status": _status_in_mesh({"running": {}}), "ends": self.clock.now + self.helper_seconds}
-            elif self.helper_seconds:
-                obj = {**obj, "status": {"phase": "Pending"}, "ends": self.clock.now + self.helper_seconds}
-            else:
-                obj = {**obj, "status": self._run_helper_pod(obj)}
-        if (obj["kind"], obj["metadata"]["name"]) in self.objects:
-            raise KubeError(409, "AlreadyExists", "already exists")
-        stored = copied(self.put(obj))
-        self._finish_request()
-        return stored
+    def on_create(self, obj: Object) -> Object:
+        if obj["kind"] != "Pod":
+            return obj
+        helper_pods = [name for kind, name in self.objects if kind == "Pod" and ".volume-" in name]
+        if len(helper_pods) >= self.quota:
+            raise KubeError(403, "Forbidden", "pods is forbidden: exceeded quota: team, requested: pods=1")
+        if self.mesh:
+            return {**obj, "status": _status_in_mesh({"running": {}}), "ends": self.clock.now + self.helper_seconds}
+        if self.helper_seconds:
+            return {**obj, "status": {"phase": "Pending"}, "ends": self.clock.now + self.helper_seconds}
+        return {**obj, "status": self._run_helper_pod(obj)}
 
     def _run_helper_pod(self, pod: Object) -> Object:
         """Do the work of a helper pod, and return its final status."""
@@ -488,57 +393,11 @@ class World:
             self.crashing.discard(directory)
         return ""
 
-    def apply(self, obj: Object, *, dry_run: bool = False) -> Object:
-        self._authorize("patch", obj["kind"])
-        if dry_run:
-            return self._dry_run(obj)
-        self._begin_request("writes", f"apply {obj['kind']}/{obj['metadata']['name']}")
-        stored = copied(self.put(obj))
-        self._finish_request()
-        return stored
-
-    def patch(
-        self, kind: str, name: str, namespace: str | None, body: Any, *, dry_run: bool = False, **_options: Any
-    ) -> Object:
-        self._authorize("patch", kind)
-        if dry_run:
-            patched = copied(self.objects[kind, name])
-            merge(patched, body)
-            return self._dry_run(patched)
-        self._begin_request("writes", f"patch {kind}/{name}")
-        if (kind, name) not in self.objects:
-            raise KubeError(404, "NotFound", "not found")
-        item = self.objects[kind, name]
-        apply_patch(item, body)
-        self.version += 1
-        item["metadata"]["resourceVersion"] = str(self.version)
-        found = copied(item)
-        self._finish_request()
-        return found
-
-    def delete(
-        self,
-        kind: str,
-        name: str,
-        namespace: str | None = None,
-        *,
-        uid: str | None = None,
-        grace: int | None = None,
-        **_options: Any,
-    ) -> bool:
-        self._authorize("delete", kind)
-        self._begin_request("writes", f"delete {kind}/{name}{' by force' if grace == 0 else ''}")
-        item = self.objects.get((kind, name))
-        if item is not None:
-            if uid not in (None, item["metadata"]["uid"]):
-                raise KubeError(409, "Conflict", "another one by now")
-            protected = kind in ("PersistentVolume", "PersistentVolumeClaim") or (kind == "Pod" and grace != 0)
-            if protected:
-                item["metadata"].setdefault("deletionTimestamp", DELETED_AT)
-            else:
-                del self.objects[kind, name]
-        self._finish_request()
-        return item is not None
+    def _delete_object(self, kind: str, name: str, grace: int | None) -> None:
+        if kind in ("PersistentVolume", "PersistentVolumeClaim") or (kind == "Pod" and grace != 0):
+            self.objects[kind, name]["metadata"].setdefault("deletionTimestamp", DELETED_AT)
+        else:
+            del self.objects[kind, name]
 
     def evict(self, name: str, namespace: str, *, uid: str) -> None:
         self._authorize("create", "pods/eviction")
@@ -552,23 +411,14 @@ class World:
         pod["metadata"].setdefault("deletionTimestamp", DELETED_AT)
         self._finish_request()
 
-    def events(self, namespace: str, name: str) -> Any:
-        return []
-
     def logs(self, _namespace: str, pod: str, *_container: Any, **_options: Any) -> str:
         return self.pod_logs.get(pod, "")
-
-    def can_i(self, *_right: Any) -> bool:
-        self._begin_request("reads")
-        return True
-
-    def server_version(self) -> dict[str, str]:
-        return {"major": "1", "minor": "34"}
 
     # ---- the engine's command line
 
     def exec(self, namespace: str, pod: str, container: str, argv: Sequence[str], *, timeout: float) -> ExecResult:
         self._authorize("create", "pods/exec")
+        self._receive("exec", "Pod", pod)
         if "max_map_count" in argv[-1]:
             return ExecResult(0, f"65530\n{self.maps}\n", "")
         words = list(argv[5:])
@@ -595,11 +445,6 @@ class World:
             text = "".join(self._answer_sql(statement, node_id) for statement in statements)
         self._finish_request(changed=bool(changes))
         return ExecResult(0, text, "")
-
-    def port_forward(self, namespace: str, pod: str, port: int, **_options: Any) -> Any:
-        """Refuse the request, so that the collection uses the engine's command line."""
-        self._begin_request("reads")
-        raise KubeError(403, "Forbidden", "may not forward ports")
 
     def _answer_node_status(self) -> str:
         rows: list[Sequence[Any]] = []

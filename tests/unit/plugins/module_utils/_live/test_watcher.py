@@ -261,14 +261,10 @@ def test_watcher_queries_time_series_only_while_all_ranges_have_a_majority(world
 
 
 def test_live_page_reads_the_state_as_unknown_and_not_bad_without_the_right_to_query_the_database(world, fleet, eu):
-    def refuse_exec(_verb, kind):
-        if kind == "pods/exec":
-            raise KubeError(403, "Forbidden", "ann cannot exec")
-
-    world._authorize = refuse_exec
+    world.fail["exec", "Pod"] = KubeError(403, "Forbidden", "ann cannot exec")
     report = read_everything(eu)["report"]
     assert report["state"] == "unknown" and "ann cannot exec" in str(report["missing"])
-    del world._authorize
+    world.fail.clear()
     fleet.render_page(OVERVIEW)
     report = read_everything(eu)["report"]
     assert (report["state"], report["missing"]) == ("good", {})

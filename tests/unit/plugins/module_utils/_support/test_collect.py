@@ -44,7 +44,6 @@ class WorldWithSecrets(World):
     def __init__(self, clock):
         super().__init__(clock)
         self.count = 0
-        self.refuses = {}  # by kind of object
         for (kind, name), item in list(self.objects.items()):
             notes = item["metadata"].setdefault("annotations", {})
             notes["example.com/api-token"] = self.secret()
@@ -81,12 +80,9 @@ class WorldWithSecrets(World):
         container["command"] = ["kwbase", "start", "--token", self.secret(), f"--license-key={self.secret()}"]
         container["args"] = [f"export PGPASSWORD={self.secret()}; run"]
 
-    def _authorize(self, verb, kind):
-        if kind in self.refuses:
-            raise self.refuses[kind]
-
     def logs(self, _namespace, pod, _container, *, tail, previous):
         self._authorize("get", "log")
+        self._receive("get", "log")
         return f"{self.known}\nI start\nopen postgres://root:{self.secret()}@{pod}\n{PEM}token={self.secret()}\n"
 
 
@@ -147,7 +143,7 @@ def test_bundle_lists_each_secret_that_pods_need_even_if_it_is_missing_or_forbid
     pod_spec["volumes"] = [{"name": "v", "secret": {"secretName": "b"}}, projected]
     variable = {"name": "X", "valueFrom": {"secretKeyRef": {"name": "e"}}}
     pod_spec["containers"][0] |= {"envFrom": [{"secretRef": {"name": "d"}}], "env": [variable]}
-    world.refuses = {"Secret": FORBIDDEN} if is_forbidden else {}
+    world.fail = {"Secret": FORBIDDEN} if is_forbidden else {}
     secrets = json.loads(create_bundle(world).files["kubernetes/Secret.json"])
     assert [item for item in secrets if "type" not in item] == [{"name": name, **facts} for name in "abcde"]
 
@@ -163,7 +159,7 @@ def test_bundle_has_the_logs_of_containers_that_have_run(world, restarts, state,
 
 @pytest.mark.parametrize(("status", "requests"), [(403, 6), (504, 3)])
 def test_no_further_log_of_a_pod_is_requested_if_its_kubelet_does_not_answer(world, status, requests):
-    world.refuses = {"log": KubeError(status, "", "no")}
+    world.fail = {"log": KubeError(status, "", "no")}
     assert sum(what.startswith("log of ") for what in create_bundle(world).missing) == requests
 
 
@@ -189,7 +185,7 @@ def test_support_bundle_lacks_only_its_page_on_a_host_without_jinja2(world, monk
 
 def test_support_bundle_lists_objects_that_cannot_be_read(world):
     kinds = ("Node", "Secret", "Event", "log", "PersistentVolume")
-    world.refuses = dict.fromkeys(kinds, FORBIDDEN)
+    world.fail = dict.fromkeys(kinds, FORBIDDEN)
     bundle = create_bundle(world)
     assert {"Node", "Secret", "Event", "PersistentVolume", "log of kw-0/kaiwudb"} <= set(bundle.missing)
     assert "status.json" in bundle.files and not any("\n" in why for why in bundle.missing.values())
@@ -198,7 +194,7 @@ def test_support_bundle_lists_objects_that_cannot_be_read(world):
 
 
 def test_support_bundle_does_not_report_an_unreadable_cluster_as_missing(world):
-    world.refuses = {"StatefulSet": KubeError(500, "InternalError", "etcd is slow")}
+    world.fail = {"StatefulSet": KubeError(500, "InternalError", "etcd is slow")}
     bundle = create_bundle(world)
     assert bundle.headline == WORDS["unread"][0] and "logs/kw-0/kaiwudb.log" in bundle.files
 
@@ -225,7 +221,7 @@ def test_support_bundle_stops_reading_at_max_runtime(world):
     "error", [KubeError(0, "ConnectionFailed", "no", unsent=True), KubeError(401, "Unauthorized", "")]
 )
 def test_support_bundle_fails_at_once_if_the_api_server_is_unreachable_or_rejects_the_login(world, error):
-    world.refuses = dict.fromkeys(("Namespace", "StatefulSet"), error)
+    world.fail = dict.fromkeys(("Namespace", "StatefulSet"), error)
     with fails_with(error.reason):
         create_bundle(world)
     assert world.counts["reads"] == 0
@@ -238,8 +234,8 @@ def test_support_bundle_is_created_even_if_every_request_is_forbidden(world):
 
 def test_client_of_the_support_bundle_returns_nothing_on_errors_except_for_leases_and_unknown_kinds(world):
     client = TolerantClient(world, 60)
-    world.refuses = dict.fromkeys(("Namespace", "Service", "Lease"), KubeError(500, "InternalError", "etcd is slow"))
-    world.refuses["Certificate"] = KubeError(404, "NotFound", "no such kind")
+    world.fail = dict.fromkeys(("Namespace", "Service", "Lease"), KubeError(500, "InternalError", "etcd is slow"))
+    world.fail["Certificate"] = KubeError(404, "NotFound", "no such kind")
     assert (client.get("Namespace", "db"), client.get("Service", "kw"), client.list("Service")[0]) == ({}, None, [])
     with fails_with("InternalError", status=403):
         client.get("Lease", "kw-lock")

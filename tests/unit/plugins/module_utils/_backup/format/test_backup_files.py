@@ -24,7 +24,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.
 
 from tests.support.backup.factories import (
     HOUR,
-    Killed,
     KilledDirectory,
     build_backup,
     build_part,
@@ -34,7 +33,7 @@ from tests.support.backup.factories import (
     create_backup_chain,
     read_all_backups,
 )
-from tests.support.failures import fails_with
+from tests.support.failures import Killed, fails_with
 
 
 def test_summary_that_does_not_match_its_manifest_is_ignored(directory):

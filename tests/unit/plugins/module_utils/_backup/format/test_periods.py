@@ -28,12 +28,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 
 from tests.support.backup.factories import (
     HOUR,
-    Killed,
     KilledDirectory,
     build_unfinished_backup,
     list_needed_paths,
     read_all_backups,
 )
+from tests.support.failures import Killed
 from tests.unit.plugins.module_utils._backup.saving.test_series import METERS, READ_ROWS, Database, read_saved_rows
 
 MOVES = {  # with the values of their argument

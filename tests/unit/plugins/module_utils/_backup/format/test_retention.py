@@ -22,7 +22,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.rollb
 
 from tests.support.backup.factories import (
     HOUR,
-    Killed,
     KilledDirectory,
     build_part,
     build_unfinished_backup,
@@ -31,6 +30,7 @@ from tests.support.backup.factories import (
     list_needed_paths,
     read_all_backups,
 )
+from tests.support.failures import Killed
 
 
 def has_all_needed_files(directory, *backups):

@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from tests.support.backup.factories import Killed
+from tests.support.failures import Killed
 
 
 def saved_user(name, password_hash, **fields):

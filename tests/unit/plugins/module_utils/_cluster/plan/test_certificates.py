@@ -32,7 +32,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 from tests.support.cluster.factories import NAMES, ids, live, observed, spec, spec_for
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import context, failure, refused
-from tests.support.cluster.single_steps import Server, existing_objects
+from tests.support.cluster.single_steps import existing_objects
 
 CA = certificates.CA
 NOW = datetime(2026, 12, 17, 9, 0, tzinfo=timezone.utc)
@@ -68,7 +68,7 @@ def secure_cluster(files=FILES, ca=FIRST_CA, at=NOW, **recorded):
 
 def context_of(cluster, clock, **requested):
     """Return the context of a run on this cluster, with a server that has its objects."""
-    return context(Server(clock, *existing_objects(cluster)), cluster, spec_for(cluster, **requested))
+    return context(Client(clock, *existing_objects(cluster)), cluster, spec_for(cluster, **requested))
 
 
 def certificate_steps(cluster, **requested):

@@ -52,9 +52,9 @@ from tests.support.cluster.factories import (
     volume,
     without_engine,
 )
-from tests.support.cluster.fakes import Clock
+from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import KW, context, refused
-from tests.support.cluster.single_steps import Server, context_and_server
+from tests.support.cluster.single_steps import context_and_server
 from tests.support.cluster.volume_factories import DYNAMIC, PV, being_deleted, unscheduled_pod, with_metadata
 
 ALL_STEPS = ["decommission_lost/kw-2", "release_volume/kw-2", "volume/kw-2", "join/kw-2", "drained/kw-2"]
@@ -504,7 +504,7 @@ def test_replacement_keeps_a_provisioned_volume_before_its_claim_is_deleted(poli
     """Otherwise, the provisioner would delete the volume together with its claim."""
     state = state_with_dead_node(pods=OTHER_PODS, without=NO_VOLUME, options=spec(**DYNAMIC))
     found = plan_for(state, volumes=policy)
-    client = Server(Clock(), PROVISIONED_CLAIM, {"kind": PV, "metadata": {"name": "pvc-2"}})
+    client = Client(Clock(), PROVISIONED_CLAIM, {"kind": PV, "metadata": {"name": "pvc-2"}})
     ctx = context(client, state, spec_for(state, volumes=policy))
     delete_lost_volume(ctx, step_of(found, "release_volume/kw-2"))
     kept = ["patch PersistentVolume/pvc-2"] if is_kept else []

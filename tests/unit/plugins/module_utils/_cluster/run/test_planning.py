@@ -32,18 +32,10 @@ def empty_world(clock):
     return world
 
 
-def forbid_listing(world, monkeypatch, forbidden_kind):
-    def refuse(verb, kind):
-        if (verb, kind) == ("list", forbidden_kind):
-            raise KubeError(403, "Forbidden", "no", verb, kind)
-
-    monkeypatch.setattr(world, "_authorize", refuse)
-
-
 @pytest.mark.parametrize("storage", [{}, {"storage": "dynamic"}])
 @pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
 def test_storage_class_is_planned_even_if_volumes_or_nodes_cannot_be_listed(empty_world, monkeypatch, storage, kind):
-    forbid_listing(empty_world, monkeypatch, kind)
+    empty_world.forbid("list", kind)
     requested = {"image": NEWER, "security": "insecure", **storage}
     assert run_once(empty_world, options=requested, check=True)["steps"][-1] == "initialize"
 
@@ -52,13 +44,13 @@ def test_storage_class_is_planned_even_if_volumes_or_nodes_cannot_be_listed(empt
 @pytest.mark.parametrize("kind", ["PersistentVolume", "Node"])
 def test_local_volumes_are_refused_if_volumes_or_nodes_cannot_be_listed(empty_world, monkeypatch, storage, kind):
     empty_world.provisions = False
-    forbid_listing(empty_world, monkeypatch, kind)
+    empty_world.forbid("list", kind)
     with refused("api_forbidden", status=403, untouched=empty_world):
         run_once(empty_world, options={"image": NEWER, "security": "insecure", **storage})
 
 
 def test_removal_without_a_statefulset_is_refused_if_it_cannot_look_for_local_volumes(empty_world, monkeypatch):
-    forbid_listing(empty_world, monkeypatch, "PersistentVolume")
+    empty_world.forbid("list", "PersistentVolume")
     with refused("api_forbidden"):
         run_once(empty_world, RemovalTask)
 

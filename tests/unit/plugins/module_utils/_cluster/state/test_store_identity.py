@@ -46,9 +46,9 @@ from tests.support.cluster.factories import (
     spec,
     volume,
 )
-from tests.support.cluster.fakes import Clock
+from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import context, refused, run_once
-from tests.support.cluster.single_steps import THREE_ROWS, Server
+from tests.support.cluster.single_steps import THREE_ROWS
 from tests.support.cluster.volume_factories import DYNAMIC, PV, PVC
 from tests.support.cluster.world import World
 
@@ -204,7 +204,7 @@ def test_store_identity_of_a_manually_added_pod_is_recorded_once(clock):
 def context_and_client(*objects, answer=None, annotations=None, **state):
     """Return a context, and a server with three claims and volumes. Commands in pods end with `answer`."""
     volumes = [make(number, **(annotations or {})) for number in range(3) for make in (claim, volume)]
-    client = Server(Clock(), *volumes, *objects)
+    client = Client(Clock(), *volumes, *objects)
     client.on_exec = Mock(side_effect=itertools.repeat(answer or ExecResult(0, "", "")))
     ctx = context(client, live(**state))
     ctx.engine = Mock(["run_query"])

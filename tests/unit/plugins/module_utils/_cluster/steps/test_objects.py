@@ -13,7 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps 
 from tests.support.cluster.factories import LABELS, NEW, ids, live, observed, plan, plan_of, pod, refusal, spec, step_of
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import context, run_once
-from tests.support.cluster.single_steps import Server, existing_objects
+from tests.support.cluster.single_steps import existing_objects
 from tests.support.cluster.volume_factories import with_metadata
 
 
@@ -36,7 +36,7 @@ def test_repair_of_a_service_leaves_a_renamed_port_and_a_correct_target_name_alo
 
 
 def test_namespace_that_somebody_created_meanwhile_is_no_error(clock):
-    server = Server(clock, *existing_objects(observed()))
+    server = Client(clock, *existing_objects(observed()))
     objects.create_object(context(server), Step("create/Namespace/db", ""))
     assert server.writes == ["create Namespace/db"]
 
@@ -51,7 +51,7 @@ def test_statefulset_is_created_with_the_sleep_action_if_the_server_has_kubernet
 
 def create_statefulset(clock, cluster, **requested):
     """Do the step on a server whose controller creates new pods at the next watch. Return context and server."""
-    server = Server(clock, *existing_objects(cluster))
+    server = Client(clock, *existing_objects(cluster))
     ctx = context(server, cluster, spec(**requested))
     new_pods = [with_metadata(pod(ordinal, image=ctx.spec.image), uid="new") for ordinal in range(3)]
     server.deletes_slowly, server.on_watch = True, lambda: list(map(server.put, new_pods))

@@ -38,9 +38,9 @@ from tests.support.cluster.factories import (
     store_annotation,
     volume,
 )
-from tests.support.cluster.fakes import Clock, finished_status
+from tests.support.cluster.fakes import Client, Clock, finished_status
 from tests.support.cluster.runs import context, refused
-from tests.support.cluster.single_steps import Server, context_and_server
+from tests.support.cluster.single_steps import context_and_server
 from tests.support.cluster.volume_factories import being_deleted, bound_claim, with_metadata
 
 MINE = StoreIdentity(ID, 4, 4, 3, "db/kw", "2026-11-23T09:00:00Z")
@@ -87,7 +87,7 @@ def test_directory_of_a_kept_volume_is_checked_unless_its_kubernetes_node_is_not
 def context_with_kept_volume(pod_output, *others, **more):
     """Return a context and a server on which helper pods succeed with this output."""
     objects = [KEPT, *others]
-    client = Server(Clock(), *objects)
+    client = Client(Clock(), *objects)
     client.on_create = lambda made: {**made, "status": finished_status(0, pod_output)}
     return context(client, live(extra=objects, **more), more.get("options")), client
 
@@ -143,7 +143,7 @@ def test_kept_volume_is_reused_without_inspection_if_no_pod_can_look_into_it(pre
     ],
 )
 def test_new_volume_is_refused_if_its_directory_has_data_and_the_error_describes_the_data(pod_output, expected):
-    client = Server(Clock())
+    client = Client(Clock())
     ctx, client.on_create = context(client), lambda made: {**made, "status": finished_status(3, "not empty")}
     client.log_text = {True: "", False: pod_output}
     step = plan(replicas=4).steps[0]

@@ -23,7 +23,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
-from tests.support.cluster import single_steps
 from tests.support.cluster.factories import (
     ID,
     RETIRED,
@@ -41,25 +40,24 @@ from tests.support.cluster.factories import (
     store_annotation,
     volume,
 )
-from tests.support.cluster.fakes import Clock, finished_status
-from tests.support.cluster.runs import context, do_step, refused, removal_step
+from tests.support.cluster.fakes import Client, Clock, finished_status
+from tests.support.cluster.runs import context, do_step, killed, refused, removal_step
 from tests.support.cluster.single_steps import THREE_ROWS
 from tests.support.cluster.volume_factories import DYNAMIC, PV, PVC, bound_claim
-from tests.support.cluster.world import Killed
 
 WIPING = {"kaiwudb.kubernetes/wiping": "2026-11-24T09:00:00Z"}
 IDENTITY_OF_NODE_4 = {"kaiwudb.kubernetes/fingerprint": '{"cluster_id": "' + ID + '", "node_id": 4}'}
 STEP = "scale_in/kw-3"
 
 
-class Server(single_steps.Server):
+class Server(Client):
     """A server with the controllers for volumes: claims are bound to their volumes, and short-lived pods succeed at once.
 
     `wiped` and `did` record what these pods have done, and `helper_pods` their specifications.
     """
 
-    def __init__(self, *objects, after=None):
-        super().__init__(Clock(), *objects, after=after)
+    def __init__(self, *objects):
+        super().__init__(Clock(), *objects)
         self.wiped, self.did, self.helper_pods = [], [], []
         self.on_create = self._controllers
 
@@ -167,12 +165,11 @@ def test_removal_of_a_volume_killed_at_any_write_is_completed_by_the_next_run(po
     whole = Server(*objects)
     apply_policy(whole, policy)
     for after in range(len(whole.writes)):
-        server = Server(*objects, after=after)
-        with pytest.raises(Killed):
+        server = Server(*objects)
+        with killed(server, after + 1, before=True):
             apply_policy(server, policy)
         kept = server.objects.get((PV, "db.kw-3"))
         assert after == 0 or kept is None or set(RETIRED) <= set(kept["metadata"]["annotations"])
-        server.after = None
         apply_policy(server, policy)
         assert remaining_volumes(server) == remaining_volumes(whole)
         assert server.wiped or policy != "wipe" or kept is None

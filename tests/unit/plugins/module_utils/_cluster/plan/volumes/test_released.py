@@ -100,11 +100,7 @@ def test_settled_cluster_does_not_look_for_volumes(world):
 
 
 def test_account_that_may_not_list_volumes_is_told_so_and_gets_its_cluster(world):
-    def authorize(verb, kind):
-        if kind == "PersistentVolume":
-            raise KubeError(403, "Forbidden", "no", verb, kind)
-
-    world._authorize = authorize
+    world.fail["PersistentVolume"] = KubeError(403, "Forbidden", "no")
     result = run_once(world, options=DYNAMIC)
     assert "PersistentVolumes" in result["progress"][0]
     assert result["cluster"]["initialized"]

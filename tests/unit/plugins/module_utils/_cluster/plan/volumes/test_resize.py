@@ -50,12 +50,12 @@ from tests.support.cluster.factories import (
     statefulset,
     volume,
 )
-from tests.support.cluster.fakes import Clock, use_clock
+from tests.support.cluster.fakes import Client, Clock, use_clock
 from tests.support.cluster.runs import context as run_context
-from tests.support.cluster.runs import do_step, refused, run_once
+from tests.support.cluster.runs import do_step, killed, refused, run_once
 from tests.support.cluster.single_steps import THREE_ROWS
 from tests.support.cluster.volume_factories import DYNAMIC, PV, PVC, being_deleted, sized_claim
-from tests.support.cluster.world import Killed, World
+from tests.support.cluster.world import World
 
 STS = "StatefulSet"
 GROW = {"storage_size": "20Gi"}
@@ -178,11 +178,11 @@ def test_recreated_statefulset_differs_only_in_its_claims():
     assert made["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 3, "restarts nothing"
 
 
-class Server(single_steps.Server):
+class Server(Client):
     """A server with a StatefulSet controller, which gives the template this revision."""
 
-    def __init__(self, *objects, revision="r1", after=None):
-        super().__init__(Clock(), *objects, after=after)
+    def __init__(self, *objects, revision="r1"):
+        super().__init__(Clock(), *objects)
         self.revision = revision
 
     def apply(self, obj, *, dry_run=False):
@@ -235,10 +235,9 @@ def test_resize_that_recreates_the_statefulset_restarts_no_pod():
 
 
 def server_after_killed_recreation(writes):
-    ctx, client = context_and_server(after=writes)
-    with pytest.raises(Killed):
+    ctx, client = context_and_server()
+    with killed(client, writes + 1, before=True):
         resize_claim_template(ctx, TEMPLATE)
-    client.after = None
     return client
 
 

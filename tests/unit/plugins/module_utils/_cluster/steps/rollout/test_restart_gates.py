@@ -227,12 +227,7 @@ def test_gate_template_expected_accepts_defaults_that_the_api_server_adds():
         template["spec"]["containers"][0]["terminationMessagePath"] = "/dev/termination-log"
 
     ctx, step = context_and_reconfigure_step(cluster_with_edited_template(add_defaults), cache="1GiB")
-
-    def dry_run_with_defaults(obj):
-        add_defaults(obj["spec"]["template"])
-        return obj
-
-    ctx.client.on_dry_run = dry_run_with_defaults
+    ctx.client.validate = lambda obj: add_defaults(obj["spec"]["template"])
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
 
 
