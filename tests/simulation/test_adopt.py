@@ -34,6 +34,7 @@ from tests.support.cluster.factories import JOURNAL, LABELS, NAMES, POD_LABELS, 
 from tests.support.cluster.runs import failure, killed, refused, run_once
 from tests.support.cluster.world import World
 from tests.support.failures import Killed
+from tests.support.samples import sample_cases
 
 COMMAND = (
     "exec /kaiwudb/bin/kwbase start --logtostderr --insecure --advertise-host $(hostname -f) --http-addr 0.0.0.0 --join kw-0.kw,kw-1.kw,kw-2.kw "
@@ -395,7 +396,11 @@ def test_interrupted_adoption_does_not_label_pods_twice(world):
 
 # Before the journal records the adoption, only the same command can continue it: deploy would find a StatefulSet of another owner.
 @pytest.mark.parametrize(
-    ("at", "after"), [*((at, "adopt") for at in range(1, MAX_WRITES + 1)), *((at, "deploy") for at in range(14, 26))]
+    ("at", "after"),
+    [
+        *sample_cases((pytest.param(at, "adopt") for at in range(1, MAX_WRITES + 1)), 4),
+        *sample_cases((pytest.param(at, "deploy") for at in range(14, 26)), 2),
+    ],
 )
 def test_adoption_killed_at_any_write_is_completed_by_the_next_run(world, at, after):
     """Deploy can continue the adoption too, once the old StatefulSet is being deleted."""

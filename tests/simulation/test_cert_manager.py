@@ -33,7 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 
 from tests.support.cluster.factories import NAMES, ids, live, spec, spec_for, statefulset
 from tests.support.cluster.fakes import Client
-from tests.support.cluster.runs import context, kill_at_each_write, refused, run_once
+from tests.support.cluster.runs import context, refused, run_once
 from tests.support.cluster.single_steps import existing_objects
 from tests.support.cluster.world import World
 
@@ -207,7 +207,7 @@ def test_cluster_switches_to_cert_manager_and_back(world):
     assert_next_run_writes_nothing(world)
 
 
-def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run(world):
+def test_switch_to_cert_manager_killed_at_any_write_is_completed_by_the_next_run(world, kill_at_each_write):
     def copy_world():
         return copy.deepcopy(world, {id(world.clock): world.clock})
 

@@ -8,6 +8,7 @@ tests/tools/record_states.py has recorded the states. Those in *.clusters.json.g
 import gzip
 import json
 import re
+from functools import cache
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import (
@@ -26,6 +27,7 @@ from tests.support.cluster.snapshot_world import SnapshotWorld
 from tests.support.cluster.stories import IMAGE, Command
 from tests.support.cluster.story_runs import STORY_BY_NAME, run_story_command
 from tests.support.cluster.world import use_fake_clock
+from tests.support.samples import sample_cases
 from tests.tools import interface
 from tests.tools.record_states import record_story, result_keys
 
@@ -64,6 +66,7 @@ def test_journals_of_an_earlier_release_are_written_as_they_were_read(release):
             assert Snapshot.from_journal(journal.snapshot).to_journal() == journal.snapshot
 
 
+@cache
 def read_rights_of_release(release):
     """Return the rights that the example role of that release grants."""
     promised = interface.read_snapshot(RELEASED / f"{release}.json")["interface"]
@@ -113,14 +116,18 @@ def assert_rolled_back(world, story):
     assert world.images() == {IMAGE}
 
 
-def mark_most_kills_as_thorough(states):
-    """Leave every run that ended and every tenth killed one to the quick tests. Neighbours differ by one write."""
-    for number, item in enumerate(states):
-        is_quick = item.values[2]["ended"] != "killed" or number % 10 == 0
-        yield pytest.param(*item.values, id=item.id, marks=[] if is_quick else [pytest.mark.thorough])
+def list_replays():
+    """Leave nine of ten killed runs to the thorough tests, because neighbours differ by only one write."""
+    usual, thorough = [], []
+    for number, item in enumerate(STATES):
+        if item.values[2]["ended"] != "killed" or number % 10 == 0:
+            usual.append(item)
+        else:
+            thorough.append(pytest.param(*item.values, id=item.id, marks=pytest.mark.thorough))
+    return sample_cases(usual, 40) + thorough
 
 
-@pytest.mark.parametrize(("release", "objects", "state"), list(mark_most_kills_as_thorough(STATES)))
+@pytest.mark.parametrize(("release", "objects", "state"), list_replays())
 def test_run_of_an_earlier_release_is_completed(release, objects, state, monkeypatch):
     """A second run writes nothing. Pods restart only if the earlier release had not restarted them."""
     world, story = restore_world(release, objects, state, monkeypatch), STORY_BY_NAME[state["story"]]

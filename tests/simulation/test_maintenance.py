@@ -40,7 +40,7 @@ from tests.support.cluster.factories import (
     spec_for,
     volume,
 )
-from tests.support.cluster.runs import KW, failure, kill_at_each_write, killed, refused, run_in_calls, run_once
+from tests.support.cluster.runs import KW, failure, killed, refused, run_in_calls, run_once
 from tests.support.cluster.single_steps import THREE_ROWS, Settings, context_and_server
 from tests.support.cluster.volume_factories import DYNAMIC, being_deleted, unscheduled_pod, with_metadata
 from tests.support.cluster.world import STORE_DEAD, World
@@ -378,7 +378,7 @@ def test_drain_never_shortens_dead_node_timeout(world):
 
 
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
-def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clock, before):
+def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clock, before, kill_at_each_write):
     for at, world in kill_at_each_write(lambda: World(clock), lambda world: maintain(world, "drained"), before=before):
         was_raised = any(item.startswith("SET") for item in world.writes)
         maintain(world, "drained", window=3600)
@@ -389,7 +389,7 @@ def test_dead_node_timeout_is_restored_after_killed_drain_and_shorter_window(clo
 
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
 @pytest.mark.parametrize("window", [None, 3600, 32400])
-def test_dead_node_timeout_is_restored_after_killed_extension_of_window(clock, before, window):
+def test_dead_node_timeout_is_restored_after_killed_extension_of_window(clock, before, window, kill_at_each_write):
     make, extend = partial(drained_world, clock), partial(maintain, state="drained", window=21600)
     for _at, world in kill_at_each_write(make, extend, before=before):
         if window:
@@ -402,7 +402,7 @@ def test_dead_node_timeout_is_restored_after_killed_extension_of_window(clock, b
 @pytest.mark.parametrize("between", [True, False], ids=["plain run between", "at once"])
 @pytest.mark.parametrize("before", [True, False], ids=["before", "after"])
 @pytest.mark.parametrize("state", ["drained", "ready"])
-def test_maintenance_killed_at_any_write_can_be_finished(clock, state, before, between):
+def test_maintenance_killed_at_any_write_can_be_finished(clock, state, before, between, kill_at_each_write):
     """The same run continues. A deploy in between restores the timeout if nobody needs it, or refuses because of the maintenance."""
     make = partial(drained_world if state == "ready" else World, clock)
     for at, world in kill_at_each_write(make, lambda world: maintain(world, state), before=before):

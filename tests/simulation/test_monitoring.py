@@ -15,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.n
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
 from tests.support.cluster.factories import ids, live, spec, spec_for
-from tests.support.cluster.runs import kill_at_each_write, refused, run_once
+from tests.support.cluster.runs import refused, run_once
 from tests.support.cluster.world import World
 
 ON, OFF = {"monitoring": "pod_monitor"}, {"monitoring": "none"}
@@ -69,7 +69,7 @@ def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world
 
 
 @pytest.mark.parametrize(("before", "requested"), [({}, ON), (ON, OFF)])
-def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(clock, before, requested):
+def test_monitoring_is_removed_completely_after_a_run_killed_at_any_write(clock, before, requested, kill_at_each_write):
     def create_world():
         world = World(clock)
         run_once(world, options=before)

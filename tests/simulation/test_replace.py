@@ -42,7 +42,7 @@ from tests.support.cluster.factories import (
     volume,
 )
 from tests.support.cluster.fakes import Client, Clock
-from tests.support.cluster.runs import context, failure, kill_at_each_write, killed, refused, run_in_calls, run_once
+from tests.support.cluster.runs import context, failure, killed, refused, run_in_calls, run_once
 from tests.support.cluster.single_steps import context_and_server
 from tests.support.cluster.volume_factories import bound_claim, unscheduled_pod, with_metadata
 from tests.support.cluster.world import World
@@ -265,7 +265,7 @@ def test_replacement_of_a_lost_node_continues_a_wipe_that_outlasts_a_module_call
 
 
 @pytest.mark.parametrize("prepare", ["pod", "none"])
-def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_name(clock, prepare):
+def test_killed_and_repeated_replacement_archives_the_directory_under_the_same_name(clock, prepare, kill_at_each_write):
     requested = {"volumes": "archive", "local_pv_prepare": prepare}
     names = []
 
@@ -383,7 +383,7 @@ def test_node_that_returned_during_a_replacement_is_not_replaced(world):
     assert world.node_id_on(2) == 3
 
 
-def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock):
+def test_lost_disk_is_replaced_after_a_run_killed_at_any_write(clock, kill_at_each_write):
     """The kubelet ends the old pod, so the next run diagnoses another kind of loss."""
 
     def make():
@@ -422,7 +422,7 @@ def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_opera
 
 
 @pytest.mark.parametrize("before", [True, False])
-def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock, before):
+def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock, before, kill_at_each_write):
     for at, world in kill_at_each_write(lambda: world_without_w3(clock), replace_node, before=before):
         try:  # a deploy in between refuses, or has nothing to do
             assert run_once(world)["steps"] in ([], ["settle"]), at

@@ -54,7 +54,7 @@ from tests.support.cluster.factories import (
     without_engine,
 )
 from tests.support.cluster.living_world import BROKEN, LivingWorld
-from tests.support.cluster.runs import KW, context, kill_at_each_write, refused, run_once
+from tests.support.cluster.runs import KW, context, refused, run_once
 from tests.support.cluster.single_steps import context_and_server, context_with_settings
 from tests.support.cluster.stories import NEWER
 
@@ -187,7 +187,7 @@ def test_start_is_refused_if_a_pod_would_have_no_data(stopped, lost, gate, advic
 
 @pytest.mark.parametrize("before", [True, False])
 @pytest.mark.parametrize("then", ["stopped", "started"])
-def test_killed_stop_can_be_completed_or_undone(clock, before, then):
+def test_killed_stop_can_be_completed_or_undone(clock, before, then, kill_at_each_write):
     for _at, world in kill_at_each_write(lambda: LivingWorld(clock), stop, before=before):
         set_state(world, then)
         assert len(pod_names(world)) == (3 if then == "started" else 0)
@@ -197,7 +197,7 @@ def test_killed_stop_can_be_completed_or_undone(clock, before, then):
 
 
 @pytest.mark.parametrize("before", [True, False])
-def test_killed_start_is_completed_by_the_next_one(clock, before):
+def test_killed_start_is_completed_by_the_next_one(clock, before, kill_at_each_write):
     start = partial(set_state, state="started")
     for _at, world in kill_at_each_write(lambda: stop(LivingWorld(clock)), start, before=before):
         start(world)
@@ -276,7 +276,7 @@ def test_offline_upgrade_ends_every_old_pod_before_a_new_one_starts(clock):
     assert_runs_with_nothing_to_do(world, {"image": NEWER})
 
 
-def test_killed_offline_upgrade_is_completed_by_running_it_again(clock):
+def test_killed_offline_upgrade_is_completed_by_running_it_again(clock, kill_at_each_write):
     for _at, world in kill_at_each_write(lambda: LivingWorld(clock), lambda world: run_once(world, options=OFFLINE)):
         run_once(world, options=OFFLINE)
         assert world.images() == {NEWER}

@@ -26,7 +26,7 @@ from tests.support.cluster.factories import JOURNAL, live
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS as OLD
 from tests.support.cluster.living_world import BROKEN
 from tests.support.cluster.living_world import NEW_ROWS as NEW
-from tests.support.cluster.runs import failure, kill_at_each_write, killed, refused, run_in_calls, run_once
+from tests.support.cluster.runs import failure, killed, refused, run_in_calls, run_once
 from tests.support.cluster.snapshot_world import GIB, SnapshotWorld
 from tests.support.cluster.world import Stream
 
@@ -106,14 +106,14 @@ def test_stores_on_one_disk_need_room_together_and_get_that_of_an_earlier_copy()
     assert not explain_lack_of_room([store._replace(disk=store.pod) for store in stores], None)
 
 
-def test_killed_upgrade_continues_and_can_be_rolled_back(make_world):
+def test_killed_upgrade_continues_and_can_be_rolled_back(make_world, kill_at_each_write):
     for _at, world in kill_at_each_write(make_world, lambda world: run_once(world, options=UP)):
         run_once(world, options=UP)
         assert_serves_with_all_rows(world, NEW)
         assert stage_of(world) == "kept" and len(world.copies) == 3
 
 
-def test_killed_upgrade_can_be_called_off(make_world):
+def test_killed_upgrade_can_be_called_off(make_world, kill_at_each_write):
     for _at, world in kill_at_each_write(make_world, lambda world: run_once(world, options=UP)):
         run_once(world, options=BACK)
         assert_serves_with_all_rows(world, OLD)
@@ -125,7 +125,7 @@ def upgrade_to_broken_image(world):
     assert (error.reason, error.facts.get("rolled_back")) == ("container_crash", True), error.msg
 
 
-def test_failed_upgrade_returns_by_itself_even_if_it_is_killed(make_world):
+def test_failed_upgrade_returns_by_itself_even_if_it_is_killed(make_world, kill_at_each_write):
     def run(world):
         try:
             run_once(world, options=UP_TO_BROKEN)
@@ -163,7 +163,7 @@ def test_rollback_lists_its_losses_before_it_is_confirmed(make_world):
         run_once(world, options={**BACK, "confirm": None})
 
 
-def test_killed_rollback_continues_whoever_scales_the_statefulset(make_world):
+def test_killed_rollback_continues_whoever_scales_the_statefulset(make_world, kill_at_each_write):
     for _at, world in kill_at_each_write(
         lambda: make_world(upgraded=True), lambda world: run_once(world, options=BACK)
     ):
@@ -174,7 +174,7 @@ def test_killed_rollback_continues_whoever_scales_the_statefulset(make_world):
         assert not world.copies and not stage_of(world)
 
 
-def test_killed_rollback_is_called_off_or_must_be_completed(make_world):
+def test_killed_rollback_is_called_off_or_must_be_completed(make_world, kill_at_each_write):
     for _at, world in kill_at_each_write(
         lambda: make_world(upgraded=True), lambda world: run_once(world, options=BACK)
     ):

@@ -9,7 +9,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import SleepTask
 
 from tests.support.cluster.living_world import BROKEN, LivingWorld
-from tests.support.cluster.runs import KW, failure, kill_at_each_write, run_once
+from tests.support.cluster.runs import KW, failure, run_once
 from tests.support.cluster.stories import NEWER
 from tests.support.cluster.story_runs import STORY_BY_NAME, run_story_command
 from tests.support.cluster.world import Stream
@@ -35,7 +35,7 @@ def read_status(world):
 
 
 @pytest.mark.parametrize("name", ["options", "upgrade", "scale_out", "scale_in", "lost_node"])
-def test_stream_misses_no_node_wherever_the_run_is_killed(clock, name):
+def test_stream_misses_no_node_wherever_the_run_is_killed(clock, name, kill_at_each_write):
     story = STORY_BY_NAME[name]
 
     def prepare():

@@ -13,7 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS as OLD
 from tests.support.cluster.living_world import NEW_ROWS as NEW
 from tests.support.cluster.living_world import LivingWorld
-from tests.support.cluster.runs import KW, failure, kill_at_each_write, refused, run_once
+from tests.support.cluster.runs import KW, failure, refused, run_once
 
 
 def stuck_cluster(clock, replicas=3):
@@ -104,7 +104,7 @@ def test_old_image_of_the_inventory_does_not_take_it_back(clock):
 
 
 @pytest.mark.parametrize("before", [False, True])
-def test_way_forward_can_be_killed_at_any_write(clock, before):
+def test_way_forward_can_be_killed_at_any_write(clock, before, kill_at_each_write):
     def upgrade(world):
         return run_once(world, options={"image": NEW})
 

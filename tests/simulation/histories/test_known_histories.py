@@ -10,6 +10,7 @@ from tests.simulation.histories.api_server import ApiServerSite
 from tests.simulation.histories.changes import APPS, NOW, ONLY_APPS, READ_ALL, logins
 from tests.simulation.histories.machine import History
 from tests.simulation.histories.simulation import SimulatedSite
+from tests.support.samples import sample_cases
 
 USERS = {"users": logins(f"{APPS}/reader", "writer")}
 SCHEDULE = {"backup_schedule": "daily 02:30"}
@@ -206,7 +207,7 @@ def history(request):
     machine.teardown()
 
 
-@pytest.mark.parametrize("moves", HISTORIES.values(), ids=HISTORIES)
+@pytest.mark.parametrize("moves", sample_cases((pytest.param(moves, id=name) for name, moves in HISTORIES.items()), 5))
 def test_history_breaks_no_law(history, moves):
     for move in moves:
         history.make_move(move)

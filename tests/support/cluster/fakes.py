@@ -7,6 +7,8 @@ from __future__ import annotations
 import marshal
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import cache
+from types import ModuleType
 from typing import Any
 
 import pytest
@@ -43,11 +45,17 @@ class Clock:
         self.now += seconds
 
 
+@cache
+def _list_modules_with_time(_module_count: int) -> list[ModuleType]:
+    """Search the thousands of imported modules, again whenever their number has changed."""
+    own = [module for name, module in list(sys.modules.items()) if "kubernetes.plugins.module_utils._" in name]
+    return [module for module in own if hasattr(module, "time")]
+
+
 def use_clock(monkeypatch: pytest.MonkeyPatch, clock: Clock) -> None:
     """Replace the module `time` by this clock in all imported modules of the collection."""
-    for name, module in list(sys.modules.items()):
-        if "kubernetes.plugins.module_utils._" in name and hasattr(module, "time"):
-            monkeypatch.setattr(module, "time", clock)
+    for module in _list_modules_with_time(len(sys.modules)):
+        monkeypatch.setattr(module, "time", clock)
 
 
 class Client:

@@ -4,12 +4,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import random
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import pytest
 
 from tests.support.cluster.fakes import Clock
+from tests.support.cluster.runs import killed
 from tests.support.cluster.world import World, use_fake_clock
+
+SAMPLED_WRITES = 2
 
 
 @pytest.fixture
@@ -34,3 +39,31 @@ def deny(world: World) -> Callable[..., None]:
         world.allowed = lambda _verb, resource, *_scope: resource not in resources
 
     return revoke
+
+
+@pytest.fixture(params=["sample", pytest.param("others", marks=pytest.mark.exhaustive)])
+def choose_writes(request: pytest.FixtureRequest) -> Callable[[range], list[int]]:
+    """Run a test twice: with a few writes that its name chooses, and with all the others."""
+    seed = request.node.name.replace("others", "sample")
+
+    def choose(writes: range) -> list[int]:
+        sample = random.Random(seed).sample(writes, SAMPLED_WRITES)
+        return [write for write in writes if (write in sample) == (request.param == "sample")]
+
+    return choose
+
+
+@pytest.fixture
+def kill_at_each_write(choose_writes: Callable[[range], list[int]]) -> Callable[..., Iterator[tuple[int, World]]]:
+    def kill(make_world: Callable[[], World], run: Callable[[World], object], *, before: bool = False) -> Iterator[Any]:
+        """Yield the number of each chosen write of a run, with a new world in which the run was killed there."""
+        uninterrupted = make_world()
+        uninterrupted.write_count = 0
+        run(uninterrupted)
+        for at in choose_writes(range(1, uninterrupted.write_count + 1)):
+            world = make_world()
+            with killed(world, at, before=before):
+                run(world)
+            yield at, world
+
+    return kill

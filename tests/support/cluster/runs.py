@@ -151,20 +151,6 @@ def killed(world: Client, at: int = 0, *, before: bool = False, after: str | Cal
     world.was_killed, world.kill_at, world.after_request = False, 0, previous_hook
 
 
-def kill_at_each_write(
-    make_world: Callable[[], World], run: Callable[[World], Any], *, before: bool = False
-) -> Iterator[tuple[int, World]]:
-    """Yield the number of each write of a run, with a new world in which the run was killed at that write."""
-    uninterrupted = make_world()
-    uninterrupted.write_count = 0
-    run(uninterrupted)
-    for at in range(1, uninterrupted.write_count + 1):
-        world = make_world()
-        with killed(world, at, before=before):
-            run(world)
-        yield at, world
-
-
 @contextlib.contextmanager
 def refused(reason: str, pattern: str = "", *, untouched: World | None = None, **facts: Any) -> Iterator[None]:
     """Check that the block raises a TaskError with this reason and these facts.

@@ -27,7 +27,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from tests.support.cluster.factories import NEW, OLD, engine_health, live, mid_upgrade, pod, row, spec, spec_for
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.living_world import BROKEN, LivingWorld
-from tests.support.cluster.runs import context, failure, kill_at_each_write, killed, run_in_calls, run_once
+from tests.support.cluster.runs import context, failure, killed, run_in_calls, run_once
 
 TOGETHER = {"image": NEW, "restart_together": "zone"}
 
@@ -197,7 +197,7 @@ def test_plan_says_why_fewer_pods_restart_together(world):
 
 
 @pytest.mark.parametrize("again", [TOGETHER, {"image": NEW}], ids=["together", "one-by-one"])
-def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock, again):
+def test_killed_restart_of_whole_zones_is_completed_by_the_next_run(clock, again, kill_at_each_write):
     upgrade = functools.partial(run_once, options=TOGETHER)
     for at, world in kill_at_each_write(lambda: cluster_in_three_zones(clock), upgrade):
         run_once(world, options=again)

@@ -18,7 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import 
 
 from tests.support.cluster.factories import live, pod, spec, statefulset
 from tests.support.cluster.living_world import LivingWorld
-from tests.support.cluster.runs import kill_at_each_write, run_once
+from tests.support.cluster.runs import run_once
 from tests.support.cluster.stories import NEW, NEWER
 from tests.support.cluster.world import SERIES_DEFAULTS
 
@@ -71,7 +71,7 @@ def test_durability_changes_in_both_directions(clock):
     assert state_of(world) == SYNCED
 
 
-def test_killed_change_is_completed_or_taken_back_by_a_plain_run(clock):
+def test_killed_change_is_completed_or_taken_back_by_a_plain_run(clock, kill_at_each_write):
     for _write, world in kill_at_each_write(
         lambda: create_world(clock), lambda world: run_once(world, options={"durability": "sync"})
     ):

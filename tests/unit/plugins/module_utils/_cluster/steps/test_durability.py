@@ -6,7 +6,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 
 from tests.support.cluster.living_world import LivingWorld
-from tests.support.cluster.runs import kill_at_each_write, run_once
+from tests.support.cluster.runs import run_once
 from tests.support.cluster.stories import NEWER
 
 WAL, SYNC = "ts.wal.wal_level", "ts.raft_log.sync_period"
@@ -40,7 +40,7 @@ class WatchedWorld(LivingWorld):
 
 
 @pytest.mark.parametrize("name", FULL_STOPS)
-def test_no_pod_ends_with_rows_only_in_memory_wherever_the_run_is_killed(clock, name):
+def test_no_pod_ends_with_rows_only_in_memory_wherever_the_run_is_killed(clock, name, kill_at_each_write):
     for at, world in kill_at_each_write(lambda: WatchedWorld(clock, FAST), FULL_STOPS[name]):
         FULL_STOPS[name](world)
         assert world.at_end == {("2", "00:00:00")}, at

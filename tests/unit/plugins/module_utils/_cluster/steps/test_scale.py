@@ -5,6 +5,7 @@ they were killed.
 """
 
 import contextlib
+import itertools
 from unittest.mock import Mock
 
 import pytest
@@ -31,7 +32,7 @@ from tests.support.cluster.factories import (
     store,
     volume,
 )
-from tests.support.cluster.runs import kill_at_each_write, lose_lock, refused, run_once
+from tests.support.cluster.runs import killed, lose_lock, refused, run_once
 from tests.support.cluster.single_steps import STORE, THREE_ROWS, ContextWithFixedEngine, Engine, context_and_server
 from tests.support.cluster.world import World, csv_of
 
@@ -196,7 +197,7 @@ def scale_to(world, replicas, **requested):
     return run_once(world, options={"replicas": replicas, **requested})
 
 
-def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(clock):
+def test_killed_scale_in_is_completed_once_if_the_next_run_wants_the_pod_again(clock, kill_at_each_write):
     """Kill it at every write. A new plan after the pod is gone must not contain the interrupted step again."""
     for at, world in kill_at_each_write(lambda: World(clock, 4), lambda world: scale_to(world, 3, volumes="wipe")):
         steps = scale_to(world, 4, volumes="wipe")["steps"]
@@ -226,12 +227,16 @@ def test_scale_in_does_not_wipe_a_volume_while_its_pod_is_still_ending(clock):
     assert world.stores == there and world.has("PersistentVolume/db.kw-3")
 
 
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("lost", ["journal", "set"])
 def test_killed_scale_in_can_be_reversed_without_journal_or_statefulset(clock, lost):
     """Kill the scale-in at each write before the pod is deleted, and then delete the journal or the StatefulSet."""
     made = ["create", "initialize", "reconfigure", "scale_out"]
     ends = 0
-    for at, world in kill_at_each_write(lambda: World(clock, 4), lambda world: scale_to(world, 3)):
+    for at in itertools.count(1):
+        world = World(clock, 4)
+        with killed(world, at):
+            scale_to(world, 3)
         if world.replicas < 4:
             break
         if not world.journal.options:

@@ -5,6 +5,7 @@ advice for a full volume.
 """
 
 import re
+from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
@@ -37,7 +38,7 @@ from tests.support.cluster.factories import (
 )
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.living_world import LivingWorld
-from tests.support.cluster.runs import context, failure, killed, refused, run_once
+from tests.support.cluster.runs import context, failure, refused, run_once
 from tests.support.cluster.volume_factories import PVC, sized_claim, with_metadata
 from tests.support.cluster.world import NAMES, use_fake_clock
 
@@ -317,18 +318,19 @@ def test_failed_run_says_why_a_full_volume_cannot_grow(clock):
 
 @pytest.mark.parametrize("full", [[1], [0, 1, 2]])
 def test_full_volumes_grow_by_themselves_and_the_cluster_serves_again_after_one_run(full, monkeypatch):
-    """The inventory stays as it is, and the run may be killed after any write."""
+    """The inventory stays as it is."""
     requested = {**ASKED, "storage_limit": "50Gi"}
     world = deploy_and_fill_volumes(use_fake_clock(monkeypatch), full, **requested)
-    before = len(world.writes)
     result = run_once(world, options=requested)
     assert result["changed"] and [world.node_id_on(ordinal) for ordinal in range(3)] == [1, 2, 3]
     assert {world._size(ordinal) for ordinal in range(3)} == {15}
     assert not run_once(world, options=requested)["changed"]
-    for at in range(1, len(world.writes) - before + 1 if full == [1] else 1):
-        world = deploy_and_fill_volumes(use_fake_clock(monkeypatch), full, **requested)
-        with killed(world, at):
-            run_once(world, options=requested)
+
+
+def test_growth_of_a_full_volume_can_be_killed_at_any_write(clock, kill_at_each_write):
+    requested = {**ASKED, "storage_limit": "50Gi"}
+    fill = partial(deploy_and_fill_volumes, clock, [1], **requested)
+    for at, world in kill_at_each_write(fill, partial(run_once, options=requested)):
         run_once(world, options=requested)
         assert all(world.node_id_on(ordinal) for ordinal in range(3)), at
         assert {world._size(ordinal) for ordinal in range(3)} == {15}, at

@@ -5,7 +5,7 @@
 import pytest
 
 from tests.support.cluster.plant_world import GIB, PlantWorld
-from tests.support.cluster.runs import kill_at_each_write, killed, refused, run_once
+from tests.support.cluster.runs import killed, refused, run_once
 from tests.support.cluster.stories import NEW
 from tests.support.failures import refuses_option
 
@@ -51,7 +51,7 @@ def test_all_volumes_are_replaced_after_a_confirmation(clock, options, claim):
     assert run_once(world, options=options | {"confirm": None})["steps"] == []
 
 
-def test_killed_migration_is_completed_by_a_run_without_options(clock):
+def test_killed_migration_is_completed_by_a_run_without_options(clock, kill_at_each_write):
     for _write, world in kill_at_each_write(lambda: create_world(clock), lambda world: run_once(world, options=FAST)):
         has_begun = not world.has("StatefulSet/kw") or "fast" in str(world["StatefulSet/kw"]["spec"])
         clock.now += 60  # the lock of the killed run ends
