@@ -26,8 +26,8 @@ from tests.bench.bench import Bench
 from tests.bench.measure import Unmeasured
 from tests.bench.table import Figure
 from tests.integration.backup.conftest import ClusterUnderTest
-from tests.integration.backup.test_backup import Traffic, bank
 from tests.lab.runner import workspace as ws
+from tests.support.backup.contents import Traffic, bank
 from tests.support.local_cluster import Cluster, Node
 
 ROWS_OF_TABLE = 1_000_000

@@ -11,12 +11,11 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 
-from tests.e2e.test_workers import JOB, has_job_succeeded, list_workers
 from tests.support.background import in_background, output_of
 from tests.support.backup.bucket import served
 from tests.support.kind.controller_image import build_python_image
 from tests.support.kind.kindlab import until, workers
-from tests.support.kind.plant import NAME, Plant
+from tests.support.kind.plant import JOB, NAME, Plant, has_job_succeeded, list_workers
 
 pytestmark = [
     pytest.mark.thorough,

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.test_adopt import BY_HAND, create_unmanaged_cluster
 from tests.e2e.wishes import SINGLE, STREAM, TAGS, WISHES, WRITES
 from tests.support.kind.kindlab import REPO, SQL, STANDIN, UPGRADE_IMAGE, on_node, workers
+from tests.support.kind.unmanaged import BY_HAND, create_unmanaged_cluster
 
 pytestmark = [
     pytest.mark.independent,

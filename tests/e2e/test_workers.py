@@ -11,7 +11,7 @@ import pytest
 from tests.support.backup.company_bucket import CompanyBucket
 from tests.support.kind.controller_image import build_python_image
 from tests.support.kind.kindlab import until, workers
-from tests.support.kind.plant import NAME, Plant
+from tests.support.kind.plant import JOB, NAME, Plant, has_job_succeeded, list_workers
 
 pytestmark = [
     pytest.mark.thorough,
@@ -19,7 +19,7 @@ pytestmark = [
     pytest.mark.part("workers"),
     pytest.mark.needs("busybox", "psql", "versitygw"),
 ]
-IMAGE, JOB = "python:3.13", "plant-workers"
+IMAGE = "python:3.13"
 HOURS = 4
 
 
@@ -58,17 +58,8 @@ def read_rows(plant, database):
     return plant.sql(f"SELECT count(*), sum(temperature::DECIMAL) FROM {database}.measurements")
 
 
-def list_workers(place):
-    return place.get("pod", selector="app.kubernetes.io/component=worker")
-
-
 def choose_needed_file(bucket):
     return min(name for name in bucket.files if name.endswith(".csv.gz") and "more/" not in name)
-
-
-def has_job_succeeded(place):
-    job = place.get("job", JOB)
-    return job and job["status"].get("succeeded") == job["spec"]["completions"]
 
 
 def test_backup_goes_on_without_its_playbook_and_after_the_loss_of_a_worker(plant, place):

@@ -10,11 +10,11 @@ from urllib.parse import parse_qs
 
 import pytest
 
-from tests.simulation.test_released_plays import Project
 from tests.support.ansible_playbook import run_playbook
 from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.runs import run_once
 from tests.support.cluster.world import use_fake_clock
+from tests.support.project import Project
 
 
 class Prometheus(BaseHTTPRequestHandler):

@@ -25,7 +25,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 
 from tests import REPO
 from tests.support.background import repeating
-from tests.unit.plugins.module_utils._cluster.spec.test_spec import BAD
+from tests.support.typed import BAD
 
 pytestmark = pytest.mark.subjects("core", "lock", "removal")
 

@@ -45,10 +45,6 @@ from tests.support.background import in_background
 from tests.support.local_cluster import Cluster
 
 
-class Killed(BaseException):
-    """An exception that ends a run like a signal: no code catches it."""
-
-
 class LocalAddress(contextlib.AbstractContextManager):
     """A replacement for a port-forward: the address of a local node."""
 

@@ -4,12 +4,11 @@
 import csv
 import gzip
 import io
-import itertools
 import json
 import threading
 import time
 from collections import Counter
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from dataclasses import asdict, replace
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
@@ -25,85 +24,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
-from tests.integration.backup.conftest import Killed
-from tests.support.backup.factories import read_all_backups
-from tests.support.failures import fails_with, refuses_option
+from tests.support.backup.contents import ACCOUNTS, Traffic, bank
+from tests.support.backup.factories import FailingDirectory, read_all_backups
+from tests.support.failures import Killed, fails_with, refuses_option
 from tests.support.local_cluster import until
 
 pytestmark = pytest.mark.subjects("backups", "restores")
-
-ACCOUNTS = 120
-
-
-class FailingDirectory(Directory):
-    """A directory that fails at one of its writes.
-
-    Args:
-        last: The number of the write that fails.
-        before: Whether it fails before the file is written, and not after it.
-    """
-
-    def __init__(self, path, last, error, before):
-        super().__init__(path)
-        self.left, self.error, self.before = last, error, before
-
-    def write_file(self, name, content):
-        self.left -= 1
-        if self.left < 0 or (self.left == 0 and self.before):
-            raise self.error("no space left on device", "destination")
-        super().write_file(name, content)
-        if self.left == 0:
-            raise self.error("no space left on device", "destination")
-
-
-def bank(live, name):
-    """Create two databases with accounts, and a log of the transfers between them."""
-    one, two = f"{name}_a", f"{name}_b"
-    for database in (one, two):
-        live.run(
-            f"CREATE DATABASE {database}",
-            f"CREATE TABLE {database}.accounts (id INT8 PRIMARY KEY, balance INT8 NOT NULL)",
-            f"CREATE TABLE {database}.log (id INT8 NOT NULL, part INT8, amount INT8 NOT NULL, PRIMARY KEY (id, part))",
-            f"INSERT INTO {database}.accounts SELECT i, 1000 FROM generate_series(1, {ACCOUNTS}) AS g(i)",
-        )
-    return one, two
-
-
-class Traffic:
-    """Two workers that transfer money between two databases.
-
-    The product runs each transfer in one transaction. The stand-in does not support transactions over several tables,
-    so there a transfer consists of four independent statements.
-    """
-
-    def __init__(self, live, databases):
-        self.live, self.databases = live, databases
-        self.done, self.failures, self._numbers = 0, [], itertools.count()
-
-    @property
-    def max_incomplete_transfers(self):
-        """How many transfers may be incomplete: for the stand-in, one for each worker and each lost session."""
-        return 2 + len(self.failures) if self.live.stand_in else 0
-
-    @contextmanager
-    def running(self):
-        with self.live.writing(self._transfer, (1, 2)) as self.failures:
-            until("money moves", lambda: self.done >= 20, 30, 0.05)
-            yield self
-
-    def _transfer(self, run, _worker, chance):
-        number = next(self._numbers)
-        source, target = chance.sample(self.databases, 2)
-        giver, taker, amount = chance.randint(1, ACCOUNTS), chance.randint(1, ACCOUNTS), chance.randint(1, 9)
-        texts = [
-            f"INSERT INTO {source}.log VALUES ({number}, {giver}, {-amount})",
-            f"UPDATE {source}.accounts SET balance = balance - {amount} WHERE id = {giver}",
-            f"UPDATE {target}.accounts SET balance = balance + {amount} WHERE id = {taker}",
-            f"INSERT INTO {target}.log VALUES ({number}, {taker}, {amount})",
-        ]
-        for text in texts if self.live.stand_in else ["BEGIN", *texts, "COMMIT"]:
-            run(text)
-        self.done += 1
 
 
 def check_accounts_match_transfers(side, traffic):

@@ -20,8 +20,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from hypothesis import HealthCheck, example, given, seed, settings
 from hypothesis import strategies as st
 
-from tests.integration.backup.conftest import Killed
 from tests.support.backup.company_bucket import ARCHIVE_CLASSES, CompanyBucket
+from tests.support.failures import Killed
 
 pytestmark = [pytest.mark.subjects("buckets", "backups"), pytest.mark.part("local"), pytest.mark.needs("versitygw")]
 

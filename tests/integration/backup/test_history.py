@@ -19,9 +19,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restori
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
 
-from tests.integration.backup.test_released import unpack_backups
-from tests.integration.backup.test_series import create_time_series
-from tests.support.backup.factories import read_all_backups
+from tests.support.backup.contents import create_time_series
+from tests.support.backup.factories import read_all_backups, unpack_backups
 from tests.support.failures import fails_with
 
 pytestmark = [pytest.mark.subjects("rebuilds", "restores"), pytest.mark.part("backups-rebuilds")]

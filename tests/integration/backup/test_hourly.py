@@ -14,11 +14,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 
-from tests.integration.backup.conftest import Killed
-from tests.integration.backup.test_backup import FailingDirectory
-from tests.integration.backup.test_random_changes import read_rows_of_backup, read_rows_of_cluster
-from tests.support.backup.factories import read_all_backups
-from tests.support.failures import fails_with
+from tests.support.backup.contents import read_rows_of_backup, read_rows_of_cluster
+from tests.support.backup.factories import FailingDirectory, read_all_backups
+from tests.support.failures import Killed, fails_with
 
 ROWS = 1000  # twenty slices
 _COPIES = itertools.count()

@@ -7,11 +7,10 @@ from collections import Counter
 from contextlib import suppress
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import saved_rows
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.unchanged_slices import WrittenKeyRanges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_identifier
 
+from tests.support.backup.contents import read_rows_of_backup, read_rows_of_cluster
 from tests.support.local_cluster import until
 
 HOURS = int(os.environ.get("BACKUP_HOURS", "12"))
@@ -114,25 +113,6 @@ class Changes:
         lines = [f"{key.format(1000 + 10 * number + i)},0,imported" for i in range(9)]
         (folder / "rows.csv").write_text("\n".join(lines) + "\n")
         self.live.run(f"IMPORT INTO {table} (id, n, a) CSV DATA ('nodelocal://1/rows.csv')")
-
-
-def read_rows_of_backup(place, backup):
-    """Return the rows of each table in a backup."""
-    found = {item.name: Counter() for item in backup.catalogue.items}
-    for item in backup.catalogue.items:
-        for part in backup.parts[item.id]:
-            found[item.name].update(map(tuple, saved_rows.read_rows_of_part(place, backup, item, part)))
-    return found
-
-
-def read_rows_of_cluster(live, backup):
-    """Return the rows of each table in the cluster, as of the backup's moment."""
-    found = {}
-    for item in backup.catalogue.items:
-        columns = ", ".join(f"{quote_identifier(column.name)}::STRING AS c{n}" for n, column in enumerate(item.columns))
-        rows = live.run(f"SELECT {columns} FROM {item.sql_name} AS OF SYSTEM TIME '{backup.moment}'")
-        found[item.name] = Counter(tuple(row.values()) for row in rows)
-    return found
 
 
 def test_backup_after_random_changes_has_exactly_the_current_rows(live, other, place, name, monkeypatch):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Backups of earlier releases can be restored.
 
-The folder `released` has these archives:
+The folder tests/fixtures/backups has these archives:
 
 - d5d7d12.zip was made by the code of that commit from KWDB 3.2.1. It has all types, defaults that contain names,
   comments, a sequence, a foreign key, and views that also use another database.
@@ -16,27 +16,17 @@ The folder `released` has these archives:
 """
 
 import json
-import zipfile
-from pathlib import Path
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import is_file_of_backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, history, plan
 
-from tests.support.backup.factories import read_all_backups
+from tests.support.backup.factories import RELEASED_BACKUPS, read_all_backups, unpack_backups
 
 pytestmark = [pytest.mark.subjects("releases", "restores"), pytest.mark.part("backups-restores")]
 
 
-def unpack_backups(made_by, folder):
-    """Unpack an archive, and return the destination with its backups."""
-    with zipfile.ZipFile(Path(__file__).parent / "released" / f"{made_by}.zip") as kept:
-        kept.extractall(folder)
-    return Directory(str(folder))
-
-
-@pytest.mark.parametrize("release", sorted(path.stem for path in Path(__file__).parent.glob("released/*.zip")))
+@pytest.mark.parametrize("release", sorted(path.stem for path in RELEASED_BACKUPS.glob("*.zip")))
 def test_retention_knows_every_file_of_an_earlier_release(release, tmp_path):
     paths = [path for path in unpack_backups(release, tmp_path).list_files() if path.startswith("orders-")]
     assert list(filter(is_file_of_backup, paths)) == paths != []

@@ -18,8 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.ch
     quote_literal,
 )
 
-from tests.integration.backup.conftest import Killed
-from tests.support.failures import fails_with
+from tests.support.failures import Killed, fails_with
 
 pytestmark = [pytest.mark.subjects("restores"), pytest.mark.part("backups-restores")]
 

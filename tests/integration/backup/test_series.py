@@ -15,6 +15,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import tags
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, parse_time
 
+from tests.support.backup.contents import create_time_series
+
 pytestmark = [pytest.mark.subjects("backups", "series"), pytest.mark.part("backups-restores")]
 
 DEVICES = 20
@@ -28,16 +30,6 @@ COPIES = itertools.count()
 def use_small_time_windows(monkeypatch, alone):
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 1000)
     monkeypatch.setattr(series, "LATE_ROWS_SECONDS", 2)
-
-
-def create_time_series(side, name):
-    """Create a time series database with one table, and return the name of the table."""
-    side.run(
-        f"CREATE TS DATABASE {name}",
-        f"CREATE TABLE {name}.meters (ts TIMESTAMPTZ(3) NOT NULL, watt FLOAT8, number INT8, note VARCHAR(40))"
-        " TAGS (device INT4 NOT NULL, place VARCHAR(30) NOT NULL, kw FLOAT8) PRIMARY TAGS (device)",
-    )
-    return f"{name}.meters"
 
 
 def format_timestamp(milliseconds):

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import io
+import zipfile
 from collections.abc import Iterator, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
@@ -25,10 +26,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement
 
+from tests import REPO
 from tests.support.failures import Killed
 
 TABLE = Item("shop", "public", "orders", "table", 54, "", columns=(Column("id", "INT8"),), key=("id",))
 HOUR = 3600.0
+RELEASED_BACKUPS = REPO / "tests/fixtures/backups"
 
 
 def build_part(last: str | None, rows: int = 5, file: str = "data/54/000001.csv.gz", backup: str = "") -> Part:
@@ -135,3 +138,31 @@ class FakeDatabase:
     def stream_text_rows(self, statement: Statement) -> Iterator[Any]:
         self.statements.append(statement.text)
         return iter(self.answer(statement.text))
+
+
+class FailingDirectory(Directory):
+    """A directory that fails at one of its writes.
+
+    Args:
+        last: The number of the write that fails.
+        before: Whether it fails before the file is written, and not after it.
+    """
+
+    def __init__(self, path, last, error, before):
+        super().__init__(path)
+        self.left, self.error, self.before = last, error, before
+
+    def write_file(self, name, content):
+        self.left -= 1
+        if self.left < 0 or (self.left == 0 and self.before):
+            raise self.error("no space left on device", "destination")
+        super().write_file(name, content)
+        if self.left == 0:
+            raise self.error("no space left on device", "destination")
+
+
+def unpack_backups(made_by, folder):
+    """Unpack an archive, and return the destination with its backups."""
+    with zipfile.ZipFile(RELEASED_BACKUPS / f"{made_by}.zip") as kept:
+        kept.extractall(folder)
+    return Directory(str(folder))

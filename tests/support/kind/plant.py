@@ -15,6 +15,7 @@ from tests.support.kind.kindlab import ACCOUNT, REPO, SQL, Process, kubectl, wor
 NAME = "plant"
 KEY = "the key of the tests, 密钥"
 DEVICES = 100
+JOB = "plant-workers"
 EXAMPLES = REPO / "examples" / "devices"
 
 
@@ -125,3 +126,12 @@ class Plant:
         self.place.clean()
         kubectl("create", "namespace", self.place.namespace)
         self.place.account(ACCOUNT)
+
+
+def list_workers(place):
+    return place.get("pod", selector="app.kubernetes.io/component=worker")
+
+
+def has_job_succeeded(place):
+    job = place.get("job", JOB)
+    return job and job["status"].get("succeeded") == job["spec"]["completions"]

@@ -23,6 +23,8 @@ from tests.support.kind.kindlab import Place
 from tests.support.workload import Options, Workload
 
 NAME = "kw"
+NOTHING = Wanted(0)
+REMOVE = {"state": "absent", "confirm": NAME, "deletion_protection": "false", "volumes": "wipe"}
 # All points are tested once this many runs in a row end before their point. One is not enough: the number of requests varies.
 AGAIN = 2
 

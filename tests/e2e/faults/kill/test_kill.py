@@ -10,7 +10,7 @@ import subprocess
 
 import pytest
 
-from tests.e2e.faults.kill.chain import NAME, Broken, Chain
+from tests.e2e.faults.kill.chain import NOTHING, REMOVE, Broken, Chain
 from tests.e2e.faults.kill.state import Wanted
 from tests.support.kind.kindlab import IMAGE, UPGRADE_IMAGE
 
@@ -21,8 +21,6 @@ pytestmark = [
 ]
 
 CLUSTERS = 8  # maximum number of clusters for one chain
-NOTHING = Wanted(0)
-REMOVE = {"state": "absent", "confirm": NAME, "deletion_protection": "false", "volumes": "wipe"}
 
 
 def lifecycle(chain):

@@ -8,9 +8,8 @@ from contextlib import suppress
 import pytest
 import yaml
 
-from tests.e2e.faults.kill.chain import Broken, Chain
+from tests.e2e.faults.kill.chain import NOTHING, REMOVE, Broken, Chain
 from tests.e2e.faults.kill.state import Wanted
-from tests.e2e.faults.kill.test_kill import NOTHING, REMOVE
 from tests.e2e.faults.runner import Kill
 from tests.support.kind.kindlab import ACCOUNT, IMAGE, REPO, kubectl
 

@@ -4,9 +4,8 @@
 
 import pytest
 
-from tests.e2e.faults.kill.chain import Chain
+from tests.e2e.faults.kill.chain import NOTHING, REMOVE, Chain
 from tests.e2e.faults.kill.state import Wanted
-from tests.e2e.faults.kill.test_kill import NOTHING, REMOVE
 from tests.e2e.faults.runner import AnsibleRun, Kill
 from tests.support.kind.kindlab import IMAGE, UPGRADE_IMAGE
 

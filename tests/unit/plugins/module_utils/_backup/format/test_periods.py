@@ -33,8 +33,8 @@ from tests.support.backup.factories import (
     list_needed_paths,
     read_all_backups,
 )
+from tests.support.backup.meters import METERS, READ_ROWS, Database, read_saved_rows
 from tests.support.failures import Killed
-from tests.unit.plugins.module_utils._backup.saving.test_series import METERS, READ_ROWS, Database, read_saved_rows
 
 MOVES = {  # with the values of their argument
     "write": (1, 3),

@@ -6,10 +6,8 @@ size.
 Tests with a database: tests/integration/backup/test_series.py.
 """
 
-import functools
 import gzip
 import io
-import re
 from dataclasses import replace
 from pathlib import Path
 
@@ -17,7 +15,6 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import (
     backup_files,
     part_files,
-    periods,
     saved_rows,
     slices,
     table_csv,
@@ -31,74 +28,24 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.reading import SliceReader
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import tags
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.items import Column, Item
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import times
 
-from tests.support.backup.factories import FakeDatabase, build_backup, build_part, build_unfinished_backup
+from tests.support.backup.factories import build_backup, build_part, build_unfinished_backup
+from tests.support.backup.meters import (
+    DEVICE,
+    MAX_KW,
+    MEASUREMENTS,
+    METERS,
+    PLACE,
+    READ_ROWS,
+    Database,
+    format_utc,
+    read_saved_rows,
+)
 from tests.support.failures import fails_with
 
 HOUR = 3600
-format_utc = functools.cache(times.format_utc)  # called for each row of each query
-CREATE = """CREATE TABLE meters (
-\tts TIMESTAMPTZ(3) NOT NULL,
-\tv INT8 NULL
-) TAGS (
-\tdevice INT4 NOT NULL,
-\tplace VARCHAR(30) NOT NULL,
-\t"max, kw" FLOAT8 ) PRIMARY TAGS(device)
-\tretentions 0s"""
-DEVICE, PLACE, MAX_KW = Column("device", "INT4"), Column("place", "VARCHAR(30)"), Column("max, kw", "FLOAT8")
-COLUMNS = (Column("ts", "TIMESTAMPTZ(3)"), Column("v", "INT8"), DEVICE, PLACE, MAX_KW)
-READ_ROWS = 'SELECT "ts", "v", "device" FROM'
-METERS = Item("plant", "public", "meters", "table", 80, CREATE, columns=COLUMNS, key=("ts",), series=True)
-MEASUREMENTS = tags.remove_secondary_tags(METERS)
 DENSE_THEN_SPARSE = [*range(1000, 1030), *range(1030, 4000, 100)]  # seconds at which rows arrive
 SPARSE_THEN_DENSE = [*range(1000, 4000, 100), *range(4000, 4060)]
-
-
-class Database(FakeDatabase):
-    """A session with the time series METERS, which cannot be read as of the past."""
-
-    def __init__(self):
-        super().__init__()
-        self.rows = {}  # values by second and device
-        self.places = {1: "hall-1", 2: "hall-2", 3: "hall-3"}  # tags of the devices
-        self.held_back = 0  # number of rows that are counted but not returned
-        self.meanwhile = []  # rows that are inserted while the next ones are read
-
-    def _select_rows(self, text):
-        bounds = dict(re.findall(r"(>=|<) '([^']+)'", text))
-        return [key for key in sorted(self.rows) if bounds.get(">=", "") <= format_utc(key[0]) < bounds.get("<", "9")]
-
-    def answer(self, sql):
-        if "SHOW TAG VALUES" in sql:
-            return [(str(device), place, None) for device, place in self.places.items()]
-        if "meters" not in sql:
-            return []
-        keys = self._select_rows(sql)
-        if sql.startswith("SELECT count(*)"):
-            return [{"rows": len(keys)}]
-        if " GROUP BY " in sql:
-            return [self._aggregate(sql, keys)]
-        rows = [(format_utc(key[0]), str(self.rows[key]), str(key[1])) for key in keys]
-        self.rows |= dict.fromkeys(self.meanwhile, 0)
-        self.meanwhile = []
-        return rows[self.held_back :]
-
-    def _aggregate(self, sql, keys):
-        columns = {
-            "ts": [format_utc(second) for second, _device in keys],
-            "v": [self.rows[key] * key[1] for key in keys],  # each device has another factor
-            "device": [device**2 for _second, device in keys],
-        }
-        functions = {"count": len, "sum": lambda values: str(sum(values)), "min": min, "max": max}
-        values = [
-            functions[name](columns[column]) if keys else None for name, column in re.findall(r'(\w+)\("(\w+)"\)', sql)
-        ]
-        return dict(enumerate([len(keys), *values[1:]]))
-
-    def count_statements(self, text):
-        return sum(text in statement for statement in self.statements)
 
 
 @pytest.fixture
@@ -115,19 +62,6 @@ def back_up(directory, database, hour, older=None, warn=pytest.fail):
     database.statements = []
     backup_files.mark_as_begun(directory, backup)
     return take.save_planned_backup(database.open_session, directory, backup, 1, print, warn)
-
-
-def read_saved_rows(directory, backup):
-    """Return the rows of a backup in the same form as `Database.rows`."""
-    by_text = {format_utc(second): second for second in range(0, 60 * HOUR, 60)}
-    rows = [
-        ((by_text[str(row[0]).replace("+00:00", "")], int(row[2] or 0)), int(row[1] or 0))
-        for part in periods.walk_parts(directory, backup, backup.parts[80])
-        if part.devices is None and not part.gap
-        for row in saved_rows.read_rows_of_part(directory, backup, MEASUREMENTS, part)
-    ]
-    assert len(dict(rows)) == len(rows) == backup.row_count
-    return dict(rows)
 
 
 @pytest.mark.parametrize(("key", "value"), [((7200, 1), 7200), ((36000, 3), 5), ((7200, 1), -5), ((7200, 2), None)])
