@@ -7,6 +7,7 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from hashlib import sha256
 from typing import Any, NamedTuple
 
@@ -230,13 +231,18 @@ _SWITCHES = ("insecure", "logtostderr", "background")  # the next word is not th
 _WORD = re.compile(r"""(?:\$\([^)]*\)|"[^"]*"|'[^']*'|[^\s"'$;]|\$)+|;""")
 
 
+@lru_cache(maxsize=32)  # each command of the engine looks into the long start script of its pod
+def _split_command(command: str) -> tuple[str, ...]:
+    return tuple(word.replace('"', "").replace("'", "") for word in _WORD.findall(command.replace("\\\n", " ")))
+
+
 def _split_into_shell_words(container: Mapping[str, Any]) -> tuple[list[str], int | None]:
     """Split a container's command and arguments into words, like a shell.
 
     Return the words, and the index of the database's subcommand, such as `start`; None if there is none.
     """
     command = " ".join(map(str, [*(container.get("command") or []), *(container.get("args") or [])]))
-    words = [word.replace('"', "").replace("'", "") for word in _WORD.findall(command.replace("\\\n", " "))]
+    words = list(_split_command(command))
     return words, next((index for index, word in enumerate(words) if word in _SUBCOMMANDS), None)
 
 

@@ -35,6 +35,7 @@ from tests.support.cluster.living_world import BROKEN
 from tests.support.cluster.world import NAMES, csv_of
 
 NODE_PORTS = range(30000, 32768)
+NEW_CLUSTERS = {}  # their snapshots by storage and inventory; many histories begin alike
 
 
 class Sandbox(WorldWithStores):
@@ -272,7 +273,6 @@ class SimulatedSite(Site):
     """A site in which Kubernetes and the database are simulated, and time passes only while a run waits."""
 
     def __init__(self, clock=None):
-        self._snapshots = {}
         self._patch = pytest.MonkeyPatch()
         self.clock = clock or simulate_clock_and_connections(self._patch)
         super().__init__(self.create_client(), "db", "apps", ["kwdb/kwdb:3.2.1", "kwdb/kwdb:3.2.2", BROKEN])
@@ -319,13 +319,15 @@ class SimulatedSite(Site):
         return self.client.database.hashes.get(user) == f"${password}"
 
     def snapshot_of_new_cluster(self, arguments):
-        key = json.dumps(arguments, sort_keys=True)
-        if key not in self._snapshots:
+        key = json.dumps([self.client.provisions, arguments], sort_keys=True)
+        if key not in NEW_CLUSTERS:
+            began = self.clock.now
             other = SimulatedSite(self.clock)
             other.client.provisions = self.client.provisions
             other.deploy_anew(arguments, other.run)
-            self._snapshots[key] = other.snapshot()
-        return self._snapshots[key]
+            NEW_CLUSTERS[key] = other.snapshot()
+            self.clock.now = began  # a history must not depend on those before it
+        return NEW_CLUSTERS[key]
 
     def close(self):
         self._patch.undo()
