@@ -16,6 +16,8 @@ from tests.support.cluster.runs import run_once
 from tests.support.cluster.world import use_fake_clock
 from tests.support.project import Project
 
+pytestmark = pytest.mark.exhaustive
+
 
 class Prometheus(BaseHTTPRequestHandler):
     """A server with an alert for the query `alerts` below the path /us."""

@@ -65,6 +65,7 @@ def build_kubernetes_for(variables, certificates):
     return world.state()
 
 
+@pytest.mark.exhaustive
 def test_deploy_plans_a_cluster_for_each_inventory_beside_the_users_own_variables(project):
     secrets = RELEASED_CLUSTERS[f"{RELEASES[-1]}-secure"]["world"]["objects"]
     certificates = secrets["Secret/kw-certificates"]
@@ -79,6 +80,7 @@ def test_deploy_plans_a_cluster_for_each_inventory_beside_the_users_own_variable
     assert project.changed_hosts() == set(project.hosts)
 
 
+@pytest.mark.exhaustive
 def test_plays_of_each_release_succeed(project):
     plays = {}
     for origin, content in list_distinct("plays"):
@@ -114,6 +116,7 @@ def test_single_role_tells_what_it_leaves_undone_but_five_roles_leave_nothing(pr
     assert len(project.world_of("site").uids()) == 4
 
 
+@pytest.mark.exhaustive
 def test_drift_accepts_the_clusters_of_each_release(project):
     for name, cluster in RELEASED_CLUSTERS.items():
         options = dict(cluster["options"])

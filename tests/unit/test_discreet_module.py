@@ -40,6 +40,7 @@ def test_only_secrets_are_found_in_the_arguments(arguments, secrets):
 
 
 @pytest.mark.parametrize("as_process", [False, True], ids=["in Ansible's process", "in its own"])
+@pytest.mark.exhaustive
 def test_playbook_shows_harmless_words_of_earlier_tasks_but_shows_and_registers_no_secret(tmp_path, as_process):
     cluster = {"name": "kw", "namespace": "db", "kubeconfig": KUBECONFIG}
     users = [{"name": "report", "password": "s3cret"}]

@@ -120,6 +120,7 @@ def test_links_from_code_roles_and_examples_lead_to_a_page_and_its_heading():
 # ---- commands and variables
 
 
+@pytest.mark.exhaustive
 def test_every_documented_command_is_valid(tmp_path):
     """Ansible parses the options of each command, and checks the syntax of all playbooks together."""
     from ansible.cli.playbook import PlaybookCLI

@@ -43,6 +43,7 @@ def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
 
 
 @pytest.mark.parametrize("playbook", ["status", "drift", "rollout"])
+@pytest.mark.exhaustive
 def test_artifact_names_the_clusters_that_cannot_be_read(tmp_path, playbook):
     arguments = ("-i", "a,b", "-e", f"kaiwudb_namespace=db kaiwudb_kubeconfig={tmp_path}/missing")
     done = run_playbook(
@@ -51,6 +52,7 @@ def test_artifact_names_the_clusters_that_cannot_be_read(tmp_path, playbook):
     assert json.loads(done.stdout.partition("RUN:")[2])["kaiwudb_job"]["failed"] == ["a", "b"]
 
 
+@pytest.mark.exhaustive
 def test_empty_context_gets_a_warning_that_names_the_current_one(tmp_path):
     (tmp_path / "config").write_text("current-context: production\ncontexts: []\n")
     variables = f"kaiwudb_namespace=db kaiwudb_kubeconfig={tmp_path}/config kaiwudb_context="
@@ -58,6 +60,7 @@ def test_empty_context_gets_a_warning_that_names_the_current_one(tmp_path):
     assert "kaiwudb_context of a is empty, so this run uses context production" in " ".join(done.stderr.split())
 
 
+@pytest.mark.exhaustive
 def test_scale_names_a_misspelt_number_of_nodes(tmp_path):
     done = run_playbook(
         tmp_path, "-i", "a,", "-e", "kaiwudb_namespace=db kaiwudb_replica=4", "kaiwudb.kubernetes.scale"

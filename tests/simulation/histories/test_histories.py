@@ -71,6 +71,11 @@ def live_histories(open_site, count, phases=(Phase.generate, Phase.shrink)):
         pytest.fail("\n\n".join(["\n".join(failures), *reports]), pytrace=False)
 
 
+def test_no_law_breaks_in_a_sample():
+    assert live_round(SimulatedSite, 3, round_seed=1, phases=[Phase.generate])
+
+
+@pytest.mark.exhaustive
 def test_no_law_breaks_in_simulation():
     live_histories(SimulatedSite, 36)
 

@@ -199,7 +199,7 @@ class KnownHistory(History):
         assert self.deploy({other: value for other, value in self.inventory.items() if other != name}, forget)
 
 
-@pytest.fixture(params=["local", "dynamic"])
+@pytest.fixture(params=["local", pytest.param("dynamic", marks=pytest.mark.exhaustive)])
 def history(request):
     machine = KnownHistory(SimulatedSite)
     machine.begin({**machine.site.defaults(request.param), "security": "generated"})
@@ -314,6 +314,7 @@ def test_login_for_a_database_that_will_not_exist_gets_a_warning(history, databa
     assert ("names database shop, which does not exist" in str(outcome.result["warnings"])) == is_warned_of
 
 
+@pytest.mark.exhaustive
 def test_users_of_an_insecure_cluster_get_passwords_when_it_becomes_secure_even_after_a_kill():
     for write in itertools.count(1):
         history = KnownHistory(SimulatedSite)

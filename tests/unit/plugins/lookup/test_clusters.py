@@ -40,6 +40,7 @@ def run(folder, inventory, playbook, *more, fails=False):
     return found, done.stderr
 
 
+@pytest.mark.exhaustive
 def test_playbooks_include_hosts_from_add_host_and_all_hosts_if_the_play_sets_a_namespace(tmp_path):
     nodes = {"kaiwudb_kubernetes_nodes": {"hosts": {"node": {"kaiwudb_namespace": "db"}}}}
     inventory = {"all": {"hosts": {"named": {"kaiwudb_namespace": "db"}, "plain": {}}, "children": nodes}}
@@ -66,6 +67,7 @@ def test_clusters_outside_of_the_group_are_left_out_with_a_warning(tmp_path):
         ("empty", "", "empty matches no host"),
     ],
 )
+@pytest.mark.exhaustive
 def test_mistyped_pattern_of_hosts_for_a_playbook_is_refused(tmp_path, pattern, hosts, message):
     inventory = {"kaiwudb": {"hosts": {"orders": {}, "billing": {}}}, "eu": {"hosts": {"orders": {}}}, "empty": {}}
     found, printed = run(tmp_path, inventory, "play.yml", "-e", f"kaiwudb_hosts={pattern}", fails=bool(message))
@@ -73,6 +75,7 @@ def test_mistyped_pattern_of_hosts_for_a_playbook_is_refused(tmp_path, pattern, 
 
 
 @pytest.mark.parametrize(("encoding", "message"), [("utf-16", "UTF-8"), ("", "exist")])
+@pytest.mark.exhaustive
 def test_lookup_of_hosts_fails_with_the_name_of_an_unreadable_inventory(tmp_path, encoding, message):
     """Windows saves files like this. Ansible's own warnings do not name the cause."""
     if encoding:

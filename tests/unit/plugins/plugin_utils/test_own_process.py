@@ -5,6 +5,7 @@
 import json
 import socket
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
 
 from tests.support.ansible_playbook import run_playbook
@@ -23,12 +24,14 @@ def run_task(folder, task):
     return done.stdout
 
 
+@pytest.mark.exhaustive
 def test_backup_pods_get_the_same_program(tmp_path):
     (tmp_path / "library").mkdir()
     (tmp_path / "library/pack.py").write_text(PACKER)
     assert packing.hash_collection_code() in run_task(tmp_path, {"pack": {}})
 
 
+@pytest.mark.exhaustive
 def test_page_is_rendered(tmp_path):
     page = tmp_path / "page.html"
     with socket.socket() as closed_port:

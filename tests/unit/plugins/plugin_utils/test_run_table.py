@@ -122,6 +122,7 @@ PLAY = """
 
 
 @pytest.mark.parametrize(("may_fail", "begun"), [("0", "ab"), ("49%", "ab"), ("50", "abcdef"), ("", "abcdef")])
+@pytest.mark.exhaustive
 def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_percentage(tmp_path, may_fail, begun):
     playbooks = REPO / "playbooks"
     (tmp_path / "play.yml").write_text(PLAY.replace("PLAYBOOKS", str(playbooks)))

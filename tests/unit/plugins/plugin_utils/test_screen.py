@@ -41,6 +41,7 @@ def test_kaiwudb_show_prints_lines_unchanged_and_failures_once(tmp_path):
     assert done.returncode == 2 and (done.stdout + done.stderr).count("so it is") == 1
 
 
+@pytest.mark.exhaustive
 def test_progress_lines_do_not_break_json_output(tmp_path):
     (tmp_path / "json.py").write_text(CALLBACK)
     done = play(tmp_path, ANSIBLE_STDOUT_CALLBACK="json", ANSIBLE_CALLBACK_PLUGINS=str(tmp_path))
@@ -49,16 +50,19 @@ def test_progress_lines_do_not_break_json_output(tmp_path):
 
 
 @pytest.mark.parametrize("pipe", ["| head -1", "| true"])
+@pytest.mark.exhaustive
 def test_closed_output_does_not_block_ansible(tmp_path, pipe):
     play(tmp_path, pipe)  # TimeoutExpired, if it waited
 
 
+@pytest.mark.exhaustive
 def test_plain_callback_prints_a_failure_once(tmp_path):
     done = play(tmp_path, ANSIBLE_STDOUT_CALLBACK="kaiwudb.kubernetes.plain")
     said = [line for line in (done.stdout + done.stderr).splitlines() if "so it is" in line]
     assert said == ["fatal: [b]: so it is"] and done.returncode == 2, done.stdout + done.stderr
 
 
+@pytest.mark.exhaustive
 def test_plain_callback_prints_the_whole_result_with_v(tmp_path):
     done = play(tmp_path, ANSIBLE_STDOUT_CALLBACK="kaiwudb.kubernetes.plain", ANSIBLE_VERBOSITY="1")
     assert '"msg": "so it is"' in done.stdout

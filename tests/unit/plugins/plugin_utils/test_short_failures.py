@@ -18,6 +18,7 @@ OWN_PLAY = """
 """
 
 
+@pytest.mark.exhaustive
 def test_playbook_prints_its_failure_once_and_keeps_it_for_the_next_job(tmp_path):
     done = run_playbook(tmp_path, *ARGUMENTS, "kaiwudb.kubernetes.remove", ANSIBLE_SHOW_CUSTOM_STATS="1", JOB_ID="1")
     output = done.stdout + done.stderr
@@ -36,11 +37,13 @@ def test_playbook_prints_its_failure_once_and_keeps_it_for_the_next_job(tmp_path
 
 
 @pytest.mark.parametrize("playbook", [("-v", "kaiwudb.kubernetes.remove"), ("own.yml",)])
+@pytest.mark.exhaustive
 def test_result_is_complete_with_v_and_in_a_play_of_the_user(tmp_path, playbook):
     (tmp_path / "own.yml").write_text(OWN_PLAY)
     assert '"resumable": false' in run_playbook(tmp_path, *ARGUMENTS, *playbook).stdout
 
 
+@pytest.mark.exhaustive
 def test_playbook_backups_shows_its_table_although_it_fails(tmp_path):
     variables = f"kaiwudb_backup_location={tmp_path} kaiwudb_backup_max_age=1h kaiwudb_kubeconfig={tmp_path}/missing"
     done = run_playbook(tmp_path, *ARGUMENTS, "-e", variables, "kaiwudb.kubernetes.backups")

@@ -23,6 +23,7 @@ class ActionModule(ActionBase):
 
 
 @pytest.mark.parametrize("source", ["site", "site/hosts.yml"])
+@pytest.mark.exhaustive
 def test_values_follow_the_precedence_of_ansible(tmp_path, source):
     for name, text in FILES.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)

@@ -58,11 +58,13 @@ def test_deploy_stops_only_for_essential_variables_and_names_them(tmp_path):
     assert "hunter2" not in output
 
 
+@pytest.mark.exhaustive
 def test_variable_with_a_default_in_the_playbook_is_checked_too(tmp_path):
     output = play(tmp_path, "backup", {"db": {"kaiwudb_backup_databases": UNDEFINED}})
     assert "kaiwudb_backup_databases has no value, because 'nowhere' is undefined" in output
 
 
+@pytest.mark.exhaustive
 def test_rollout_does_not_begin_with_a_misspelt_freeze(tmp_path):
     output = play(tmp_path, "rollout", {"db": {"kaiwudb_freez": "Fri 16:00-24:00"}})
     assert "kaiwudb_freez has no effect; did you mean kaiwudb_freeze?" in output
@@ -70,6 +72,7 @@ def test_rollout_does_not_begin_with_a_misspelt_freeze(tmp_path):
 
 
 @pytest.mark.parametrize(("strict", "has_proposal"), [("false", True), ("true", False)])
+@pytest.mark.exhaustive
 def test_size_reports_a_misspelt_variable(tmp_path, strict, has_proposal):
     variables = f"kaiwudb_size_devices=3000 kaiwudb_size_value=10 kaiwudb_strict={strict}"
     output = play(tmp_path, "size", {"db": {}}, "-e", variables)
@@ -77,6 +80,7 @@ def test_size_reports_a_misspelt_variable(tmp_path, strict, has_proposal):
     assert ("kaiwudb_storage_size:" in output) is has_proposal
 
 
+@pytest.mark.exhaustive
 def test_state_that_deploy_does_not_follow_is_named_and_stops_the_run_if_it_is_on_the_command_line(tmp_path):
     assert "only the role cluster follows it; it is ignored" in play(
         tmp_path, "deploy", {"a": {"kaiwudb_state": "absent"}}
@@ -84,6 +88,7 @@ def test_state_that_deploy_does_not_follow_is_named_and_stops_the_run_if_it_is_o
     assert "invalid_option" in find_row(play(tmp_path, "deploy", {"a": {}}, "-e", "kaiwudb_state=stopped"), "a")
 
 
+@pytest.mark.exhaustive
 def test_every_cluster_gets_its_turn_if_all_may_fail(tmp_path):
     """Ansible alone would end the run at the first batch that fails as a whole."""
     output = play(tmp_path, "deploy", {"a": {}, "b": {}}, "-e", "kaiwudb_serial=1 kaiwudb_max_fail_percentage=100")
@@ -92,6 +97,7 @@ def test_every_cluster_gets_its_turn_if_all_may_fail(tmp_path):
 
 @pytest.mark.parametrize("playbook", ["verify_backup", "recover_table"])
 @pytest.mark.parametrize(("percentage", "failed"), [(100, ["a", "b"]), (0, ["a"])])
+@pytest.mark.exhaustive
 def test_playbooks_that_need_room_go_on_one_by_one_and_still_fail(tmp_path, playbook, percentage, failed):
     (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"kaiwudb": {"vars": BASE, "hosts": {"a": {}, "b": {}}}}))
     variables = f"kaiwudb_serial=1 kaiwudb_max_fail_percentage={percentage} kaiwudb_table=shop.orders"
@@ -100,5 +106,6 @@ def test_playbooks_that_need_room_go_on_one_by_one_and_still_fail(tmp_path, play
     assert re.findall(r"(?m)^(\w) +: ok=.* failed=[1-9]", done.stdout) == failed
 
 
+@pytest.mark.exhaustive
 def test_scale_without_a_number_has_a_reason_code(tmp_path):
     assert '"reason": "invalid_option"' in play(tmp_path, "scale", {"a": {}})
