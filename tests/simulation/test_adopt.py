@@ -92,12 +92,8 @@ def derive_adoption(world, **requested):
     return derive_options_from_cluster(state_adopt.read_foreign_cluster(world, NAMES), requested)
 
 
-def find_database_container(world):
-    return world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]
-
-
 def edit_command(world, old, new):
-    find_database_container(world)["command"][2] = COMMAND.replace(old, new)
+    world.container["command"][2] = COMMAND.replace(old, new)
 
 
 def adopted_spec(world):
@@ -198,7 +194,7 @@ def test_inventory_variables_from_an_adoption_result_in_the_same_options(world):
 
 
 def test_adoption_never_shows_a_password_in_the_pods_environment(world):
-    find_database_container(world)["env"].append({"name": "DB_PASSWORD", "value": "hunter2x"})
+    world.container["env"].append({"name": "DB_PASSWORD", "value": "hunter2x"})
     result = adopt(world)
     assert "hunter2x" not in str(result) and "kaiwudb_env" not in result["variables"]
     assert any(line.startswith("not shown: kaiwudb_env") for line in result["found"])

@@ -20,8 +20,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
-from tests import REPO
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS, LivingWorld, as_if_connected
+from tests.support.cluster.released_clusters import RELEASED
 from tests.support.cluster.runs import failure
 from tests.support.cluster.snapshot_world import SnapshotWorld
 from tests.support.cluster.stories import IMAGE, Command
@@ -31,7 +31,6 @@ from tests.support.samples import sample_cases
 from tests.tools import interface
 from tests.tools.record_states import record_story, result_keys
 
-RELEASED = REPO / "tests" / "fixtures/released"
 # Stories that restart or delete pods.
 RESTARTING_STORIES = ("upgrade", "canary", "upgrade_that_fails", "options", "lost_node", "lost_disk", "drain", "remove")
 # Stories after whose end the cluster needs no further change.

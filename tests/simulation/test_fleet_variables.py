@@ -4,8 +4,7 @@
 
 import json
 import re
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler
 from urllib.parse import parse_qs
 
 import pytest
@@ -14,6 +13,7 @@ from tests.support.ansible_playbook import run_playbook
 from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.runs import run_once
 from tests.support.cluster.world import use_fake_clock
+from tests.support.idle_relay import serve
 from tests.support.project import Project
 
 pytestmark = pytest.mark.exhaustive
@@ -34,10 +34,8 @@ class Prometheus(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def prometheus():
-    with HTTPServer(("127.0.0.1", 0), Prometheus) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}"
-        server.shutdown()
+    with serve(Prometheus) as (host, port):
+        yield f"http://{host}:{port}"
 
 
 @pytest.fixture

@@ -2,8 +2,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Secrets with which programs log in as a declared user, in the cluster's namespace or in the program's."""
 
-import re
-from contextlib import nullcontext
 from dataclasses import replace
 
 import pytest
@@ -13,7 +11,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.m
     build_secret,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.login_secrets import LoginSecrets
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.declared import parse_declared_objects
@@ -21,33 +18,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import bu
 
 from tests.support.cluster.factories import NAMES, live, spec
 from tests.support.cluster.runs import failure, refused, run_once
-from tests.support.cluster.world import World, csv_of
+from tests.support.cluster.sql_world import SqlObjectsWorld
 
 WRITER = {"name": "writer", "secret": "devices/plant-writer", "database": "plant"}
 
 
-class WorldWithUsers(World):
-    users = ("root",)
-
-    def read_text_rows(self, statement):
-        users = self.users if "system.users" in statement else ()
-        return [{"username": name, "hashedPassword": None} for name in users]
-
-    def apply_change(self, change):
-        assert change.statement.startswith("CREATE USER")
-        self.users = (*self.users, change.arguments[0])
-
-    def _answer_sql(self, statement, number):
-        if re.search("system.users|role_options", statement):
-            return csv_of("username hashedPassword", [list(row.values()) for row in self.read_text_rows(statement)])
-        return super()._answer_sql(statement, number)
-
-
 @pytest.fixture
 def world(clock, monkeypatch):
-    made = WorldWithUsers(clock)
-    monkeypatch.setattr(sql_objects, "open_admin_session", lambda *_where: nullcontext(made))
-    return made
+    return SqlObjectsWorld(clock, monkeypatch, users=("root",))
 
 
 def test_login_secret_is_created_only_once(world):

@@ -12,6 +12,7 @@ import re
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret, encode_secret
 
+from tests.support.cluster.factories import storage_class
 from tests.support.cluster.fakes import Clock
 from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.released_clusters import RELEASED, RELEASED_CLUSTERS, RELEASES
@@ -55,9 +56,9 @@ def build_kubernetes_for(variables, certificates):
     for (kind, _name), item in world.objects.items():
         if kind == "Node":
             item["metadata"]["labels"] |= variables.get("kaiwudb_node_selector", {})
-    default = {"storageclass.kubernetes.io/is-default-class": "true"}
-    metadata = {"name": variables.get("kaiwudb_storage_class", "standard"), "annotations": default}
-    world.put({"kind": "StorageClass", "metadata": metadata, "provisioner": "disks", "allowVolumeExpansion": True})
+    world.put(
+        storage_class(variables.get("kaiwudb_storage_class", "standard"), default=True, allowVolumeExpansion=True)
+    )
     for name, data in (("orders-own", certificates), ("import-login", encode_secret({"password": "of-the-import"}))):
         world.put({"kind": "Secret", "metadata": {"name": name, "namespace": "db"}, "data": data})
     if variables.get("kaiwudb_run_as") == "openshift":

@@ -30,6 +30,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificat
 from tests.simulation.histories.database import SETTING_TYPES, Database
 from tests.simulation.histories.site import ADDED, Site, is_foreign
 from tests.simulation.histories.stores import WorldWithStores
+from tests.support.cluster.factories import storage_class
 from tests.support.cluster.fakes import Clock, copied, use_clock
 from tests.support.cluster.living_world import BROKEN
 from tests.support.cluster.world import NAMES, csv_of
@@ -45,9 +46,7 @@ class Sandbox(WorldWithStores):
         super().__init__(clock)
         self.mutex = threading.Lock()  # the simulation answers one request at a time
         self.put({"kind": "Namespace", "metadata": {"name": "apps"}})
-        default = {"storageclass.kubernetes.io/is-default-class": "true"}
-        metadata = {"name": "standard", "annotations": default}
-        self.put({"kind": "StorageClass", "metadata": metadata, "provisioner": "disks", "allowVolumeExpansion": True})
+        self.put(storage_class("standard", default=True, allowVolumeExpansion=True))
         for (kind, name), item in self.objects.items():
             if kind == "Node":
                 item["metadata"]["labels"]["kubernetes.io/os"] = "linux"

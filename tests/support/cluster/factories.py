@@ -198,7 +198,13 @@ def kube_node(
     if cordoned:
         body["unschedulable"] = True
     conditions = [{"type": "Ready", "status": "True" if ready else "Unknown"}]
-    return {"metadata": meta, "spec": body, "status": {"conditions": conditions}}
+    return {"apiVersion": "v1", "kind": "Node", "metadata": meta, "spec": body, "status": {"conditions": conditions}}
+
+
+def storage_class(name: str, provisioner: str = "example.com/disk", *, default: bool = False, **fields: Any) -> Object:
+    annotations = {"storageclass.kubernetes.io/is-default-class": "true"} if default else {}
+    meta = {"name": name, "annotations": annotations}
+    return {"kind": "StorageClass", "metadata": meta, "provisioner": provisioner, **fields}
 
 
 WORKERS = [kube_node(f"w{number}") for number in range(1, 6)]
@@ -321,9 +327,10 @@ def without_engine(state: Observed, error: str = "cannot dial server") -> Observ
     return replace(state, nodes=None, engine_silence=error)
 
 
-def uninitialized(pods: Sequence[Object] | None = None) -> Observed:
+def uninitialized(pods: Sequence[Object] | None = None, **fields: Any) -> Observed:
     """Return the state of a cluster that was created, but not initialised yet. By default its pods run."""
-    return without_engine(live(pods=unready_pods() if pods is None else pods, nodes=[], journal=Journal()))
+    fields = {"nodes": [], "journal": Journal(), **fields}
+    return without_engine(live(pods=unready_pods() if pods is None else pods, **fields))
 
 
 def cluster_with_builds(*builds: str | None, image: str = OLD, **fields: Any) -> Observed:

@@ -336,3 +336,8 @@ def finished_status(code: int = 0, message: str = "", *, container: str = "volum
     """Return the status of a helper pod that has succeeded or failed."""
     state = {"terminated": {"exitCode": code, "message": message}}
     return {"phase": "Failed" if code else "Succeeded", "containerStatuses": [{"name": container, "state": state}]}
+
+
+def client_with(*objects: Object) -> Client:
+    """Return a client with the cluster's namespace and these objects."""
+    return Client(Clock(), NAMESPACE, *objects)

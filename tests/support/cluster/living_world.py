@@ -13,7 +13,7 @@ from typing import Any
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
 
-from tests.support.cluster.factories import claim, pod, volume
+from tests.support.cluster.factories import claim, pod, storage_class, volume
 from tests.support.cluster.fakes import Clock, copied, finished_status
 from tests.support.cluster.world import NAMES, World
 
@@ -218,9 +218,7 @@ class LivingWorld(World):
     def list(self, kind: str, namespace: str | None = None, labels: Any = None, **options: Any) -> tuple[Any, str]:
         found, version = super().list(kind, namespace, labels, **options)
         if kind == "StorageClass" and self.provisions and not found:  # saved states have no StorageClass
-            annotations = {"storageclass.kubernetes.io/is-default-class": "true"}
-            meta = {"name": "standard", "annotations": annotations}
-            found = [{"kind": kind, "metadata": meta, "provisioner": "disks.test"}]
+            found = [storage_class("standard", "disks.test", default=True)]
         return found, version
 
     def on_create(self, obj: Object) -> Object:

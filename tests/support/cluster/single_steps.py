@@ -5,12 +5,16 @@
 from __future__ import annotations
 
 import json
+import os
+import signal
 import subprocess
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import wait_until_done
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -22,6 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 
+from tests.support.answers import take_next_answer
 from tests.support.cluster.factories import (
     ID,
     JOURNAL,
@@ -223,4 +228,19 @@ def context(
 def in_turn(*answers: Any) -> Any:
     """Return a function that returns these verdicts or gates one after the other. The last one repeats."""
     pending = list(answers)
-    return lambda: pending.pop(0) if len(pending) > 1 else pending[0]
+    return lambda: take_next_answer(pending)
+
+
+def wait(ctx, *verdicts, **how):
+    """Wait with a check that returns these verdicts one after the other. The last one repeats."""
+    wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
+
+
+def run_start_command(command: list[str], env: dict[str, str] | None = None) -> subprocess.CompletedProcess[str]:
+    """Run the command of a database container on this machine, and end the loops that it leaves in the background."""
+    pipe = subprocess.PIPE
+    with subprocess.Popen(command, env=env, stdout=pipe, stderr=pipe, text=True, start_new_session=True) as process:
+        output, errors = process.communicate(timeout=60)
+    with suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    return subprocess.CompletedProcess(command, process.returncode, output, errors)

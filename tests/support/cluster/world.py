@@ -107,7 +107,7 @@ class World(Client):
                 self.put(item)
         for number in range(1, workers + 1):
             node = kube_node(f"w{number}", **{"kubernetes.io/hostname": f"w{number}"})
-            self.put({"apiVersion": "v1", "kind": "Node", **node})
+            self.put(node)
         self.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "db"}})
         self.put(manifests.build_journal_configmap(NAMES, JOURNAL.to_configmap_data()))
         for ordinal in range(replicas):
@@ -174,6 +174,11 @@ class World(Client):
 
     def _healthy_nodes(self) -> set[int]:
         return {node_id for node_id, row in self.engine.items() if row["live"] and not row["leaving"]}
+
+    @property
+    def container(self) -> Object:
+        """The database's container in the template of the StatefulSet."""
+        return self["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]
 
     @property
     def journal(self) -> Journal:

@@ -14,17 +14,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.drift import KI
 
 from tests.support.cluster.factories import OLD
 from tests.support.cluster.runs import run_once
-from tests.support.cluster.world import World, use_fake_clock
+from tests.support.cluster.world import World
 
 OPERATIONS = ["create", "initialize", "reconfigure", "scale_out", "scale_in", "upgrade"]
 ASKED = {"image": OLD, "security": "insecure", "operations": OPERATIONS}
 OURS = {"manager": "kaiwudb.kubernetes", "operation": "Update", "time": "2026-12-01T10:00:00Z"}
 EDIT = OURS | {"manager": "kubectl-edit"}
-
-
-@pytest.fixture
-def world(monkeypatch):
-    return World(use_fake_clock(monkeypatch))
 
 
 def check(world, **asked):

@@ -21,9 +21,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module import Module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import module_action
 
+from tests.support.cluster.runs import KW
+
 PLUGINS = Path(module_action.__file__).parents[1]
 THIS = {"ansible_python_interpreter": sys.executable}
-KW = {"name": "kw", "namespace": "db"}
 ARGUMENTS = {name: {"type": "str"} for name in KW}
 DONE = {"in_progress": False, "changed": True, "steps": ["upgrade/kw-2"]}
 

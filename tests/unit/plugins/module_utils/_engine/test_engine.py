@@ -14,6 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profile
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.timeouts import AdaptiveTimeout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 
+from tests.support.answers import take_next_answer
 from tests.support.failures import fails_with
 
 CUT = KubeError(0, "ExecCut", "the stream was cut")
@@ -36,10 +37,7 @@ class FakePods:
         assert timeout > int(argv[3])  # the stream must outlast the command's time limit
         self.called_pods.append(pod)
         self.commands.append(list(argv))
-        answers = self.answers[pod]
-        answer = answers.pop(0) if len(answers) > 1 else answers[0]
-        if isinstance(answer, KubeError):
-            raise answer
+        answer = take_next_answer(self.answers[pod])
         return ExecResult(0, answer, "") if isinstance(answer, str) else answer
 
 

@@ -3,8 +3,6 @@
 """The database's start command: writing it, the script around it that deletes old logs, and reading it from a pod."""
 
 import os
-import signal
-import subprocess
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -15,6 +13,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_c
     parse_start_settings,
     wrap_in_preparation_script,
 )
+
+from tests.support.cluster.single_steps import run_start_command
 
 JOIN = [f"kw-{i}.kw.db.svc.cluster.local:26257" for i in range(3)]
 
@@ -85,10 +85,8 @@ def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tm
     database = ["sh", "-c", "sleep 2", f"--store={tmp_path}"]
     command = wrap_in_preparation_script(database, add_locality=True, copy_certificates=False)
     words = [word.replace("sleep 3600", "sleep 0.2") for word in command]
-    with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True) as process:
-        output, _errors = process.communicate()
-    os.killpg(process.pid, signal.SIGKILL)  # the loop that deletes them
-    assert (process.returncode, output) == (0, b"")
+    done = run_start_command(words)
+    assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
     kept = sorted(path.name for path in logs.glob("TsEngine.*"))
     assert kept == ["TsEngine.2026-12-00.log", "TsEngine.2026-12-01.log", "TsEngine.log"]
     assert len(list(logs.glob("kwbase*"))) == 4

@@ -33,6 +33,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.stream im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.transport import Transport
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import create_ca, issue_certificate
 
+from tests.support.answers import take_next_answer
 from tests.support.failures import fails_with
 
 urllib3 = pytest.importorskip("urllib3")
@@ -69,7 +70,7 @@ class Api:
                 path, _mark, query = self.path.partition("?")
                 headers = {key.lower(): ", ".join(self.headers.get_all(key, [])) for key in self.headers}
                 api.requests.append(Request(self.command, path, parse_qs(query), body, headers))
-                answer = api.answers.pop(0) if len(api.answers) > 1 else api.answers[0]
+                answer = take_next_answer(api.answers)
                 if isinstance(answer, list):
                     self.send_frames(answer)
                 if isinstance(answer, list) or answer == CUT:

@@ -12,6 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_que
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 
+from tests.support.answers import take_next_answer
 from tests.support.failures import fails_with
 from tests.support.sql.pods import pod
 
@@ -26,18 +27,11 @@ class Server:
         self.log, self.pod = [], ""
         self.logins = []  # TLS mode and statement timeout of each session
 
-    def take_next_answer(self, script, pod, default):
-        turns = script.get(pod, [default])
-        answer = turns.pop(0) if len(turns) > 1 else turns[0]
-        if isinstance(answer, Exception):
-            raise answer
-        return answer
-
     def open_session(self, _client, namespace, target, login, *, statement_timeout):
         assert (namespace, login.database, login.user) == ("db", "system", "root")
         self.log.append(f"open {target.pod}")
         self.logins.append((login.tls_mode, statement_timeout))
-        self.take_next_answer(self.opening, target.pod, None)
+        take_next_answer(self.opening.get(target.pod, [None]))
         session = copy.copy(self)  # shares the answers and the log
         session.pod = target.pod
         return session
@@ -53,7 +47,7 @@ class Server:
 
     def run_internal_sql(self, text, _arguments):
         self.log.append(f"{self.pod} {text}")
-        rows = self.take_next_answer(self.answers, self.pod, [{"a": 1}])
+        rows = take_next_answer(self.answers.get(self.pod, [[{"a": 1}]]))
         return Outcome(0, "SELECT", len(rows), [], rows)
 
 

@@ -10,6 +10,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements import Statement, split_statements
 
+from tests.support.answers import take_next_answer
 from tests.support.failures import fails_with
 
 INSERT = "INSERT INTO t VALUES (1)"
@@ -62,11 +63,7 @@ class Server:
 
     def take_next_answer(self, key):
         answer = self.answers.get(key)
-        if isinstance(answer, list):
-            answer = answer.pop(0) if len(answer) > 1 else answer[0]
-        if isinstance(answer, Exception):
-            raise answer
-        return answer
+        return take_next_answer(answer if isinstance(answer, list) else [answer])
 
 
 def run_script(server, text=INSERT, pod_count=2, **options):

@@ -126,7 +126,7 @@ def test_bundle_has_only_the_events_volumes_and_kubernetes_nodes_of_the_cluster(
     world.put(volume(3))
     world._plant("PersistentVolume", "pvc-1", spec={"capacity": {"storage": "10Gi"}})
     world["PersistentVolumeClaim/datadir-kw-0"]["spec"]["volumeName"] = "pvc-1"
-    world.put({"kind": "Node", **kube_node("w5")})
+    world.put(kube_node("w5"))
     world["Node/w1"]["status"]["images"] = [{"names": ["kwdb"]}]
     bundle = create_bundle(world)
     assert set(objects_in(bundle, "Event")) == {"e1", "kw-public", "kw-7", "datadir-kw-7"}

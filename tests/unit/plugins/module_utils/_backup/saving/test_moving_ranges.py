@@ -8,6 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import moving_ranges
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
+from tests.support.answers import take_next_answer
 from tests.support.backup.factories import TABLE, FakeDatabase, build_backup
 
 SETTLED = [{"range_id": 1, "replicas": [1, 2, 3], "learner_replicas": []}]
@@ -28,7 +29,7 @@ class Cluster(FakeDatabase):
             return []
         if not self.answers:
             raise TaskError("no right to read the ranges", "sql")
-        return self.answers.pop(0) if self.answers[1:] else self.answers[0]
+        return take_next_answer(self.answers)
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import slices
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import unchanged_slices
 
+from tests.support.answers import take_next_answer
 from tests.support.backup.factories import HOUR, TABLE, FakeDatabase, build_backup
 
 IDLE, BUSY = ({"last_update_nanos": int(seconds) * 10**9, "intent_count": 0} for seconds in (0, HOUR))
@@ -64,7 +65,7 @@ class DatabaseWithRangeStats(FakeDatabase):
         if "count(*)" in sql:
             return [{"rows": 5}]
         if "range_stats" in sql:
-            stats = self.stats.pop(0) if self.stats[1:] else self.stats[0]
+            stats = take_next_answer(self.stats)
             return [{"start_pretty": "/Table/54", "end_pretty": "/Table/55", "stats": stats}]
         indexes = [{"descriptor_id": number, "index_id": 1, "index_name": "primary"} for number in (54, 55)]
         return indexes if "table_indexes" in sql else []

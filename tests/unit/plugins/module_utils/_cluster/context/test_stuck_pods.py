@@ -11,7 +11,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
     make_controller_retry_pod_creation,
     read_container_log_tail,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.waiting import wait_until_done
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import REMINDER
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import (
     check_database_container_running,
@@ -22,17 +21,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 
 from tests.support.cluster.factories import live, pod
 from tests.support.cluster.runs import failure
-from tests.support.cluster.single_steps import NOT_YET, context, in_turn
+from tests.support.cluster.single_steps import NOT_YET, context, wait
 
 PULL = Verdict.stuck(
     "pod kw-2 cannot start: ImagePullBackOff", reason="image_pull", patience=3.0, pod="kw-2", container="kaiwudb"
 )
 CRASH = replace(PULL, never="container_crash", patience=0.0)
-
-
-def wait(ctx, *verdicts, **how):
-    """Wait with a check that returns these verdicts one after the other. The last one repeats."""
-    wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
 
 
 @pytest.mark.parametrize("made", [1, -30])  # seconds after the run began, by a clock that may be behind

@@ -19,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 
 from tests.support.cluster.factories import ID, kube_node, live, uninitialized, unready_pods, without_engine
 from tests.support.cluster.runs import failure, refused
-from tests.support.cluster.single_steps import NOT_YET, context, in_turn
+from tests.support.cluster.single_steps import NOT_YET, context, in_turn, wait
 
 PULL = Verdict.stuck(
     "pod kw-2 cannot start: ImagePullBackOff", reason="image_pull", patience=3.0, pod="kw-2", container="kaiwudb"
@@ -36,11 +36,6 @@ def ctx(clock):
 def next_call(clock, handover, seconds=5):
     """Return the context of a call with this time limit that continues the run of the handover."""
     return context(clock, handover=handover, seconds=seconds, wait_timeout=60)[0]
-
-
-def wait(ctx, *verdicts, **how):
-    """Wait with a check that returns these verdicts one after the other. The last one repeats."""
-    wait_until_done(ctx, in_turn(*verdicts), "upgrade/kw-2", **how)
 
 
 def test_wait_returns_when_its_condition_holds(ctx, clock):
@@ -62,7 +57,7 @@ def test_wait_notices_within_a_minute_that_the_kubernetes_node_of_its_pod_has_fa
 
     def check_and_fail_node_later():
         if clock.now > failed:
-            client.put({"kind": "Node", **kube_node("w3", ready=False)})
+            client.put(kube_node("w3", ready=False))
         return DONE if any("w3 is not ready" in line for line in ctx.handover.lines) else NOT_YET
 
     wait_until_done(ctx, check_and_fail_node_later, "upgrade/kw-2")
@@ -191,7 +186,7 @@ def test_wait_shows_its_cause_or_progress_to_other_users_until_it_ends(ctx):
     """It also works for an account that may not read Kubernetes nodes."""
     shown = []
     ctx.client.on_watch = lambda: shown.append(ctx.run_progress.waits)
-    ctx.client.fail["get", "Node"] = KubeError(403, "Forbidden", "no")
+    ctx.client.forbid("get", "Node")
     wait(ctx, NOT_YET, replace(NOT_YET, progress="1 of 3 pods ready"), replace(DONE, why="ready"), poll_seconds=11.0)
     assert [*shown, ctx.run_progress.waits] == [NOT_YET.why, "1 of 3 pods ready", ""]
 

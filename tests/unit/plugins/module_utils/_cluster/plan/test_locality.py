@@ -6,10 +6,6 @@ placements in a plan.
 No node restarts because others are added or removed.
 """
 
-import os
-import signal
-import subprocess
-
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.new_cluster import (
     choose_default_locality,
@@ -42,8 +38,9 @@ from tests.support.cluster.factories import (
     store_annotation,
     volume,
 )
-from tests.support.cluster.fakes import Client, Clock
+from tests.support.cluster.fakes import client_with
 from tests.support.cluster.runs import run_once
+from tests.support.cluster.single_steps import run_start_command
 
 REGION = {"topology.kubernetes.io/region": "eu-1"}
 CREATE, REPAIR = "create/ConfigMap/kw-topology", "repair/ConfigMap/kw-topology"
@@ -163,12 +160,9 @@ def start_arguments(tmp_path, text, locality):
         (tmp_path / "kw-1").write_text(text)
     script = command[2].replace("/etc/kaiwudb.kubernetes/topology", str(tmp_path))
     words = ["/bin/sh", "-c", script, "sh", "/usr/bin/printf", "%s\\n", *command[5:]]
-    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-    with subprocess.Popen(words, **pipes, text=True, env={"POD_NAME": "kw-1"}, start_new_session=True) as process:
-        stdout, stderr = process.communicate()
-    os.killpg(process.pid, signal.SIGKILL)  # the loop that deletes old log files
-    assert (process.returncode, stderr) == (0, "")
-    return stdout.splitlines()
+    done = run_start_command(words, {"POD_NAME": "kw-1"})
+    assert (done.returncode, done.stderr) == (0, "")
+    return done.stdout.splitlines()
 
 
 @pytest.mark.parametrize(
@@ -197,16 +191,12 @@ def test_locality_in_extra_args_takes_precedence():
 FORBIDDEN = KubeError(403, "Forbidden", "no")
 
 
-def zoned_server(*objects):
-    """Return an API server with Kubernetes nodes in three zones."""
-    nodes = [{"kind": "Node", **node} for node in ZONED]
-    return Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}, *nodes, *objects)
-
-
 @pytest.mark.parametrize("steps", [[], [CREATE], [REPAIR]], ids=["complete", "deleted", "emptied"])
 def test_lost_configmap_of_localities_is_recreated_by_a_run_without_options(steps):
     """Otherwise new pods would start without their zone. Kubernetes nodes are listed only if the topology is lost."""
-    client = zoned_server(*(item for kind in cluster_in_three_zones().objects.values() for item in kind.values()))
+    client = client_with(
+        *ZONED, *(item for kind in cluster_in_three_zones().objects.values() for item in kind.values())
+    )
     if steps == [CREATE]:
         del client.objects["ConfigMap", "kw-topology"]
     elif steps:
@@ -228,7 +218,7 @@ def test_upgrade_recreates_the_lost_configmap_with_the_locality_of_nodes_before_
 
 
 def test_kubernetes_nodes_for_the_locality_are_an_empty_list_if_listing_is_forbidden():
-    client = zoned_server()
+    client = client_with(*ZONED)
     assert len(status.list_kube_nodes_if_allowed(client)) == 4
     client.fail["list", "Node"] = FORBIDDEN
     assert status.list_kube_nodes_if_allowed(client) == []

@@ -21,7 +21,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.n
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.no_cluster import (
     warn_of_same_name_in_other_namespace,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_local_volume import VolumesTask
 
 from tests.support.cluster.factories import (
@@ -35,15 +34,11 @@ from tests.support.cluster.factories import (
     pod,
     spec,
     statefulset,
+    storage_class,
     volume,
 )
 from tests.support.cluster.fakes import NAMESPACE, Client, Clock
 from tests.support.cluster.runs import failure, refused, run_once
-
-
-def storage_class(name, provisioner="example.com/disk", *, default=False):
-    notes = {"storageclass.kubernetes.io/is-default-class": "true"} if default else {}
-    return {"kind": "StorageClass", "metadata": {"name": name, "annotations": notes}, "provisioner": provisioner}
 
 
 def sized_node(name, cpu, memory):
@@ -53,7 +48,7 @@ def sized_node(name, cpu, memory):
 
 
 def server(*objects, nodes=WORKERS):
-    return Client(Clock(), NAMESPACE, *objects, *({"kind": "Node", **node} for node in nodes))
+    return Client(Clock(), NAMESPACE, *objects, *nodes)
 
 
 def plan_new_cluster(client, **requested):
@@ -147,9 +142,9 @@ def test_run_that_only_creates_volumes_chooses_local_storage():
 
 def test_new_cluster_chooses_dynamic_storage_without_the_right_to_list_volumes():
     client = server(STANDARD)
-    client.fail["list", "PersistentVolume"] = KubeError(403, "Forbidden", "no", "list", "PersistentVolume")
+    client.forbid("list", "PersistentVolume")
     assert plan_new_cluster(client)["plan"]["decided"][0]["value"] == "dynamic"
-    client.fail["list", "StorageClass"] = KubeError(403, "Forbidden", "no", "list", "StorageClass")
+    client.forbid("list", "StorageClass")
     with refused("api_forbidden", "storage to dynamic"):
         plan_new_cluster(client)
 

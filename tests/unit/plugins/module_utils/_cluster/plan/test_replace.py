@@ -516,8 +516,7 @@ def test_replacement_keeps_a_provisioned_volume_before_its_claim_is_deleted(poli
 
 def plan_by_module(clock, state, *objects, is_first=True, denied="", **requested):
     """Return the plan of the module for kw-2, whose Kubernetes node is gone. `denied` is a resource without rights."""
-    nodes = [{"kind": "Node", **node} for node in WITHOUT_W3]
-    ctx, client = context_and_server(state, clock, *nodes, *objects, **requested)
+    ctx, client = context_and_server(state, clock, *WITHOUT_W3, *objects, **requested)
     ctx.fixed_health = engine_health(kept_for=15.0, apart=15.0)
     client.allowed = lambda _verb, resource, *_where: resource != denied
     draft = ReplaceTask(KW, node="2").plan(ctx)

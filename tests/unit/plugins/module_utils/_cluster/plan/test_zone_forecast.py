@@ -8,13 +8,12 @@ import subprocess
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.locality import tell_pods_their_zones
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
 from tests.support.cluster.factories import NAMES, ids, kube_node, live, plan, pod, refusal, spec
 from tests.support.cluster.fakes import Client
 from tests.support.cluster.runs import context
 
-NODES = [{"kind": "Node", **kube_node(f"w{number}", zone=zone)} for number, zone in enumerate("abc", 1)]
+NODES = [kube_node(f"w{number}", zone=zone) for number, zone in enumerate("abc", 1)]
 PLACES = {"kw-0": "zone=a\nw1\n", "kw-1": "zone=b\nw2\n", "kw-2": "zone=c\nw3\n"}
 WITH_ZONES = spec(storage="dynamic", locality="node")
 
@@ -42,7 +41,7 @@ def test_starting_pod_is_told_its_place_once(clock, may_read_nodes, entry):
     objects = [topology("zone=a\nw9\n"), pod(2, ready=False)]
     client = Client(clock, *NODES, *objects)
     if not may_read_nodes:
-        client.fail["get", "Node"] = KubeError(403, "Forbidden", "no")
+        client.forbid("get", "Node")
     ctx = context(client, live(options=WITH_ZONES, extra=objects), WITH_ZONES)
     tell_pods_their_zones(ctx)
     tell_pods_their_zones(ctx)

@@ -27,7 +27,7 @@ def storage_class_named(name, **notes):
 def check_storage_class(step, *there, name="fast", denied=False, storage="dynamic", kept=None, before=()):
     client = Client(Clock(), *there)
     if denied:
-        client.fail["list", "StorageClass"] = KubeError(403, "Forbidden", "may not")
+        client.forbid("list", "StorageClass")
     of = spec(storage=storage, storage_class=name)
     ctx = context(client, live(options=of, extra=[kept] if kept else ()), of)
     if name is not None:
@@ -72,7 +72,7 @@ def test_missing_storage_class_is_accepted_if_none_is_needed_or_it_cannot_be_che
 
 def test_new_cluster_with_a_misspelt_storage_class_is_refused_before_any_write():
     namespace = {"kind": "Namespace", "metadata": {"name": "db"}, "status": {"phase": "Active"}}
-    nodes = [{"kind": "Node", **kube_node(f"w{number}")} for number in (1, 2, 3)]
+    nodes = [kube_node(f"w{number}") for number in (1, 2, 3)]
     client = Client(Clock(), namespace, *nodes, storage_class_named("fast"))
     error = failure(run_once, client, options={**REQUIRED, "storage": "dynamic", "storage_class": "fats"})
     assert error.reason == "storage_class_missing" and "(storage_class)" in error.msg
@@ -87,7 +87,7 @@ def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_i
     for is_allowed in (True, False):
         client.put({**storage_class_named("fast"), "allowVolumeExpansion": is_allowed})
         assert (storage_class.find_expansion_obstacle(client, state) == "") is is_allowed
-    client.fail["get", "StorageClass"] = KubeError(403, "Forbidden", "no")
+    client.forbid("get", "StorageClass")
     assert storage_class.find_expansion_obstacle(client, state) == "", "then the API server judges the write"
     client.fail["get", "StorageClass"] = KubeError(500, "InternalError", "no")
     with pytest.raises(KubeError):

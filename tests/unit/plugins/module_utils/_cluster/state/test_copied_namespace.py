@@ -3,10 +3,6 @@
 """A copy of a new cluster in another namespace does not start, and runs leave it alone."""
 
 import json
-import os
-import signal
-import subprocess
-from contextlib import suppress
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
@@ -24,6 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from tests.support.cluster.factories import REQUIRED, claim, observed, pod
 from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.runs import KW, refused, run_once
+from tests.support.cluster.single_steps import run_start_command
 
 
 @pytest.fixture
@@ -38,29 +35,19 @@ def existing(clock):
     return LivingWorld(clock)
 
 
-def container_of(world):
-    return world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]
-
-
 def turn_into_copy(world):
-    container = container_of(world)
+    container = world.container
     container["command"] = [word.replace(".db.svc.", ".plant.svc.") for word in container["command"]]
     world.settle()
     world.writes.clear()
 
 
 def run_start_script(world, namespace):
-    container = container_of(world)
+    container = world.container
     fields = {"metadata.name": "kw-0", "metadata.namespace": namespace}
     variables = [item for item in container["env"] if "valueFrom" in item]
     env = {item["name"]: fields[item["valueFrom"]["fieldRef"]["fieldPath"]] for item in variables}
-    command = [*container["command"][:4], "/bin/echo", "runs"]
-    pipe = subprocess.PIPE
-    with subprocess.Popen(command, env=env, stdout=pipe, stderr=pipe, text=True, start_new_session=True) as process:
-        output, errors = process.communicate(timeout=10)
-    with suppress(ProcessLookupError):
-        os.killpg(process.pid, signal.SIGKILL)  # its loops in the background
-    return subprocess.CompletedProcess(command, process.returncode, output, errors)
+    return run_start_command([*container["command"][:4], "/bin/echo", "runs"], env)
 
 
 def test_pod_starts_only_in_its_own_namespace(new):
@@ -87,13 +74,13 @@ def test_new_template_neither_adds_nor_removes_the_guard(request, cluster, is_gu
     world = request.getfixturevalue(cluster)
     assert not run_once(world)["changed"]
     run_once(world, options={"cache": "1GiB"})
-    assert "--cache=1GiB" in container_of(world)["command"]
-    assert (start_command.NAMESPACE_VARIABLE in json.dumps(container_of(world))) is is_guarded
+    assert "--cache=1GiB" in world.container["command"]
+    assert (start_command.NAMESPACE_VARIABLE in json.dumps(world.container)) is is_guarded
 
 
 def test_pods_decide_about_the_guard_if_their_statefulset_is_lost(new):
     assert not copied_namespace.is_guarded(observed(pod(0)))
-    assert copied_namespace.is_guarded(observed({**pod(0), "spec": {"containers": [container_of(new)]}}))
+    assert copied_namespace.is_guarded(observed({**pod(0), "spec": {"containers": [new.container]}}))
 
 
 @pytest.mark.parametrize("check", [False, True])

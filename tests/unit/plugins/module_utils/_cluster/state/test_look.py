@@ -26,15 +26,10 @@ from tests.support.cluster.factories import (
     statefulset,
     volume,
 )
-from tests.support.cluster.fakes import Client, Clock
+from tests.support.cluster.fakes import Client, Clock, client_with
 
 FORBIDDEN, BROKEN = KubeError(403, "Forbidden", "no"), KubeError(500, "InternalError", "no")
 STORE = {"node_id": "1", "store_id": "1", "capacity": "100", "available": "9e1", "used": None}
-
-
-def client_with(*objects):
-    """Return a client of an API server with the cluster's namespace and these objects."""
-    return Client(Clock(), {"kind": "Namespace", "metadata": {"name": "db"}}, *objects)
 
 
 def test_only_objects_with_the_labels_of_the_cluster_are_read():

@@ -3,8 +3,7 @@
 """A cluster in which most nodes are down or have lost their data: how that is found, and what playbooks say."""
 
 import contextlib
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.unready_pods import (
@@ -25,6 +24,7 @@ from tests.support.cluster.fakes import Client
 from tests.support.cluster.runs import KW, context, refused, run_once
 from tests.support.cluster.volume_factories import PV, bound_claim
 from tests.support.cluster.world import World
+from tests.support.idle_relay import serve
 
 
 class WorldThatNeedsMajority(World):
@@ -94,9 +94,6 @@ class UninitializedHealthEndpoint(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(b'{"error": "node is waiting for cluster initialization", "code": 14}')
 
-    def log_message(self, *_what):
-        pass
-
 
 class WorldWithEmptyDisks(World):
     """A world in which the disks of two pods were replaced: all pods run, but none is ready."""
@@ -112,14 +109,11 @@ class WorldWithEmptyDisks(World):
 
 
 def test_error_names_pods_that_run_without_their_data(clock):
-    with HTTPServer(("127.0.0.1", 0), UninitializedHealthEndpoint) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        world = WorldWithEmptyDisks(clock)
-        world.address = ("127.0.0.1", server.server_port)
+    world = WorldWithEmptyDisks(clock)
+    with serve(UninitializedHealthEndpoint) as world.address:
         world.settle()
         with refused("engine_answers", "kw-1 runs without its data.* kw-2 runs without", untouched=world):
             run_once(world, ReplaceTask, node="2")
-        server.shutdown()
 
 
 @pytest.mark.parametrize(

@@ -31,7 +31,7 @@ def create_world(clock, **arguments):
 
 def state_of(world):
     """Return the two settings, and whether the pods would keep them in force."""
-    container = world["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]
+    container = world.container
     return {name: world.settings[name] for name in SYNC_SETTINGS}, start_command.has_sync_script(container)
 
 

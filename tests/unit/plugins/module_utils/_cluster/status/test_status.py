@@ -23,7 +23,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_lease_time
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.modules import kaiwudb_cluster_info
 
 from tests.support.cluster.factories import (
@@ -49,6 +48,7 @@ from tests.support.cluster.factories import (
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.runs import KW, context, run_once
+from tests.support.cluster.volume_factories import with_metadata
 
 
 def status_lines(cluster, health=None, drift=(), **requested):
@@ -164,10 +164,6 @@ def test_sql_command_in_the_status_uses_the_first_pod_if_none_is_ready():
 @pytest.mark.parametrize(("days", "validity"), [(0, "for 0 days"), (-1, "expired 1 day ago (!)")])
 def test_status_shows_certificates_as_expired_only_after_their_last_day(days, validity):
     assert status_text._format_security("generated", days) == f"generated certificates {validity}"
-
-
-def with_metadata(item, **fields):
-    return item | {"metadata": item["metadata"] | fields}
 
 
 HELD = {"version": "20.1-3", "image": OLD, "since": "08:00", "who": "ann"}
@@ -352,7 +348,7 @@ def test_status_returns_options_and_held_version_of_the_live_cluster_and_not_of_
 
 def test_status_of_a_missing_cluster_needs_no_right_to_list_volumes():
     client = Client(Clock())
-    client.fail["list", "PersistentVolume"] = KubeError(403, "Forbidden", "no")
+    client.forbid("list", "PersistentVolume")
     assert read_info(client)["exists"] is False
 
 

@@ -4,9 +4,7 @@
 showing passwords.
 """
 
-import re
 import sys
-from contextlib import nullcontext
 from dataclasses import replace
 from types import SimpleNamespace
 from unittest.mock import Mock
@@ -23,60 +21,15 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors imp
 from tests.support.cluster.factories import live, observed, spec
 from tests.support.cluster.fakes import Client
 from tests.support.cluster.runs import context, failure, run_once
-from tests.support.cluster.world import World, csv_of
+from tests.support.cluster.sql_world import SqlObjectsWorld
 from tests.support.failures import fails_with, refuses_option
 
 ASKED = {"databases": [{"name": "shop"}], "settings": {"audit.enabled": True}}
 
 
-class SqlObjectsWorld(World):
-    """A world whose database stores databases and settings."""
-
-    def __init__(self, clock):
-        super().__init__(clock)
-        self.databases, self.stored, self.statements = ["defaultdb"], {}, []
-        self.retentions = {}  # retention times of time series databases
-        self.passwords = {}
-
-    def read_text_rows(self, statement):
-        if statement.startswith("SHOW DATABASES"):
-            names = {**dict.fromkeys(self.databases, "RELATIONAL"), **dict.fromkeys(self.retentions, "TIME SERIES")}
-            return [{"database_name": name, "engine_type": kind, "comment": "NULL"} for name, kind in names.items()]
-        if shown := re.match('SHOW CREATE DATABASE "(.*)"', statement):
-            return [{"create_statement": f"CREATE TS DATABASE {shown[1]} retentions {self.retentions[shown[1]]}s"}]
-        if "system.users" in statement:
-            return [{"username": "existing", "hashedPassword": None}]
-        if re.search("kwdb_retention|role_options|^EXPLAIN", statement):
-            return []
-        if statement == "SHOW ALL CLUSTER SETTINGS":
-            return [{"variable": "audit.enabled"}]
-        assert "system.settings" in statement
-        return [{"name": name, "value": value, "valueType": "b"} for name, value in self.stored.items()]
-
-    def apply_change(self, change):
-        self.statements.append(change.statement)
-        if made := re.match('CREATE DATABASE "(.*)"', change.statement):
-            self.databases.append(made[1])
-        elif put := re.match("SET CLUSTER SETTING (.*) = '(.*)'", change.statement):
-            self.stored[put[1]] = put[2]
-        elif "PASSWORD" in change.statement:
-            self.passwords[change.arguments[0]] = change.arguments[1]
-        elif keeps := re.match('ALTER TS DATABASE "(.*)" SET RETENTIONS = (.*)s', change.statement):
-            self.retentions[keeps[1]] = int(keeps[2])
-
-    def _answer_sql(self, statement, number):
-        if re.search("DATABASE|system.settings|kwdb_retention|ALL CLUSTER", statement):
-            rows = self.read_text_rows(statement)
-            header = list(rows[0]) if rows else ["name", "value", "valueType"]
-            return csv_of(" ".join(header), [list(row.values()) for row in rows])
-        return super()._answer_sql(statement, number)
-
-
 @pytest.fixture
 def world(clock, monkeypatch):
-    made = SqlObjectsWorld(clock)
-    monkeypatch.setattr(sql_objects, "open_admin_session", lambda *_where: nullcontext(made))
-    return made
+    return SqlObjectsWorld(clock, monkeypatch)
 
 
 def list_sql_changes(ctx):

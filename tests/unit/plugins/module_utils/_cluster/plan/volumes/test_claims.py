@@ -6,7 +6,6 @@ deleted too.
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.claims import (
     give_volume_to_new_claim,
     release_volume_from_old_claim,
@@ -26,8 +25,8 @@ from tests.support.cluster.factories import (
     remaining_ids,
     spec,
     store_annotation,
+    uninitialized,
     volume,
-    without_engine,
 )
 from tests.support.cluster.runs import refused, run_once
 from tests.support.cluster.single_steps import context_and_server
@@ -36,12 +35,6 @@ from tests.support.cluster.volume_factories import DYNAMIC, being_deleted, bound
 SET = "create/StatefulSet/kw"
 UNCLAIMED = ["PersistentVolumeClaim/datadir-kw-1"]
 RECLAIMING = journal_during("reconfigure", "reclaim/kw-1")
-
-
-def uninitialized(**more):
-    """Return a cluster that was created and not initialized yet."""
-    pods = [pod(number, ready=False) for number in range(3)]
-    return without_engine(live(**{"pods": pods, "nodes": [], "journal": Journal(), **more}), "no pod is ready")
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ from tests.support.cluster.runs import context
 def node_with_memory(name, memory="25Gi", **more):
     made = kube_node(name, **more)
     made["status"]["allocatable"] = {"cpu": "8", "memory": memory, "pods": "110"}
-    return {"apiVersion": "v1", "kind": "Node", **made}
+    return made
 
 
 W1, W2, W3 = map(node_with_memory, ("w1", "w2", "w3"))
@@ -35,7 +35,7 @@ def place_gate(*nodes, seen=None, refuse="", **requested):
     seen = seen or live()
     client = Client(Clock(), *nodes)
     if refuse:
-        client.fail["get" if refuse == "Node" else "list", refuse] = KubeError(403, "Forbidden", "may not")
+        client.forbid("get" if refuse == "Node" else "list", refuse)
     step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", options=tuple(requested))
     ctx = context(client, seen, spec_for(seen, **(requested or {"image": NEW})))
     return restart_gates.check_pods_could_start_again(ctx, step, ["kw-2", "kw-1", "kw-0"])

@@ -312,7 +312,7 @@ class WorldWithCrashingSecondPod(LivingWorld):
 
     def __init__(self, clock):
         super().__init__(clock)
-        self["StatefulSet/kw"]["spec"]["template"]["spec"]["containers"][0]["image"] = NEW
+        self.container["image"] = NEW
         self["StatefulSet/kw"]["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = 1
         for _restart in range(3):
             self.settle()

@@ -126,7 +126,7 @@ def test_restart_gates_check_the_later_pods_too_until_the_new_template_is_writte
     """From then on, any pod that ends starts with the new template."""
     for node, expected in (("w1", failed), ("w2", failed), ("w3", ["place_kept"])):
         ctx = context_with_settings(live(sts=sts), image=NEW)
-        ctx.client.put({"kind": "Node", **kube_node(node, cordoned=True)})
+        ctx.client.put(kube_node(node, cordoned=True))
         gates = restart_gates.gates_before_restart(ctx, replace(STEP, later_pods=("kw-1", "kw-0")))
         assert gate_names(select_failed_gates(gates)) == expected
 
@@ -263,7 +263,7 @@ def test_gate_claims_kept_fails_for_a_single_node_that_could_move_without_its_vo
     only = spec(single_node=True, storage="dynamic", replicas=1)
     ctx = context_with_settings(live(1, options=only, extra=[{**claim(0), "spec": {"volumeName": "pv"}}]), image=NEW)
     for node in WORKERS[:nodes]:
-        ctx.client.put({"kind": "Node", **node})
+        ctx.client.put(node)
     ctx.client.get = lambda kind, *_how: {"spec": volume} if kind == "PersistentVolume" else None
     kind = RestartStep if gates_of is restart_gates.gates_before_restart else MaintenanceStep
     gates = gates_of(ctx, kind("upgrade/kw-0", "", pod="kw-0"))
