@@ -365,7 +365,7 @@ def test_removal_deletes_only_pods_of_its_cluster(clock):
     ctx, client = context_and_server(live(), clock, helper_pod("theirs-0", **helm), database, helper_pod("kw.pull-0"))
     remove._delete_database_pods(ctx)
     remove._delete_helper_pods(ctx)
-    assert client.writes == [f"delete Pod/{name}" for name in ("kw-0", "kw-1", "kw-2", "kw.pull-0")]
+    assert client.writes == [f"delete Pod/{name}" for name in ("kw-0", "kw-1", "kw-2", "kw.pull-0 by force")]
 
 
 @pytest.mark.parametrize("policy", ["retain", "delete", "archive", "wipe"])
@@ -460,7 +460,7 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock, 
     client.writes.clear()
     remove.delete_cluster_part(ctx, Step("remove/journal", ""))
     config_maps = [f"delete ConfigMap/{name}" for name in ctx.observed.objects["ConfigMap"]]
-    assert client.writes == ["delete Pod/kw.volume-0", f"delete Lease/{NAMES.backup}", *config_maps]
+    assert client.writes == ["delete Pod/kw.volume-0 by force", f"delete Lease/{NAMES.backup}", *config_maps]
 
 
 @pytest.mark.parametrize(

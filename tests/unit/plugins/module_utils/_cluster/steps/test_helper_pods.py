@@ -152,7 +152,8 @@ def test_helper_pod_of_another_active_run_is_not_deleted(clock):
 def test_helper_pod_of_a_killed_run_is_deleted_and_created_again(clock):
     ctx, client = context_and_server(live(), clock, helper_pod("kw.volume-0"))
     run_one_helper_pod(ctx)
-    assert client.writes == [f"{verb} Pod/kw.volume-0" for verb in ("delete", "create", "delete")]
+    deletion = "delete Pod/kw.volume-0 by force"
+    assert client.writes == [deletion, "create Pod/kw.volume-0", deletion]
     assert "kw.volume-0" in ctx.handover.lines[0]
 
 
@@ -171,7 +172,7 @@ def test_helper_pod_is_deleted_after_an_error(clock):
     ctx, client = context_and_server(live(), clock)
     with pytest.raises(ZeroDivisionError):
         run_one_helper_pod(ctx, lambda _name: 1 / 0)
-    assert client.writes == ["create Pod/kw.volume-0", "delete Pod/kw.volume-0"]
+    assert client.writes == ["create Pod/kw.volume-0", "delete Pod/kw.volume-0 by force"]
 
 
 def test_helper_pod_is_not_sent_again_if_it_was_refused_for_another_reason_than_its_resources(clock):
