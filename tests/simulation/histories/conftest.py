@@ -11,7 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client im
 pytest.register_assert_rewrite(f"{__package__}.machine")
 
 
-@pytest.fixture(autouse=True, scope="session")
+@pytest.fixture(autouse=True)
 def empty_buckets():
     """Keep runs away from the buckets that histories name, which do not exist."""
     with (
