@@ -441,6 +441,7 @@ def test_start_script_of_the_backup_cronjob_calls_only_functions_that_exist():
 @pytest.mark.parametrize(
     ("variables", "called"), [("{}", "keep"), ('{"backup_keep": "kaiwudb_backup_keep"}', "kaiwudb_backup_keep")]
 )
+@pytest.mark.exhaustive
 def test_packed_backup_program_names_an_invalid_option_as_typed(tmp_path, monkeypatch, variables, called):
     monkeypatch.setenv(OPTION_VARIABLES, variables)
     monkeypatch.setattr(packing, "_LIBRARIES", {"program": ("typing_extensions",)})

@@ -32,6 +32,7 @@ def store(node=1, **figures):
 @pytest.mark.parametrize(
     "story", [story for story in STORIES if story.name != "create_secure"], ids=lambda story: story.name
 )
+@pytest.mark.exhaustive
 def test_every_operation_ends_as_it_does_with_little_data(clock, story):
     world = PlantWorld(clock, **story.world)
     story.before(world)
@@ -77,6 +78,7 @@ def test_scale_out_says_what_goes_on_in_the_background(clock):
         Command(options={"image": NEWER}),
     ],
 )
+@pytest.mark.exhaustive
 def test_no_node_stops_until_the_one_that_was_away_for_hours_has_caught_up(clock, command):
     world = PlantWorld(clock)
     run_story_command(world, Command("maintain", module_options={**W3, "state": "drained"}))

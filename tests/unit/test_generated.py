@@ -67,6 +67,7 @@ def test_generated_rbac_rules_have_every_right_that_the_code_uses():
     assert used - granted == set() and len(used) > 40
 
 
+@pytest.mark.exhaustive
 def test_changed_option_makes_generated_files_outdated(monkeypatch):
     changed = generate.OPTIONS.Option("replicas", "replicas", ("Something else.",), default=5, scope="object")
     monkeypatch.setitem(generate.OPTIONS.BY_NAME, "replicas", changed)

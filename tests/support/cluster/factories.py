@@ -7,7 +7,6 @@ They use the collection's own manifests only for objects that an earlier run has
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
@@ -41,6 +40,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.parse import NodeRow
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 
+from tests.support.cluster.fakes import copied
 from tests.support.failures import check_resumable
 
 Object = dict[str, Any]
@@ -176,7 +176,7 @@ def volume(ordinal: int, node: str | None = None, *, uid: str = "", **annotation
     Args:
         uid: The uid of the claim that it is bound to.
     """
-    manifest = copy.deepcopy(volume_manifests.build_local_volume(spec(), ordinal, node or f"w{ordinal + 1}"))
+    manifest = copied(volume_manifests.build_local_volume(spec(), ordinal, node or f"w{ordinal + 1}"))
     if uid:
         manifest["spec"]["claimRef"]["uid"] = uid
     if annotations:
@@ -217,7 +217,7 @@ def statefulset(options: Spec, *, replicas: int | None = None, partition: int = 
     Args:
         is_observed: Whether its controller has seen the newest generation.
     """
-    manifest = copy.deepcopy(manifests.build_statefulset(options, PROFILES[options.engine], supports_sleep_action=True))
+    manifest = copied(manifests.build_statefulset(options, PROFILES[options.engine], supports_sleep_action=True))
     manifest["metadata"].update(uid="sts-1", generation=4, resourceVersion="77")
     manifest["spec"]["replicas"] = options.replicas if replicas is None else replicas
     manifest["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = partition
@@ -308,7 +308,7 @@ def live(
     """
     wanted = options or spec(replicas=replicas)
     objects: list[Object] = [
-        *copy.deepcopy(manifests.build_cluster_objects(wanted, PROFILES[wanted.engine])),
+        *copied(manifests.build_cluster_objects(wanted, PROFILES[wanted.engine])),
         sts or statefulset(wanted),
     ]
     objects += list(pods) if pods is not None else [pod(ordinal, image=wanted.image) for ordinal in range(replicas)]

@@ -42,25 +42,18 @@ def deny(world: World) -> Callable[..., None]:
 
 
 @pytest.fixture(params=["sample", pytest.param("others", marks=pytest.mark.exhaustive)])
-def choose_writes(request: pytest.FixtureRequest) -> Callable[[range], list[int]]:
-    """Run a test twice: with a few writes that its name chooses, and with all the others."""
+def kill_at_each_write(request: pytest.FixtureRequest) -> Callable[..., Iterator[tuple[int, World]]]:
+    """Run a test twice: with kills at a few writes that its name chooses, and at all the others."""
     seed = request.node.name.replace("others", "sample")
 
-    def choose(writes: range) -> list[int]:
-        sample = random.Random(seed).sample(writes, SAMPLED_WRITES)
-        return [write for write in writes if (write in sample) == (request.param == "sample")]
-
-    return choose
-
-
-@pytest.fixture
-def kill_at_each_write(choose_writes: Callable[[range], list[int]]) -> Callable[..., Iterator[tuple[int, World]]]:
     def kill(make_world: Callable[[], World], run: Callable[[World], object], *, before: bool = False) -> Iterator[Any]:
-        """Yield the number of each chosen write of a run, with a new world in which the run was killed there."""
+        """Yield the number of each write, with a new world in which the run was killed there."""
         uninterrupted = make_world()
         uninterrupted.write_count = 0
         run(uninterrupted)
-        for at in choose_writes(range(1, uninterrupted.write_count + 1)):
+        writes = range(1, uninterrupted.write_count + 1)
+        sample = set(random.Random(seed).sample(writes, SAMPLED_WRITES))
+        for at in sorted(sample if request.param == "sample" else set(writes) - sample):
             world = make_world()
             with killed(world, at, before=before):
                 run(world)

@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tarfile
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
 
 from tests.support.failures import fails_with
@@ -59,6 +60,7 @@ def test_backup_program_fits_into_a_configmap_and_needs_no_installed_library(tmp
     subprocess.run([sys.executable, "-I", "-S", "-c", code], check=True)
 
 
+@pytest.mark.exhaustive
 def test_large_libraries_are_split_into_pieces_that_fit(monkeypatch):
     monkeypatch.setattr(packing, "_LIBRARIES", {"s3": ("email",)})
     (whole,) = packing.build_archive("s3")

@@ -450,6 +450,7 @@ def test_upgrade_is_complete_though_a_webhook_renames_the_image(clock, monkeypat
     assert world.images() == {f"mirror.example/{NEW}"} and run_once(world, options={"image": NEW})["steps"] == []
 
 
+@pytest.mark.exhaustive
 def test_interrupted_rolling_restart_is_continued_under_a_new_restart_id_and_restarts_each_pod_once(clock):
     """Playbook restart names each restart by its time, so a second run asks for another one."""
     first, second, later = ({"restart_id": f"2026-12-22T20:{minute}:00Z"} for minute in ("00", "05", "59"))

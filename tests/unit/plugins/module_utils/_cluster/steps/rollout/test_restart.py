@@ -69,13 +69,16 @@ class FakeCluster:
     def past(self):
         return self.clock.now - self.started
 
-    def seen(self):
+    def list_nodes(self):
         def node_row(number):
             alive, ended = number in self.live(), f"kw-{number - 1}" in self.ended
             build = "V3.2.2" if number == 3 or ended else "V3.2.1"
             return row(number, number - 1, build=build, is_live=alive, is_available=alive)
 
-        rows = [node_row(number) for number in (1, 2, 3)]
+        return tuple(map(node_row, (1, 2, 3)))
+
+    def seen(self):
+        rows = self.list_nodes()
         return live(options=spec(image=NEW), sts=self.set, pods=list(self.pods()), nodes=rows, journal=self.journal)
 
 
@@ -89,7 +92,7 @@ class FakeContext(Context):
 
     def refresh_database_nodes(self):
         self.refresh_pods()
-        self.observed = replace(self.observed, nodes=self.world.seen().nodes)
+        self.observed = replace(self.observed, nodes=self.world.list_nodes())
         return self.observed
 
     refresh_observed_state = refresh_database_nodes
