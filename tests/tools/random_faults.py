@@ -88,11 +88,16 @@ def find_failing_test(copy: Path, tests: t.Iterable[str], *options: str) -> str:
     return ""
 
 
+def list_test_files(copy: Path) -> list[str]:
+    files = [*copy.glob("tests/unit/**/test_*.py"), *copy.glob("tests/simulation/test_*.py")]
+    return sorted(str(file.relative_to(copy)) for file in files)
+
+
 def try_fault(copy: Path, path: Path, fault: Fault, tests_by_line: t.Mapping[str, list[str]]) -> str:
     """Put the fault into the file for a moment, and return the test that notices it; "" if none does."""
     reaching_line = set(tests_by_line[str(fault.node.lineno)])
     reaching_file = {test for tests in tests_by_line.values() for test in tests}
-    all_tests = {str(test.relative_to(copy)) for test in copy.glob("tests/unit/**/test_*.py")}
+    all_tests = set(list_test_files(copy))
     # Any test may depend on a constant. The most likely ones run first.
     candidates = all_tests if IMPORT in reaching_line else reaching_line
     tests = sorted(candidates, key=lambda test: (path.stem not in test, test not in reaching_file, test))
@@ -111,7 +116,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(dir="/tmp") as home:
         copy = Path(home, "ansible_collections", "kaiwudb", "kubernetes")
         shutil.copytree(ROOT, copy, ignore=shutil.ignore_patterns(".git", ".lab", "__pycache__"))
-        if failed := find_failing_test(copy, ["tests/unit"], "-p", "random_faults"):
+        if failed := find_failing_test(copy, list_test_files(copy), "-p", "random_faults"):
             sys.exit(f"Even without a fault: {failed}")
         coverage: Coverage = json.loads((copy / COVERAGE).read_text(encoding="utf-8"))
         faults = [
