@@ -68,6 +68,7 @@ def test_only_known_words_of_a_command_are_logged(statement, kind):
 
 
 @pytest.mark.exhaustive
+@pytest.mark.exhaustive
 def test_failed_task_shows_its_log_from_any_process_unless_it_has_no_log(tmp_path):
     (tmp_path / "python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
     (tmp_path / "python").chmod(0o755)
