@@ -21,7 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups, kaiwudb_cluster
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster, schedule_options
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import certificates, served_certificate
@@ -261,7 +261,7 @@ def simulate_clock_and_connections(patch):
     patch.setattr(Engine, "reload_certificates", lambda *_arguments: True)
     patch.setattr(served_certificate, "read_served_fingerprint", read_served_fingerprint)
     patch.setattr(certificates, "_build_certificate_facts", cache(certificates._build_certificate_facts))
-    patch.setattr(backups, "open_destination", lambda _options: None)
+    patch.setattr(schedule_options, "open_destination", lambda _options: None)
     patch.setattr(kaiwudb_cluster, "open_newer_rows", lambda *_arguments: SimpleNamespace(location=None))
     patch.setattr(packing, "build_archive", lambda name, max_pieces: [name.encode()])
     patch.setattr(packing, "hash_collection_code", lambda: "version")

@@ -9,8 +9,8 @@ import pytest
 from ansible.plugins.callback import CallbackBase
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import lost_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import (
-    backups,
     kaiwudb_cluster_info,
+    schedule_options,
     task_module,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
@@ -30,7 +30,7 @@ def run_in_simulation(action):
         for module in (task_module, kaiwudb_cluster_info):
             patch.setattr(module, "Client", lambda _connection: world)
         patch.setattr(QueryRunner, "__call__", as_if_connected(QueryRunner.__call__))
-        patch.setattr(backups, "open_destination", lambda _options: None)
+        patch.setattr(schedule_options, "open_destination", lambda _options: None)
         patch.setattr(lost_cluster, "list_backups_of_name", lambda _options, _name: [])
         result = action._run_in_process()
     file.write_text(json.dumps(world.state(), default=sorted), encoding="utf-8")
