@@ -53,7 +53,16 @@ bugfixes:
   - >-
     upgrade - after a run that was killed before its first restart, a run with the old image takes the new one out of the StatefulSet. An offline upgrade
     leaves no annotation ``stopped``, and a killed rollback is not recorded as a second upgrade.
+  - >-
+    kaiwudb_sql - a ``single_transaction`` that has written to a time series is no longer repeated after a conflict or a lost connection. Its rows stay after a
+    rollback, so rows with the time ``now()`` were stored twice.
+  - kaiwudb_restore, kaiwudb_rebuild - a zone configuration with constraints or lease preferences is restored. The database refused it, so it was left out.
+  - kaiwudb_cluster - after the database has refused the trial of a zone or stream, the later queries of the run no longer fail.
+  - kaiwudb_backup, kaiwudb_restore - they no longer keep a processor core busy while their sessions close.
 minor_changes:
+  - >-
+    With ``-vvv``, a run prints each request, command and kind of SQL statement with its outcome and duration, each retry and each ignored error, without values
+    or secrets. Backup pods do so with ``KAIWUDB_LOG=1``.
   - >-
     kaiwudb_cluster and kaiwudb_backup - check mode names each object, directory and backup that the run may delete, in ``plan.deletes`` and ``removed``.
   - >-
