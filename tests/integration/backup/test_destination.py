@@ -17,14 +17,6 @@ from tests.support.failures import fails_with
 pytestmark = [pytest.mark.subjects("buckets"), pytest.mark.needs("versitygw")]
 
 
-@pytest.fixture(scope="session", autouse=True)
-def disable_aws_metadata_service():
-    """Prevent boto3 from looking for access keys in the metadata service."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("AWS_EC2_METADATA_DISABLED", "true")
-        yield
-
-
 @pytest.fixture(scope="session")
 def store(tmp_path_factory):
     with served(tmp_path_factory.mktemp("s3")) as options:
