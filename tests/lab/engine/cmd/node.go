@@ -127,7 +127,7 @@ func newNodeStatus() *cobra.Command {
 	return cmd
 }
 
-// statusColumns are the columns in the product's order (engine-facts 1.4, 1.10).
+// statusColumns are the columns in the product's order (recordings/commands/node_status_all.txt; for bini see Sources in the README).
 func statusColumns(ranges, stats, decommission bool) ([]string, []render.Align) {
 	cols := []string{"id", "address", "sql_address", "build", "started_at", "updated_at", "locality", "start_mode",
 		"is_available", "is_live"}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 
 // Package cmd is the command line: `start`, `init`, `node …`, `sql` and what belongs to them, with the texts and exit
-// codes of the product (engine-transcripts.md).
+// codes of the product (recordings/commands).
 package cmd
 
 import (

@@ -10,7 +10,7 @@ import (
 )
 
 // Product is kwbase or, for the older product, bini. ServerVersion is the cluster version that the binary brings: 20.1-3
-// in all releases of the 3.x line (engine-facts 3.4). Crash makes `start` end with this log line at once: the lab's broken
+// in all releases of the 3.x line (Sources in the README). Crash makes `start` end with this log line at once: the lab's broken
 // release.
 var (
 	Product       = "kwbase"

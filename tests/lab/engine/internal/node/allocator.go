@@ -10,7 +10,7 @@ import (
 )
 
 // needed is how many replicas a range must have: what its zone wants; on fewer nodes that stay as many as there are, made
-// odd, never below three (but never above what is wanted). Source: the product's allocator, engine-facts 1.5.
+// odd, never below three (but never above what is wanted). See Sources in the README.
 func needed(wanted, nodes int) int {
 	if nodes >= wanted {
 		return wanted

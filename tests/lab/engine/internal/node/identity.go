@@ -50,7 +50,7 @@ func (n *Node) writeIdent(clusterID string, id int) error {
 
 func (n *Node) startModeFile() string { return filepath.Join(n.cfg.Store, "kwbase.start_mode") }
 
-// checkStartMode keeps a store with the command that made it (engine-facts 3.2).
+// checkStartMode keeps a store with the command that made it (Sources in the README).
 func (n *Node) checkStartMode() error {
 	if n.cfg.Legacy || n.id == 0 {
 		return nil

@@ -51,7 +51,7 @@ type Timing struct {
 	Move       time.Duration // least time between two moves of one leader
 }
 
-// DefaultTiming follows the product (engine-facts 3.4, transcripts 6, 7, 11): records hold 15 s, store figures are
+// DefaultTiming follows the product (Sources in the README): records hold 15 s, store figures are
 // taken every 10 s.
 func DefaultTiming() Timing {
 	return Timing{Expiration: 15 * time.Second, Gossip: time.Second, GossipLive: 8 * time.Second, Metrics: 10 * time.Second,

@@ -25,7 +25,7 @@ import (
 	"kwdbstandin/internal/render"
 )
 
-// Options are the client flags every command has (engine-facts 1.0).
+// Options are the client flags every command has (Sources in the README).
 type Options struct {
 	Host     string // host, host:port or empty (localhost)
 	Port     string // default 26257
@@ -254,7 +254,7 @@ func text(v []byte, oid uint32) string {
 	return string(v)
 }
 
-// PrintError writes `ERROR: …` with SQLSTATE, DETAIL and HINT on lines of their own (engine-facts 1.0).
+// PrintError writes `ERROR: …` with SQLSTATE, DETAIL and HINT on lines of their own (recordings/commands/sql_syntax.txt).
 func PrintError(w io.Writer, err error) {
 	var pgErr *pgconn.PgError
 	if !errors.As(err, &pgErr) {

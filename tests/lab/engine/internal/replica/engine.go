@@ -48,20 +48,19 @@ type Sender func(node int, id kv.RangeID, m *pb.Message) bool
 
 // Status describes one replica of this node.
 type Status struct {
-	ID             kv.RangeID
-	Initialised    bool
-	Leader         int // node id, 0 unknown
-	Leading        bool
-	Voters         []int
-	Learners       []int
-	Joint          bool
-	Transferring   bool
-	ConfIndex      uint64
-	Applied        uint64
-	Bytes          int64
-	Keys           int
-	CaughtUp       map[int]bool // on the leader: the member's log is at most a few entries behind and it answers
-	HasUncommitted bool
+	ID           kv.RangeID
+	Initialised  bool
+	Leader       int // node id, 0 unknown
+	Leading      bool
+	Voters       []int
+	Learners     []int
+	Joint        bool
+	Transferring bool
+	ConfIndex    uint64
+	Applied      uint64
+	Bytes        int64
+	Keys         int
+	CaughtUp     map[int]bool // on the leader: the member's log is at most a few entries behind and it answers
 }
 
 // Engine hosts the replicas of one node.

@@ -80,7 +80,7 @@ func (p *planner) renameTable(n *tree.RenameTable) error {
 		if t.Series != nil && c.databases[db].Engine != engineSeries {
 			return pgerror.Newf(pgcode.WrongObjectType, "can not change ts table %s to relational database %s", t.Name, db)
 		}
-		if tn.ExplicitSchema && db != t.Database {
+		if db != t.Database { // a name without a database means the current one
 			return refuse("moving a table to another database")
 		}
 		if c.tables[t.Database+"."+name] != nil {

@@ -17,7 +17,10 @@ import (
 	"github.com/auxten/postgresql-parser/pkg/sql/types"
 )
 
-// The parser library brings operators, casts and their typing; the functions are ours. What is missing is an unknown function (42883).
+// The parser library brings operators, casts and their typing; the functions are ours. Any other is unknown (42883).
+
+// missingFunctions are those of the product that the collection knows, and that are not simulated.
+var missingFunctions = strings.Fields("concat_ws encode kwdb_internal.range_stats last last_row nextval pg_get_keywords setval")
 
 type fn = func(*tree.EvalContext, tree.Datums) (tree.Datum, error)
 

@@ -25,7 +25,7 @@ func (p *planner) target(e tree.TableExpr, privs ...string) (*tableDesc, error) 
 	}
 	if v, err := p.virtualTable(name); v != nil || err != nil {
 		if err == nil {
-			err = pgerror.Newf(pgcode.WrongObjectType, "cannot write to the internal view %s", name)
+			err = refuse("writing to %s", name)
 		}
 		return nil, err
 	}
@@ -169,6 +169,9 @@ func (p *planner) chosen(t *tableDesc, where *tree.Where, order tree.OrderBy, li
 		var err error
 		if cond, err = p.require(where.Expr, box, types.Bool, "WHERE"); err != nil {
 			return nil, nil, err
+		}
+		if t.Series != nil && !t.namesDevicesOrTimes(cond) {
+			return nil, nil, refuse("changing a time series by anything but times and equal primary tags")
 		}
 	}
 	return func(tt *txnTable) ([]*row, error) { return p.findPart(tt.desc, cond, box) }, box, nil

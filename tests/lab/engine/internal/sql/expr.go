@@ -4,6 +4,7 @@ package sql
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/auxten/postgresql-parser/pkg/sql/parser"
@@ -88,8 +89,8 @@ func (v *resolver) VisitPre(e tree.Expr) (bool, tree.Expr) {
 		}
 		return false, tree.NewTypedOrdinalReference(i, v.box.cols[i].typ)
 	case *tree.FuncExpr:
-		if t.WindowDef != nil {
-			v.err = refuse("window functions")
+		if t.WindowDef != nil || slices.Contains(missingFunctions, t.Func.String()) {
+			v.err = refuse("%s", t)
 			return false, e
 		}
 		if len(t.Exprs) == 1 && isStar(t.Exprs[0]) {

@@ -28,6 +28,9 @@ func (p *planner) tableExpr(e tree.TableExpr) (*relation, error) {
 		if t.Ordinality || t.Lateral {
 			return nil, refuse("WITH ORDINALITY and LATERAL")
 		}
+		if t.IndexFlags != nil && t.IndexFlags.Index != "primary" {
+			return nil, refuse("reading by another index than the primary one")
+		}
 		rel, err := p.tableExpr(t.Expr)
 		if err != nil || t.As.Alias == "" {
 			return rel, err
@@ -38,6 +41,9 @@ func (p *planner) tableExpr(e tree.TableExpr) (*relation, error) {
 	case *tree.Subquery:
 		return p.selectStmt(&tree.Select{Select: t.Select})
 	case *tree.StatementSource:
+		if tree.CanWriteData(t.Statement) {
+			return nil, refuse("a write in square brackets")
+		}
 		return p.statement(t.Statement)
 	case *tree.RowsFromExpr:
 		return p.rowsFrom(t)
@@ -79,6 +85,9 @@ func (p *planner) tableName(n *tree.TableName) (*relation, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if t.Series != nil && p.sealed() { // the product answers some of these queries
+		return nil, refuse("reading a time series in a read-only cluster")
 	}
 	return p.tableRelation(t, t.Name), nil
 }

@@ -130,6 +130,9 @@ func (p *planner) source(n *tree.Insert, t *tableDesc) (target []int, src *relat
 		want[k] = t.Columns[o].typ
 	}
 	if v, ok := n.Rows.Select.(*tree.ValuesClause); ok && n.Rows.OrderBy == nil && n.Rows.Limit == nil {
+		if t.Series != nil && slices.ContainsFunc(v.Rows, func(row tree.Exprs) bool { return computesInteger(row, want) }) {
+			return nil, nil, refuse("a text or a calculation for an integer of a time series")
+		}
 		src, err = p.values(v, want)
 	} else {
 		src, err = p.selectStmt(n.Rows)
@@ -148,6 +151,19 @@ func (p *planner) source(n *tree.Insert, t *tableDesc) (target []int, src *relat
 		}
 	}
 	return target[:len(src.cols)], src, nil
+}
+
+// computesInteger tells whether a row has a text or a calculation where an integer belongs. The product's time series take neither.
+func computesInteger(row tree.Exprs, want []*types.T) bool {
+	for k, e := range row[:min(len(row), len(want))] {
+		switch e.(type) {
+		case *tree.StrVal, *tree.BinaryExpr:
+			if want[k].Family() == types.IntFamily {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // defaults are the columns' default values, nil for NULL.

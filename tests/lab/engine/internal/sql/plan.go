@@ -215,12 +215,12 @@ func (s *session) once(ctx context.Context, st *statement, pr *prepared, args tr
 	if err != nil {
 		return nil, nil, err
 	}
-	if rel.writesSeries { // they know no transactions, not even read-only ones (testdata/series.txt)
+	if rel.writesSeries { // they know no transactions, not even read-only ones (recordings/rows.txt)
 		t = s.srv.begin(false, false)
 		p.txn = t
 	}
-	if _, sets := ast.(*tree.SetClusterSetting); (t.readOnly || p.sealed() && !sets) && (tree.CanWriteData(ast) || tree.CanModifySchema(ast) || changes(ast)) {
-		return nil, nil, pgerror.Newf(pgcode.ReadOnlySQLTransaction, "cannot execute %s in a read-only transaction", ast.StatementTag())
+	if err := p.mayWrite(ast, rel); err != nil {
+		return nil, nil, err
 	}
 	rows, err := rel.rows()
 	if err != nil {
@@ -232,13 +232,31 @@ func (s *session) once(ctx context.Context, st *statement, pr *prepared, args tr
 	return rel, rows, err
 }
 
-// changes names the writing statements that the grammar does not class as such.
-func changes(st tree.Statement) bool {
-	switch st.(type) {
-	case *tree.SetZoneConfig, *tree.Grant, *tree.Revoke, *tree.CreateRole, *tree.DropRole, *tree.AlterRole, *tree.GrantRole, *tree.RevokeRole, *tree.CommentOnDatabase:
-		return true
+// mayWrite refuses what a read-only cluster or transaction does not allow. Such a transaction may change users and zones (recordings/objects.txt).
+func (p *planner) mayWrite(ast tree.Statement, rel *relation) error {
+	writes, readOnly := tree.CanWriteData(ast) || tree.CanModifySchema(ast), p.txn.readOnly
+	switch ast.(type) {
+	case *tree.SetClusterSetting:
+		return nil // setCluster has its own rules
+	case *tree.SetZoneConfig, *tree.CreateRole, *tree.DropRole, *tree.AlterRole:
+		writes, readOnly = true, p.txn.asOf != 0
+	case *tree.AlterTable, *tree.DropTable, *setRetentions:
+		readOnly = readOnly && !p.txn.explicit // change refuses them; the product's error depends on the kind of table
+	case *tree.Insert:
+		if rel.writesSeries && p.sealed() {
+			if len(p.sema.Placeholders.Values) > 0 {
+				return refuse("closing the connection after a ts insert with arguments in a read-only cluster")
+			}
+			return errors.New("cannot execute ts insert in a read-only transaction")
+		}
 	}
-	return false
+	switch {
+	case writes && readOnly:
+		return pgerror.Newf(pgcode.ReadOnlySQLTransaction, "cannot execute %s in a read-only transaction", ast.StatementTag())
+	case writes && p.sealed():
+		return errors.New("cannot execute CREATE,INSERT,UPDATE,UPSERT,DELETE,DROP,ALTER,TRUNCATE,RENAME in a read-only transaction")
+	}
+	return nil
 }
 
 // control runs BEGIN, COMMIT and their kin.
@@ -246,14 +264,14 @@ func (s *session) control(ctx context.Context, ast tree.Statement) (*relation, e
 	done := func(tag string) (*relation, error) { return &relation{tag: tag}, nil }
 	needTxn := func() error {
 		if s.txn == nil {
-			return pgerror.Newf(pgcode.NoActiveSQLTransaction, "there is no transaction in progress")
+			return errors.New("there is no transaction in progress")
 		}
 		return nil
 	}
 	switch n := ast.(type) {
 	case *tree.BeginTransaction:
 		if s.txn != nil {
-			return nil, pgerror.Newf(pgcode.ActiveSQLTransaction, "there is already a transaction in progress")
+			return nil, errors.New("there is already a transaction in progress")
 		}
 		t := s.srv.begin(true, s.readOnly)
 		if e := n.Modes.AsOf.Expr; e != nil {

@@ -224,7 +224,7 @@ func (p *planner) schemas() []string {
 // admin is whether nothing binds the session's user.
 func (p *planner) admin() bool {
 	u := p.sess.user
-	return p.sess.srv.opt.Insecure || u == "root" || u == "node" || slices.Contains(p.cat.roles(u), "admin")
+	return u == "root" || u == "node" || slices.Contains(p.cat.roles(u), "admin")
 }
 
 func (p *planner) adminOnly(action string) error {
@@ -239,7 +239,7 @@ func (p *planner) mayRead(view string) error {
 	switch view {
 	case "ranges":
 		view = "ranges_no_leases" // on which it is built
-	case "cluster_settings", "gossip_liveness", "gossip_nodes", "kv_node_status", "kv_store_status", "ranges_no_leases":
+	case "cluster_settings", "cluster_transactions", "gossip_liveness", "gossip_nodes", "kv_node_status", "kv_store_status", "ranges_no_leases":
 	default:
 		return nil
 	}
@@ -298,7 +298,7 @@ func (p *planner) mayEditUsers() error {
 
 // mayGrantRole wants an admin, or who has the role with the admin option; for the role admin only the latter.
 func (p *planner) mayGrantRole(role string) error {
-	if p.sess.srv.opt.Insecure || role != "admin" && p.admin() {
+	if role != "admin" && p.admin() {
 		return nil
 	}
 	for _, name := range append(p.cat.roles(p.sess.user), p.sess.user) {

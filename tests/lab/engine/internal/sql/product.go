@@ -324,6 +324,10 @@ func productStatement(sql string) tree.Statement {
 // tagValues is found in FROM, where the library's grammar takes only statements of its own. One that is of no other use here stands for it.
 var tagValues = regexp.MustCompile(`(?i)\[\s*SHOW\s+TAG\s+VALUES\s+FROM\s`)
 
+// unknownGrammar finds statements of the product that are not simulated, so that they do not pass for syntax errors.
+var unknownGrammar = regexp.MustCompile(`(?i)\b((CREATE|ALTER|DROP|PAUSE|RESUME)\s+(STREAM|AUDIT|SCHEDULE|FUNCTION|MATERIALIZED)|` +
+	`(ADD|ALTER|DROP|RENAME)\s+TAG|ON\s+PROCEDURE|BY\s+HASHPOINT|SHOW\s+DISTRIBUTION)\b`)
+
 // parseProduct reads a batch that the library refuses, for statements of the product's own; nil if that is not why.
 func parseProduct(batch string) (out []*statement) {
 	own := false

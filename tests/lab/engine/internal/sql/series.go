@@ -249,14 +249,26 @@ func (p *planner) updateTags(n *tree.Update, t *tableDesc) (*relation, error) {
 	})
 }
 
+// namesDevicesOrTimes tells whether a condition is one that the product takes in UPDATE and DELETE of a time series (recordings/rows.txt).
+func (t *tableDesc) namesDevicesOrTimes(cond tree.Expr) bool {
+	switch c := tree.StripParens(cond).(type) {
+	case *tree.AndExpr:
+		return t.namesDevicesOrTimes(c.Left) && t.namesDevicesOrTimes(c.Right)
+	case *tree.ComparisonExpr:
+		v, ok := c.Left.(*tree.IndexedVar)
+		return ok && (v.Idx == 0 || c.Operator == tree.EQ && slices.Contains(t.Series.Device, t.Columns[v.Idx].ID))
+	}
+	return false
+}
+
 // devices compiles a WHERE to a function that visits the devices whose tags satisfy it, and counts them.
 func (p *planner) devices(where *tree.Where, box *rowBox) (func(*txnTable, func(string, tree.Datums) error) (int, error), error) {
-	cond := tree.TypedExpr(tree.DBoolTrue)
-	if where != nil {
-		var err error
-		if cond, err = p.require(where.Expr, box, types.Bool, "WHERE"); err != nil {
-			return nil, err
-		}
+	if where == nil {
+		return nil, refuse("UPDATE of a time series without WHERE")
+	}
+	cond, err := p.require(where.Expr, box, types.Bool, "WHERE")
+	if err != nil {
+		return nil, err
 	}
 	return func(tt *txnTable, visit func(string, tree.Datums) error) (count int, err error) {
 		for _, entry := range tt.unique.Items() {
@@ -381,6 +393,9 @@ func (p *planner) series(ast tree.Statement) (*relation, error) {
 		return effect("CREATE INDEX", func() error {
 			return p.edit(n.Table.ToUnresolvedObjectName(), false, func(_ *catalog, t *tableDesc) error {
 				index := uniqueIndex{Name: string(n.Name)}
+				if slices.ContainsFunc(t.Indexes, func(old uniqueIndex) bool { return old.Name == index.Name }) {
+					return pick(n.IfNotExists, nil, fmt.Errorf("duplicate index name: %q", index.Name))
+				}
 				for _, c := range n.Columns {
 					o := t.column(string(c.Column))
 					if o < 0 || !t.isTag(t.Columns[o]) {

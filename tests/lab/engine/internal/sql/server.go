@@ -25,7 +25,7 @@ type Options struct {
 	StartMode string     // start, start-single-node, …
 	Version   string     // cluster version this binary brings, default build.ServerVersion
 	Legacy    bool       // the older product: crdb_internal instead of kwdb_internal
-	Insecure  bool       // started with --insecure: no passwords are taken, privileges bind nobody
+	Insecure  bool       // started with --insecure: no passwords are taken
 	Certs     *certs.Dir // of a secure node; without, there is no TLS and anybody is who he says
 }
 

@@ -337,6 +337,9 @@ func parseSQL(sql string) ([]*statement, error) {
 		if own := parseProduct(sql); own != nil {
 			return own, nil
 		}
+		if words := unknownGrammar.FindString(sql); words != "" {
+			return nil, refuse("%s", words)
+		}
 		return nil, err
 	}
 	out := make([]*statement, len(parsed))

@@ -21,10 +21,10 @@ import (
 
 const serverVersion = "9.5.0"
 
-// clusterSetting kinds as the product shows them: d duration, z bytes, b bool, i int, s string, m version.
+// clusterSetting kinds as the product shows them: d duration, z bytes, b bool, i int, s string, e choice, m version.
 type clusterSetting struct{ name, kind, value, about string }
 
-// clusterSettings are those that operations read or write (engine-facts 1.7, 3.4, transcripts 20 and 24); any other is unknown here.
+// clusterSettings are those that operations read or write (recordings/catalogue.txt has their defaults); any other is unknown here.
 var clusterSettings = []clusterSetting{
 	{"capacity.stats.period", "i", "60", "period of computing capacity, the valid value is [1, 10000], default value is 60 (seconds)"},
 	{"cluster.organization", "s", "", "organization name"},
@@ -35,7 +35,7 @@ var clusterSettings = []clusterSetting{
 	{"kv.allocator.ts_consider_rebalance.enabled", "b", "true", "if set to true, ts range will be rebalanced background"},
 	{"kv.allocator.ts_store_dead_rebalance.enabled", "b", "true", "if set to true, when the store dead, ts range will be rebalanced background"},
 	{"kv.kvserver.ts_split_interval", "i", "10", "the interval of range splitting"},
-	{"kv.rangefeed.enabled", "b", "false", "if set, rangefeed registration is enabled"},
+	{"kv.rangefeed.enabled", "b", "true", "if set, rangefeed registration is enabled"},
 	{"kv.snapshot_rebalance.max_rate", "z", "16 MiB", "the rate limit (bytes/sec) to use for rebalance and upreplication snapshots"},
 	{"kv.snapshot_recovery.max_rate", "z", "16 MiB", "the rate limit (bytes/sec) to use for recovery snapshots"},
 	{"lab.decommission.stuck", "b", "false", "fault of this stand-in: no decommission makes progress"},
@@ -54,9 +54,8 @@ var clusterSettings = []clusterSetting{
 	{"server.user_login.timeout", "d", "10s", "timeout after which client authentication times out if some system range is unavailable (0 = no timeout)"},
 	{"server.web_session_timeout", "d", "168h0m0s", "the duration that a newly created web session will be valid"},
 	{"sql.auto_limit.quantity", "i", "0", "quantity of autolimit"},
-	{"sql.defaults.statement_timeout", "d", "0s", "default value for the statement_timeout session variable"},
 	{"sql.stats.automatic_collection.enabled", "b", "true", "automatic statistics collection mode"},
-	{isolationSetting, "s", "SERIALIZABLE", "default cluster transactions isolation"},
+	{isolationSetting, "e", "serializable", "default cluster transactions isolation"},
 	{"ts.force_sync_file.enabled", "b", "false", "force to sync data files of time series"},
 	{"ts.raft_log.sync_period", "d", "0s", "the period of syncing the raft log of time series ranges"},
 	{"ts.wal.wal_level", "i", "2", "ts WAL level, default 2(flush)"},
@@ -65,8 +64,10 @@ var clusterSettings = []clusterSetting{
 
 const readOnlySetting = "default_transaction_read_only.enabled"
 
-// sealed tells whether the cluster refuses writes, as the product does in conn_executor_exec.go.
-func (p *planner) sealed() bool { return p.cat.settings[readOnlySetting] == "true" }
+// sealed tells whether the cluster refuses this session's writes, as the product does in conn_executor_exec.go.
+func (p *planner) sealed() bool {
+	return p.cat.settings[readOnlySetting] == "true" && !strings.HasPrefix(p.sess.vars["application_name"], "$ internal")
+}
 
 const isolationSetting = "sql.txn.cluster_transaction_isolation"
 
@@ -85,7 +86,7 @@ func findSetting(name string) (*clusterSetting, error) {
 }
 
 // settingTypes are what SET takes for each kind; a size is a text.
-var settingTypes = map[string]*types.T{"b": types.Bool, "d": types.Interval, "i": types.Int, "s": types.String, "m": types.String, "z": types.String}
+var settingTypes = map[string]*types.T{"b": types.Bool, "d": types.Interval, "e": types.String, "i": types.Int, "s": types.String, "m": types.String, "z": types.String}
 
 // setting is the text that is shown, which is not always the stored one: sizes are rounded.
 func (c *catalog) setting(d *clusterSetting) string {
@@ -241,6 +242,8 @@ func (s *session) setVar(name, value string) error {
 		if v := strings.ToUpper(strings.NewReplacer("-", "", "_", "").Replace(strings.Trim(value, "'"))); v != "UTF8" && v != "UNICODE" {
 			return refuse("client encoding %s", value)
 		}
+	case "experimental_enable_hash_sharded_indexes":
+		return refuse("hash-sharded indexes")
 	case "search_path":
 		if value != "public" {
 			return refuse("search_path other than public")
@@ -407,9 +410,7 @@ func (p *planner) explainSetting(n *tree.SetClusterSetting) (*relation, error) {
 	if _, err := p.setCluster(n); err != nil {
 		return nil, err
 	}
-	return listing([][2]string{{"tree", "s"}}, func() ([]tree.Datums, error) {
-		return []tree.Datums{{tree.NewDString("set cluster setting")}}, nil
-	}), nil
+	return list("tree field description", func(add func(...any)) error { add("set cluster setting", "", ""); return nil }), nil
 }
 
 func (p *planner) setCluster(n *tree.SetClusterSetting) (*relation, error) {
@@ -419,9 +420,6 @@ func (p *planner) setCluster(n *tree.SetClusterSetting) (*relation, error) {
 	d, err := findSetting(n.Name)
 	if err != nil {
 		return nil, err
-	}
-	if p.txn.explicit {
-		return nil, pgerror.Newf(pgcode.Uncategorized, "SET CLUSTER SETTING cannot be used inside a transaction")
 	}
 	_, reset := n.Value.(tree.DefaultVal)
 	if reset = reset || n.Value == nil; reset && d.kind == "m" {
@@ -439,7 +437,12 @@ func (p *planner) setCluster(n *tree.SetClusterSetting) (*relation, error) {
 		}
 	}
 	return effect("SET CLUSTER SETTING", func() error {
-		if p.txn.readOnly || p.sealed() && d.name != readOnlySetting {
+		switch {
+		case p.txn.explicit:
+			return fmt.Errorf("SET CLUSTER SETTING cannot be used inside a transaction")
+		case p.sealed() && d.name != readOnlySetting:
+			return fmt.Errorf("cannot SET CLUSTER SETTING in a read-only transaction except %q;", readOnlySetting)
+		case p.txn.readOnly:
 			return pgerror.Newf(pgcode.ReadOnlySQLTransaction, "cannot execute SET CLUSTER SETTING in a read-only transaction")
 		}
 		stored := ""

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/auxten/postgresql-parser/pkg/sql/pgwire/pgcode"
 	"github.com/auxten/postgresql-parser/pkg/sql/sem/tree"
 	"github.com/auxten/postgresql-parser/pkg/sql/types"
 )
@@ -93,7 +94,7 @@ const jobColumns = "job_id:i job_type description statement user_name status run
 func (p *planner) jobs(add func(...any)) {
 	for _, running := range []bool{true, false} {
 		for _, j := range p.cat.jobs {
-			if (j.Status == "running") != running {
+			if (j.Status == "running") != running || !p.admin() && j.User != p.sess.user {
 				continue
 			}
 			modified, coordinator := j.Ended, any(nil)
@@ -140,6 +141,9 @@ func (p *planner) show(ast tree.Statement) (*relation, error) {
 	case *tree.ShowSyntax:
 		return list("field message", func(add func(...any)) error {
 			parsed, err := parseSQL(n.Statement)
+			if codeOf(err) == pgcode.FeatureNotSupported {
+				return err
+			}
 			if err != nil {
 				add("error", err.Error())
 				add("code", codeOf(err))

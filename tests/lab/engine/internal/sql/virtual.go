@@ -151,7 +151,7 @@ func (p *planner) rangeRow(r rangeInfo) []any {
 	return []any{int64(r.ID), kind, start.key, start.text, r.end.key, r.end.text, r.Database, r.Table, r.TableID, "", r.sorted, p.localities(r.sorted), []int{}, until}
 }
 
-// views are the internal tables; their columns are the product's (engine-facts 3.3).
+// views are the internal tables; their columns are the product's (recordings/catalogue.txt).
 var views = map[string]struct {
 	spec string
 	rows func(p *planner, add func(...any)) error
@@ -223,6 +223,9 @@ var views = map[string]struct {
 				db, table = in, of
 				chain = append(chain, "DATABASE "+in)
 			}
+			if in, ok := db.(string); ok && !p.admin() && p.sees(p.cat.databases[in].Grants, "database", in) != nil {
+				continue
+			}
 			full, _ := p.cat.effective(append(chain, "RANGE default")...)
 			add(z.id, 0, shownTarget(z.target), rangeName, db, table, nil, nil, z.zone.yaml(), z.zone.sql(z.target), full.yaml(), full.sql(z.target))
 		}
@@ -271,7 +274,7 @@ var views = map[string]struct {
 		add(level)
 		return err
 	}},
-	"cluster_queries": {"node_id:i query application_name", func(*planner, func(...any)) error { return nil }}, // statements end at once
+	"cluster_queries": {"node_id:i start:t query application_name", func(*planner, func(...any)) error { return nil }}, // statements end at once
 	"partitions":      {"table_id:i index_id:i parent_name name columns:i column_names list_value range_value hash_value zone_id:i subzone_id:i", func(*planner, func(...any)) error { return nil }},
 	"tables": {"table_id:i parent_id:i name database_name version:i mod_time:t mod_time_logical:d format_version state sc_lease_node_id:i sc_lease_expiration_time:t drop_time:t audit_mode schema_name",
 		func(p *planner, add func(...any)) error {
@@ -335,8 +338,8 @@ func (p *planner) virtualTable(n *tree.TableName) (*relation, error) {
 			rel = p.clusterSettings(columns("variable value type public:b description"), true)
 		} else if v, ok := views[name]; ok {
 			rel = list(v.spec, func(add func(...any)) error { return v.rows(p, add) })
-		} else {
-			rel = p.routineView(db, name)
+		} else if rel = p.routineView(db, name); rel == nil {
+			return nil, refuse("%s.%s", schema, name)
 		}
 	case "information_schema":
 		rel = p.informationSchema(db, name)
@@ -360,8 +363,8 @@ func (p *planner) informationSchema(db, name string) *relation {
 	case "tables":
 		return list("table_catalog table_schema table_name table_type is_insertable_into version:i", func(add func(...any)) error {
 			for _, t := range p.visible(p.cat.sortedTables()) {
-				if t.Database == db {
-					add(db, "public", t.Name, t.kind(), "YES", 1)
+				if t.Database == db || db == "" {
+					add(t.Database, "public", t.Name, t.kind(), "YES", 1)
 				}
 			}
 			for _, name := range slices.Sorted(maps.Keys(views)) {
@@ -373,7 +376,12 @@ func (p *planner) informationSchema(db, name string) *relation {
 			return nil
 		})
 	case "schemata": // there are no other schemas
-		return list("catalog_name schema_name", func(add func(...any)) error { add(db, "public"); return nil })
+		return list("catalog_name schema_name", func(add func(...any)) error {
+			for _, schema := range p.schemas() {
+				add(db, schema)
+			}
+			return nil
+		})
 	case "procedure_privileges": // there are no grants on procedures
 		return list("grantee procedure_catalog procedure_schema procedure_name privilege_type", func(func(...any)) error { return nil })
 	case "columns":

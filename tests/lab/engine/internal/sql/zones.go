@@ -13,7 +13,6 @@ import (
 	"github.com/auxten/postgresql-parser/pkg/sql/pgwire/pgerror"
 	"github.com/auxten/postgresql-parser/pkg/sql/sem/tree"
 	"github.com/auxten/postgresql-parser/pkg/sql/types"
-	"gopkg.in/yaml.v2"
 
 	"kwdbstandin/internal/kv"
 )
@@ -25,7 +24,7 @@ const (
 	defaultMax = int64(536870912)
 )
 
-// bornZones are the configurations of a new cluster (engine-transcripts 24), in the order in which they are listed.
+// bornZones are the configurations of a new cluster (recordings/insecure.txt), in the order in which they are listed.
 var bornZones = []struct {
 	id     int
 	target string
@@ -51,7 +50,7 @@ func (c *catalog) zone(target string) (zone, bool) {
 	for _, b := range bornZones {
 		if b.target == target {
 			if c.alone && b.zone.Replicas != nil {
-				b.zone.Replicas = ptr(1) // set at the first boot of start-single-node (engine-facts 1.1)
+				b.zone.Replicas = ptr(1) // set at the first boot of start-single-node (recordings/queries.txt)
 			}
 			return b.zone, true
 		}
@@ -242,8 +241,8 @@ func (p *planner) configureZone(n *tree.SetZoneConfig) (*relation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := p.adminOnly("configure zones"); err != nil { // the product lets others, too, with the privilege ZONECONFIG
-		return nil, err
+	if !p.admin() {
+		return nil, refuse("zones that others than admins configure")
 	}
 	if n.AllIndexes {
 		return nil, refuse("zone configurations of indexes and partitions")
@@ -272,7 +271,9 @@ func (p *planner) configureZone(n *tree.SetZoneConfig) (*relation, error) {
 	}
 	if n.YAMLConfig != nil && !discard {
 		err := value(n.YAMLConfig, types.String, "configure zone", func(own *zone, d tree.Datum) error {
-			if err := own.read(textValue(d)); err != nil {
+			if err := own.read(textValue(d)); codeOf(err) == pgcode.FeatureNotSupported {
+				return err
+			} else if err != nil {
 				return pgerror.Newf(pgcode.CheckViolation, "could not parse zone config: %v", err)
 			}
 			return nil
@@ -286,7 +287,7 @@ func (p *planner) configureZone(n *tree.SetZoneConfig) (*relation, error) {
 		key := string(o.Key)
 		set, ok := zoneOptions[key]
 		switch {
-		case key == "lease_preferences" || key == "constraints" && n.Database != "":
+		case key == "lease_preferences" || key == "constraints":
 			return nil, pgerror.Newf(pgcode.FeatureNotSupported, "set zone config constraints and lease_preferences is not supported")
 		case !ok:
 			return nil, pgerror.Newf(pgcode.InvalidParameterValue, "unsupported zone config parameter: %q", key)
@@ -370,8 +371,4 @@ var zoneOptions = map[string]zoneOption{
 		z.Merge = ptr(time.Duration(d.(*tree.DInterval).AsFloat64() * float64(time.Second)))
 		return nil
 	}, func(own *zone, parent zone) { own.Merge = parent.Merge }},
-	"constraints": {types.String, func(z *zone, d tree.Datum) error {
-		z.Constraints = &constraints{}
-		return yaml.UnmarshalStrict([]byte(textValue(d)), z.Constraints)
-	}, func(own *zone, parent zone) { own.Constraints = parent.Constraints }},
 }
