@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The stand-in database prints the same as the real one did when the fixtures of the parser tests were recorded.
-
-engine/internal/sql/recordings_test.go compares its answers to SQL.
-"""
+"""The simulated database answers commands as the real one did. See recordings/README.md."""
 
 import re
 import shlex
@@ -11,12 +8,12 @@ import time
 
 import pytest
 
-from tests import REPO
+from tests.integration.database.sql_recordings import IS_RECORDING
 from tests.support.local_cluster import Cluster, until
+from tests.support.recordings import COMMANDS
 
 pytestmark = [pytest.mark.subjects("simulator"), pytest.mark.part("conformance")]
 
-COMMANDS = REPO / "tests/integration/database/recordings/commands"
 NOBODY = 9  # number of a node that is never started
 
 
@@ -26,7 +23,7 @@ def cluster(kwbase, tmp_path_factory):
         yield cluster
 
 
-def run_recorded_command(cluster, command):
+def run_recorded_command(cluster, command, seconds):
     """Run a recorded command at this cluster. Return its exit code, 124 if it hangs, and its output."""
     words, _option, statement = command.removeprefix("$ kwbase ").partition(" -e ")
     port = re.search(r"127\.0\.0\.1:263(\d\d)", words)
@@ -38,7 +35,7 @@ def run_recorded_command(cluster, command):
     command_line = argv if arguments[0] != "version" else argv[:2]
     try:
         done = subprocess.run(
-            command_line, capture_output=True, text=True, timeout=90 if "decommission" in words else 4, check=False
+            command_line, capture_output=True, text=True, timeout=seconds, env=cluster.environment, check=False
         )
     except subprocess.TimeoutExpired as cut:
         return 124, (cut.stdout or b"").decode(), (cut.stderr or b"").decode()
@@ -69,19 +66,25 @@ def normalize(command, code, stdout, stderr):
 def assert_recorded_outputs(cluster, *names):
     """Repeat recorded commands until their output equals the recorded one, for at most 25 seconds each."""
     for name in names:
-        command, _comment, rest = (COMMANDS / f"{name}.txt").read_text(encoding="utf-8").partition("\n# exit code ")
-        expected = normalize(command, *re.split(r"\n# stdout\n|# stderr\n", rest))
+        path = COMMANDS / f"{name}.txt"
+        command, *recorded = re.split(r"\n# exit code |\n# stdout\n|# stderr\n", path.read_text(encoding="utf-8"))
+        command = command.strip()
+        expected = recorded and normalize(command, *recorded)
+        seconds = 4 if recorded[:1] == ["124"] else 600
+        first = latest = run_recorded_command(cluster, command, seconds)
         end = time.monotonic() + 25
-        while (found := normalize(command, *run_recorded_command(cluster, command))) != expected:
-            if time.monotonic() > end:
-                break
+        while expected and normalize(command, *latest) != expected and time.monotonic() < end:
             time.sleep(1)
-        assert found == expected, name
+            latest = run_recorded_command(cluster, command, seconds)
+        if IS_RECORDING and normalize(command, *latest) != expected:
+            path.write_text("{}\n# exit code {}\n# stdout\n{}# stderr\n{}".format(command, *first), encoding="utf-8")
+        else:
+            assert normalize(command, *latest) == expected, name
 
 
 def test_simulated_database_prints_the_same_as_the_real_one_before_init(cluster):
     cluster.start(1, 2, 3)
-    cluster.await_http(1, "/health")
+    cluster.await_http(1, "/health", seconds=300)
     assert_recorded_outputs(
         cluster, "decommission_before_init", "drain_before_init", "node_status_hung", "init_not_ready", "version"
     )
@@ -89,7 +92,8 @@ def test_simulated_database_prints_the_same_as_the_real_one_before_init(cluster)
 
 def test_simulated_database_prints_the_same_as_the_real_one_with_three_nodes(cluster):
     assert_recorded_outputs(cluster, "init_done")
-    cluster.await_ready(1, 2, 3)
+    cluster.await_ready(1, 2, 3, seconds=300)
+    until("SQL works", lambda: not cluster.cli("sql", "-e", "select 1").returncode, 300)
     cluster.renumber()
     assert_recorded_outputs(
         cluster, "init_already", "init_joined", "node_status", "node_status_all", "node_status_unknown"
@@ -97,16 +101,18 @@ def test_simulated_database_prints_the_same_as_the_real_one_with_three_nodes(clu
     assert_recorded_outputs(cluster, "decommission_unknown", "dial_grpc", "dial_sql")
     cluster.sql("create database bank; create table bank.accounts (name varchar(255), balance decimal)")
     assert_recorded_outputs(cluster, "sql_certs", "sql_in_transaction", "sql_read_only", "sql_syntax", "sql_types")
+    assert_recorded_outputs(cluster, "sql_several")
 
 
 def test_simulated_database_prints_the_same_as_the_real_one_during_a_decommission(cluster):
     cluster.start(4)
-    cluster.await_ready(4)
+    cluster.await_ready(4, seconds=300)
 
     def has_node_4_replicas():
         return cluster.sql("select ranges from kwdb_internal.gossip_nodes where node_id = 4") != [["0"]]
 
-    until("node 4 has replicas", has_node_4_replicas)
+    until("node 4 has replicas", has_node_4_replicas, 300)
     assert_recorded_outputs(
         cluster, "decommission_wait", "decommission_again", "node_status_decommission", "recommission"
     )
+    assert_recorded_outputs(cluster, "decommission_begun")
