@@ -144,8 +144,8 @@ options:
     version_added: 1.4.0
 notes:
   - The module reports a change according to the kind of statement. C(SELECT), C(SHOW), C(EXPLAIN) and statements about the session or transaction are no
-    change. C(INSERT), C(UPDATE), C(UPSERT) and C(DELETE) are a change if they affect a row. All other statements are a change. So is a write inside C(WITH) or square
-    brackets, and a built-in function with an effect, such as C(nextval). It does not notice if C(DELETE) removes the tags of a device that has no rows.
+    change. C(INSERT), C(UPDATE), C(UPSERT) and C(DELETE) are a change if they affect a row. All other statements are a change. So is a write inside C(WITH) or
+    square brackets, and a built-in function with an effect, such as C(nextval). It does not notice if C(DELETE) removes the tags of a device that has no rows.
   - Integers, floats, booleans, JSON and arrays keep their type. C(DECIMAL), C(INTERVAL), C(UUID), C(INET) and C(TIME) are returned as text, so that no digit is
     lost, C(DATE), C(TIMESTAMP) and C(TIMESTAMPTZ) as ISO 8601, and C(BYTES) as Base64 (use C(b64decode) in Jinja). NULL is V(null). If two columns have the
     same name, the second becomes C(name_2).

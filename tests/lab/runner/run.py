@@ -66,7 +66,7 @@ def run_groups(groups: Sequence[Group]) -> list[Job]:
 def print_report(jobs: Sequence[Job], seconds: float, may_use_cluster: bool) -> None:
     """Print failed and skipped tests, a table of the stages, what they ran on, and the totals."""
     for job in jobs:
-        for name, outcome, why, _text in job.checks:
+        for name, outcome, why, *_rest in job.checks:
             if outcome != PASSED:
                 print(f"{outcome.upper():8}{job.name}: {name} ({' '.join(why.split())[:300]})")
     print(f"\n{'stage':<28}{''.join(f'{outcome:>9}' for outcome in OUTCOMES)}   took")
