@@ -119,7 +119,7 @@ PARTS = (
     marked("rebuild-devices", note=REAL),
     marked("devices", "-s", note=REAL, seconds=3600),
     marked("roles"),
-    marked("conformance", note=REAL),
+    marked("conformance"),
 )
 
 
