@@ -29,7 +29,7 @@ from tests.support.backup.bucket import served
 from tests.support.kind.kindlab import ACCOUNT, IMAGE, KWBASE, REPO, UPGRADE_IMAGE, admin_kubeconfig, kubectl
 
 pytestmark = [
-    pytest.mark.subjects("awx", "fleets", "controller"),
+    pytest.mark.subjects("awx", "playbooks", "fleets"),
     pytest.mark.part("fleets"),
     pytest.mark.needs("versitygw"),
 ]

@@ -22,7 +22,7 @@ from tests.support.background import output_of
 from tests.support.kind.kindlab import INFO, KWBASE, REPO, UPGRADE_IMAGE, until
 from tests.support.local_cluster import reserve_port
 
-pytestmark = [pytest.mark.subjects("connections"), pytest.mark.needs("psql")]
+pytestmark = [pytest.mark.subjects("connections", "status"), pytest.mark.needs("psql")]
 
 ALONE, NAME = "alone", "orders"
 SINGLE = {"single_node": "true", "replicas": "1"}

@@ -13,7 +13,7 @@ from tests.support.kind.manual import BLOCK, adapt_to_lab
 
 pytestmark = [
     pytest.mark.thorough,
-    pytest.mark.subjects("manual"),
+    pytest.mark.subjects("manual", "playbooks", "status"),
     pytest.mark.part("manual"),
     pytest.mark.needs("psql"),
 ]

@@ -9,7 +9,7 @@ import pytest
 from tests.support.background import serving
 from tests.support.kind.kindlab import KUBECONFIG, KWBASE, UPGRADE_IMAGE, temporary_place
 
-pytestmark = [pytest.mark.subjects("core", "backups"), pytest.mark.part("long-names")]
+pytestmark = [pytest.mark.subjects("playbooks", "status", "core"), pytest.mark.part("long-names")]
 
 NAME = "a-cluster-".ljust(40, "x")
 

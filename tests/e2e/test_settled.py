@@ -11,7 +11,7 @@ import pytest
 
 from tests.support.kind.kindlab import DECOMMISSION, UPGRADE_IMAGE
 
-pytestmark = pytest.mark.subjects("core", "controller")
+pytestmark = pytest.mark.subjects("core", "status", "controller")
 
 NAME = "kw"
 GOING = {"state": "absent", "confirm": NAME}

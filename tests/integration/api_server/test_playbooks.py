@@ -9,7 +9,7 @@ import yaml
 
 from tests import REPO
 
-pytestmark = pytest.mark.subjects("roles", "controller")
+pytestmark = pytest.mark.subjects("playbooks", "roles", "controller")
 
 MIXED = """
 all:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""``make thorough PART=changed``: runs the tests that concern a change, the nearest first, for a limited time."""
+"""``make thorough PART=changed``: runs the tests that concern a change, the nearest first, until one fails or the time is over."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from itertools import groupby
 
 from tests.lab.runner import database, needs, stages
 from tests.lab.runner import workspace as ws
-from tests.lab.runner.job import Job, MarkedTest
+from tests.lab.runner.job import FAILED, Job, MarkedTest
 from tests.lab.runner.subjects import measure_nearness
 
 DEFAULT_MINUTES = "30"
@@ -63,7 +63,7 @@ def group_nearest_first(tests: Sequence[MarkedTest], changed_files: Sequence[str
 
 
 def _run_group(whole: Job, end: float, number: int, group: Sequence[MarkedTest]) -> None:
-    if time.monotonic() > end:
+    if time.monotonic() > end or whole.count(FAILED):
         return
     name = group[0].file.removeprefix("tests/").removesuffix(".py").replace("/", "-")
     job = Job(f"changed-{number}-{name}", has_cluster=True, end=end)
@@ -96,8 +96,9 @@ def run_changed(job: Job) -> None:
                     ws.end_all_commands()  # or the pool would wait for them
                     raise
     ended = {check.name for check in job.checks}
+    cause = "a nearer test has failed" if job.count(FAILED) else "no time"
     left_out = Counter(
-        (test.file, test.parts[-1], explain_obstacle(test) or "no time") for test in tests if test.id not in ended
+        (test.file, test.parts[-1], explain_obstacle(test) or cause) for test in tests if test.id not in ended
     )
     for (file, part, why), count in left_out.items():
         print(f"LEFT OUT {count:>3} of {file}: {why}; make thorough PART={part}")
