@@ -19,6 +19,7 @@ SUBJECTS = {
     "connections": "exposure node_port connection_secret connection_commands login_secrets port_forward dns examples/apps",
     "controller": "plugin_utils action callback lookup filter _modules/module discreet_module playbooks/vars",
     "fleets": "waves rollout.yml filter/rollout tasks/turn end_batch inventory drift freeze frozen gitops argocd-flux",
+    "histories": "support/cluster plan/cluster plan/interrupted",
     "kubernetes": "module_utils/_kube",
     "lock": "lock guard pause interruption interrupted journal",
     "maintenance": "maintenance maintain_node machines",

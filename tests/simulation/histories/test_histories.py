@@ -81,14 +81,14 @@ def test_no_law_breaks_in_simulation():
 
 
 @pytest.mark.thorough
-@pytest.mark.subjects("core", "volumes", "removal")
+@pytest.mark.subjects("histories", "removal", "core")
 @pytest.mark.part("histories-api-server")
 def test_no_law_breaks_with_api_server(api_client):
     live_histories(partial(ApiServerSite, api_client), 36)
 
 
 @pytest.mark.thorough
-@pytest.mark.subjects("core")
+@pytest.mark.subjects("histories", "core")
 @pytest.mark.part("histories-kind")
 @pytest.mark.needs("cluster")
 def test_no_law_breaks_on_kind(monkeypatch):
