@@ -117,6 +117,7 @@ def main(names: list[str]) -> int:
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # or the commands of a background run would ignore it
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # so that the commands are ended at exit
     try:
         sys.exit(main(sys.argv[1:]))
