@@ -150,6 +150,8 @@ def test_single_transaction_is_all_or_nothing(sql, key):
     failed = sql(insert, insert, single_transaction=True)
     assert failed["failed"] and failed["statement"] == 2 and failed["reason"] == "constraint"
     assert sql(f"SELECT 1 FROM bank.t WHERE id = {key}")["rows"] == []
+    assert sql(insert, single_transaction=True)["changed"]
+    assert sql(f"SELECT id FROM bank.t WHERE id = {key}")["rows"] == [{"id": key}]
 
 
 def test_result_file_gets_all_rows_although_the_result_is_truncated(sql, tmp_path):

@@ -67,7 +67,7 @@ def _run_group(whole: Job, end: float, number: int, group: Sequence[MarkedTest])
         return
     name = group[0].file.removeprefix("tests/").removesuffix(".py").replace("/", "-")
     job = Job(f"changed-{number}-{name}", has_cluster=True, end=end)
-    print(f"{job.name}: begins", flush=True)
+    print(f"{job.name}: begins\n", end="", flush=True)  # in one piece, because lanes begin at once
 
     def run_tests(job: Job) -> None:
         env = needs.provide(job, {need for test in group for need in test.needs})
