@@ -30,7 +30,7 @@ def list_images(stand_in: Sequence[str] = ROLLING_STAND_IN) -> tuple[str, str]:
     if tag == "3.2.1":
         successor = f"{repository}:3.2.2"
     elif "-standin:" in image:
-        successor = stand_in[1]
+        successor = ROLLING_STAND_IN[1]
     else:
         successor = SECOND_NAME + tag
     return image, os.environ.get("KAIWUDB_UPGRADE_IMAGE") or successor

@@ -21,7 +21,7 @@ COMPILES = "the first run compiles for 10 to 30 minutes"
 REAL = "on the real database"
 NEEDS_AWX = "on the real database; needs a running AWX"
 # Of a whole run on two cores, with the cluster and the programs in place. Other tests ran beside some of them.
-MINUTES = {"conformance": 2, "faults-scaling": 10, "migrations": 8}
+MINUTES = {"conformance": 2, "faults-scaling": 10, "migrations": 8, "workers": 14}
 
 
 @dataclass(frozen=True)
