@@ -44,7 +44,7 @@ SUBJECTS = {
     "status": "status cluster_info not_serving",
     "upgrades": "upgrade steps/rollout plan/rollout restart cluster_version finalize release_pairs images revisions sleep stop start",
     "volumes": "volume volumes local_pv host_storage storage_class store_identity store_files growth claim_sizes prepare_node prepare_nodes",
-    "workers": "worker workers shares _recovery/job",
+    "workers": "worker workers shares scheduled packing _recovery/job",
     "zones": "zones zone_loss locality placement restart_batches",
     "core": "",  # all other source files: planning, gates, waiting, manifests
 }
