@@ -15,7 +15,7 @@ from itertools import groupby
 
 from tests.lab.runner import database, needs, stages
 from tests.lab.runner import workspace as ws
-from tests.lab.runner.job import FAILED, Job, MarkedTest
+from tests.lab.runner.job import FAILED, SKIPPED, Check, Job, MarkedTest
 from tests.lab.runner.subjects import measure_nearness
 
 DEFAULT_MINUTES = "30"
@@ -101,4 +101,4 @@ def run_changed(job: Job) -> None:
         (test.file, test.parts[-1], explain_obstacle(test) or cause) for test in tests if test.id not in ended
     )
     for (file, part, why), count in left_out.items():
-        print(f"LEFT OUT {count:>3} of {file}: {why}; make thorough PART={part}")
+        job.checks.append(Check(f"{count} of {file}", SKIPPED, f"left out: {why}; make thorough PART={part}"))
