@@ -7,7 +7,7 @@ from __future__ import annotations
 import time
 import typing as t
 from copy import copy
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from ..._common.call import Handover, ModuleCall
 from ..._common.log import log_ignored_error
@@ -65,6 +65,13 @@ class NewerRows(t.Protocol):
         """Load the rows that the old stores lack. Return why some are not back."""
 
 
+@dataclass
+class _Latest:
+    """The last observation. Contexts that share a SQL session share it too, because the session chooses pods by it."""
+
+    observed: Observed
+
+
 class Context:
     """The state that all steps share during one call of the module: clients, last observation, journal and deadline.
 
@@ -90,7 +97,7 @@ class Context:
         self.open_newer_rows = open_newer_rows
         self.profile = PROFILES[spec.engine]
         self.names = spec.names
-        self._shared = {"observed": observed}  # with the contexts that `with_spec` returns
+        self._latest = _Latest(observed)
         self.sql_session = QueryRunner(
             client,
             spec.namespace,
@@ -140,11 +147,11 @@ class Context:
     @property
     def observed(self) -> Observed:
         """The last observation."""
-        return self._shared["observed"]
+        return self._latest.observed
 
     @observed.setter
     def observed(self, observed: Observed) -> None:
-        self._shared["observed"] = observed
+        self._latest.observed = observed
 
     @property
     def handover(self) -> Handover:
