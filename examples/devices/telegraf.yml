@@ -4,12 +4,14 @@ kind: Deployment
 metadata:
   name: telegraf
 spec:
+  strategy: {type: Recreate} # two pods would share one client_id at the broker
   selector:
     matchLabels: {app: telegraf}
   template:
     metadata:
       labels: {app: telegraf}
     spec:
+      terminationGracePeriodSeconds: 150 # time to store the rows that wait in memory
       containers:
         - name: telegraf
           image: registry.example/telegraf:1 # built from the Dockerfile

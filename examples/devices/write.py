@@ -14,6 +14,7 @@ from psycopg_pool import ConnectionPool
 
 DEVICES = int(os.environ.get("DEVICES", "3000"))
 ROWS = 1000  # in one INSERT; one INSERT for each row would be far slower
+SECONDS = 15  # for which rows are collected: the database works for each device in an INSERT
 INSERT = "INSERT INTO measurements (ts, temperature, pressure, device, hall) VALUES "
 
 pool = ConnectionPool(
@@ -46,11 +47,19 @@ def measure():
     ]
 
 
+def collect():
+    """Returns the rows of the next seconds, those of each device next to each other."""
+    rows = []
+    for _ in range(SECONDS):
+        time.sleep(1 - time.time() % 1)
+        rows += measure()
+    return sorted(rows, key=lambda row: row[3])
+
+
+rows = collect()
 while True:
-    began = time.monotonic()
-    rows = measure()
-    parts = [rows[first : first + ROWS] for first in range(0, len(rows), ROWS)]
-    list(workers.map(store, parts))
-    took = time.monotonic() - began
-    print(f"{len(rows)} rows stored in {took:.2f} s", flush=True)
-    time.sleep(max(0, 1 - took))
+    storing = workers.map(store, [rows[first : first + ROWS] for first in range(0, len(rows), ROWS)])
+    next_rows = collect()
+    list(storing)
+    print(f"{len(rows)} rows stored", flush=True)
+    rows = next_rows

@@ -38,7 +38,7 @@ EXAMPLES = REPO / "examples" / "devices"
 MOSQUITTO = f"""\
 listener {BROKER[1]} {BROKER[0]}
 allow_anonymous true
-max_inflight_messages 20000
+max_inflight_messages 65000
 max_queued_messages 0
 """
 COUNT = "SELECT device, count(*), sum(temperature) FROM measurements GROUP BY device"

@@ -73,7 +73,7 @@ def history(plant):
 def gateway(plant, tmp_path_factory):
     """Run Mosquitto and Telegraf with the example's settings, and yield ten devices that do not send yet."""
     folder = tmp_path_factory.mktemp("telegraf")
-    broker = f"listener {BROKER[1]} {BROKER[0]}\nallow_anonymous true\nmax_inflight_messages 20000\n"
+    broker = f"listener {BROKER[1]} {BROKER[0]}\nallow_anonymous true\nmax_inflight_messages 65000\n"
     (folder / "mosquitto.conf").write_text(broker)
     (folder / "telegraf.conf").write_text((EXAMPLES / "telegraf.conf").read_text().partition("# HTTP, at ")[0])
     shutil.copy(EXAMPLES / "store.sql", folder)
