@@ -148,6 +148,25 @@ groups:
             but now its devices send nothing, or the database refuses their data.
             Playbook `status` shows the newest value of each table, and why statements
             fail.
+      - alert: KaiwuDBWritesWaitForDisk
+        expr: sum by (cluster, namespace, app_kubernetes_io_instance, instance)
+          (rate(raft_process_applycommitted_latency_sum{app_kubernetes_io_name="kaiwudb"}[5m]))
+          / 1e9 > 3 and sum by (cluster, namespace, app_kubernetes_io_instance,
+          instance) (rate(raft_process_applycommitted_latency_sum{app_kubernetes_io_name="kaiwudb"}[5m]))
+          / 1e9 > 10 * sum by (cluster, namespace, app_kubernetes_io_instance,
+          instance) (rate(sys_cpu_user_ns{app_kubernetes_io_name="kaiwudb"}[5m]))
+          / 1e9
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} of {{ $labels.app_kubernetes_io_instance
+            }} in {{ $labels.namespace }}{{ with $labels.cluster }} of {{ . }}{{
+            end }}: writes wait for the disk'
+          description: The node spends its time waiting for syncs, so writes
+            are slow and devices may fall behind. More processors do not help.
+            Send several rows of a device in one statement, or run playbook `deploy`
+            with `kaiwudb_durability=journal`, which needs ext4 with `data=journal`.
       - alert: KaiwuDBClocksApart
         expr: abs(clock_offset_meannanos{app_kubernetes_io_name="kaiwudb"} /
           1e9) > 0.2

@@ -29,6 +29,8 @@ HEALTHY = {
     "clock_offset_meannanos": 1_000_000,
     "sys_uptime": "7200+60x600",
     "sql_insert_count": None,
+    "raft_process_applycommitted_latency_sum": None,
+    "sys_cpu_user_ns": None,
     "security_certificate_expiration_ca": 0,
     "security_certificate_expiration_node": 0,
 }
@@ -126,6 +128,15 @@ SCENARIOS = {
         not_at=2 * DAY // 60 + 25,
     ),
     "a table that is loaded every night": Scenario({"sql_insert_count": DAILY_LOAD}, 2 * DAY // 60 + 1000),
+    "a disk that cannot take the syncs": Scenario(  # the rates of KWDB 3.2.2 with one writer
+        {("raft_process_applycommitted_latency_sum", PODS[0]): "0+284e9x30", "sys_cpu_user_ns": "0+2.4e9x30"},
+        20,
+        [alert("WritesWaitForDisk", "writes wait for the disk", PODS[0], CLUSTER | {"instance": PODS[0]})],
+        not_at=9,
+    ),
+    "writes that keep the processors busy": Scenario(
+        {"raft_process_applycommitted_latency_sum": "0+284e9x30", "sys_cpu_user_ns": "0+200e9x30"}, 20
+    ),
     "a clock that is behind": Scenario(
         {("clock_offset_meannanos", PODS[0]): -250_000_000},
         6,

@@ -66,6 +66,9 @@ _STOPPED = f"{_REPLICAS} == 0"  # clusters that playbook stop has stopped
 _OFFSET = "clock_offset_meannanos{SERIES} / 1e9"
 # Successful writes within half an hour, including those of time series.
 _RECENT_WRITES = "sum by (CLUSTER) (increase(sql_insert_count{SERIES}[30m]))"
+# How many threads of a node are storing rows on average, and how many processors the whole node uses.
+_STORING = "sum by (CLUSTER, instance) (rate(raft_process_applycommitted_latency_sum{SERIES}[5m])) / 1e9"
+_COMPUTING = "sum by (CLUSTER, instance) (rate(sys_cpu_user_ns{SERIES}[5m])) / 1e9"
 
 
 def fill_query_placeholders(query: str, namespace: str = "", name: str = "", kubernetes: str = "") -> str:
@@ -197,6 +200,15 @@ ALERTS: tuple[Alert, ...] = (
         f"{_WHO}: nothing has been written for half an hour",
         "This cluster normally receives data around the clock, but now its devices send nothing, or the database refuses their data.",
         "Playbook `status` shows the newest value of each table, and why statements fail.",
+    ),
+    Alert(
+        "KaiwuDBWritesWaitForDisk",
+        "warning",
+        f"{_STORING} > 3 and {_STORING} > 10 * {_COMPUTING}",
+        "10m",
+        f"{_NODE}: writes wait for the disk",
+        "The node spends its time waiting for syncs, so writes are slow and devices may fall behind. More processors do not help.",
+        "Send several rows of a device in one statement, or run playbook `deploy` with `kaiwudb_durability=journal`, which needs ext4 with `data=journal`.",
     ),
     Alert(
         "KaiwuDBClocksApart",

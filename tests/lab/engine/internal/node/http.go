@@ -133,6 +133,9 @@ func (n *Node) vars(w http.ResponseWriter, _ *http.Request) {
 	family("counter", "sql_insert_count", "", "Number of SQL INSERT statements successfully executed", float64(asked.Inserts))
 	family("counter", "sql_failure_count", "", "Number of statements resulting in a planning or runtime error", float64(asked.Failed))
 	histogram(w, "sql_service_latency", "Latency of SQL request execution", asked.Latency)
+	// Not simulated: nothing waits for a disk here.
+	gauge("raft_process_applycommitted_latency_sum", store, "Time spent applying committed Raft commands", 0)
+	gauge("sys_cpu_user_ns", "", "Total user cpu time", 0)
 	gauge("sys_uptime", "", "Process uptime", float64(int(up)))
 	gauge("sys_rss", "", "Current process RSS", float64(mem.Sys))
 	gauge("sys_goroutines", "", "Current number of goroutines", float64(runtime.NumGoroutine()))
