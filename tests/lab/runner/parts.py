@@ -110,7 +110,9 @@ PARTS = (
         marked(f"backups-{name}", "-o", "tmp_path_retention_policy=failed", note=REAL)  # the stores take 9 GB
         for name in ("hourly", "restores", "rebuilds", "lives", "others")
     ),
-    *(marked(name, note=REAL) for name in ("streams-restarts", "streams-nodes", "power", "damaged-stores")),
+    *(marked(name, note=REAL) for name in ("streams-restarts", "streams-nodes")),
+    marked("power", "-s", note=REAL, seconds=5400),
+    marked("damaged-stores", note=REAL),
     marked("failing-pair", note=REAL),
     marked("snapshots-kills", "-rP", note=COMPILES, seconds=3600),
     marked("snapshots-product", "-rP", note=REAL, seconds=3600),
