@@ -54,13 +54,20 @@ _TOUCH_WAL_LEVEL = (
     r"""UPDATE system.settings SET \"lastUpdated\" = now() WHERE name = 'ts.wal.wal_level' """
     "AND value != (SELECT wal_level::STRING FROM kwdb_internal.kwdb_tse_info)"
 )
-# The engine never syncs the files of a new or altered table, and crashes at its start if they are incomplete. The SQLSTATEs
-# are those of a release that does not know the statement.
+_ASK = f'timeout -s KILL 20 "$1" sql CONNECTION -e "{_TOUCH_WAL_LEVEL}" 2>&1'
+_IS_DONE = (
+    "grep -qE 'UPDATE 0|SQLSTATE: (42|0A)'"  # the SQLSTATEs are those of a release that does not know the statement
+)
+_PAUSE = "n=$((n + 1)); sleep $((n < 30 ? 1 : 5))"
+# The engine never syncs the files of a new or altered table, and crashes at its start if they are incomplete.
+_SYNC_NEW_TABLES = "while sleep 1; do find STORE/tsdb/schema -maxdepth 2 -mmin -1 | grep -q . && sync -f STORE; done"
 _KEEP_STORE_SYNCED = (
-    f'(n=0; until timeout -s KILL 20 "$1" sql CONNECTION -e "{_TOUCH_WAL_LEVEL}" 2>&1 '
-    "| grep -qE 'UPDATE 0|SQLSTATE: (42|0A)'; do n=$((n + 1)); sleep $((n < 30 ? 1 : 5)); done; sync -f STORE; "
-    "while sleep 1; do find STORE/tsdb/schema -maxdepth 2 -mmin -1 | grep -q . && sync -f STORE; done) "
-    "</dev/null >/dev/null 2>&1 & "
+    f'(n=0; ask() {{ {_ASK}; }}; until ask "$1" | {_IS_DONE}; do {_PAUSE}; [ $((n % 720)) != 40 ] || '
+    '{ echo "WARNING: ts.wal.wal_level is still not in force, so a power failure can lose rows:"; ask "$1"; }; '
+    f"done; sync -f STORE) </dev/null >&2 & ({_SYNC_NEW_TABLES}) </dev/null >/dev/null 2>&1 & "
+)
+_SILENT_SYNC_SCRIPT = (  # of release 1.4.0
+    f"(n=0; until {_ASK} | {_IS_DONE}; do {_PAUSE}; done; sync -f STORE; {_SYNC_NEW_TABLES}) </dev/null >/dev/null 2>&1 & "
 )
 # A copy of a pod in another namespace has the addresses and the identity of the original, and would join its cluster.
 NAMESPACE_VARIABLE = "KAIWUDB_POD_NAMESPACE"
@@ -167,7 +174,19 @@ def wrap_in_preparation_script(
 def build_sync_script(*, store: str, sql_port: int, certs_dir: str | None) -> str:
     """Return the part of the start script that makes up for what the engine fails to sync."""
     connection = f"{_format_security_flag(certs_dir)} --host=localhost:{sql_port}"
-    return _KEEP_STORE_SYNCED.replace("CONNECTION", connection).replace("STORE", store)
+    return _fill_in(_KEEP_STORE_SYNCED, connection, store)
+
+
+def _fill_in(script: str, connection: str, store: str) -> str:
+    return script.replace("CONNECTION", connection).replace("STORE", store)
+
+
+def restore_silent_sync_script(script: str) -> str:
+    """Return the start script with the part of `build_sync_script` as an earlier release wrote it."""
+    found = re.search(r" sql (\S+ \S+) -e .* find (\S+)/tsdb/schema", script)
+    if not found:
+        return script
+    return script.replace(_fill_in(_KEEP_STORE_SYNCED, *found.groups()), _fill_in(_SILENT_SYNC_SCRIPT, *found.groups()))
 
 
 def has_sync_script(container: Mapping[str, Any]) -> bool:
