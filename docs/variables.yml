@@ -122,7 +122,7 @@ sections:
       kaiwudb_resources:
         zh: Kubernetes 格式的容器资源，优先于前两项；空值表示不申请。默认值见 [CPU 和内存](sizing.md#cpu-和内存)。
       kaiwudb_durability:
-        zh: 时序数据[何时落盘](durability.md)：`sync` 先落盘再确认，`fast` 写入更快。新建的生产集群为 `sync`，其他为 `fast`。
+        zh: 时序数据[何时落盘](durability.md)：`journal` 和 `sync` 先落盘再确认，`fast` 先确认。新建的生产集群为 `auto`：条件允许时用 `journal`，否则用 `sync`。其他集群为 `fast`。
       kaiwudb_cache:
         zh: 数据库的 `--cache`：容量（`2GiB`）或内存占比（`.25`、`25%`）。新建的生产集群为 `auto`：Pod 内存上限的四分之一，没有上限时按申请值计算。
       kaiwudb_max_sql_memory:
@@ -575,6 +575,10 @@ sections:
         en: How long rows are kept.
         zh: 数据保留时长。
         default: 365d
+      kaiwudb_size_sync_time:
+        en: Time that a sync takes on the volumes, as the first `deploy` prints it.
+        zh: 存储卷上一次刷盘的耗时，首次 `deploy` 会打印该值。
+        default: 2ms
   - en: Service account
     zh: 服务账号
     rows:

@@ -17,4 +17,4 @@
         __kaiwudb_reads: [size_*, durability]
         __kaiwudb_size: >-
           {{ kaiwudb_size_devices | default('') | kaiwudb.kubernetes.sizing(kaiwudb_size_every | default('1s', true), kaiwudb_size_values | default(1, true),
-          kaiwudb_size_retention | default('365d', true), kaiwudb_durability | default('')) }}
+          kaiwudb_size_retention | default('365d', true), kaiwudb_durability | default(''), kaiwudb_size_sync_time | default('2ms', true)) }}

@@ -31,9 +31,14 @@ options:
     type: str
     default: 365d
   durability:
-    description: The cluster's option C(durability), V(sync) or V(fast). By default V(sync), as in a new production cluster.
+    description: The cluster's option C(durability). By default V(sync) if the disks are fast enough for it, or else V(journal).
     type: str
     version_added: 1.4.0
+  sync_time:
+    description: The time that a sync takes on the volumes, as the first deployment prints it.
+    type: str
+    default: 2ms
+    version_added: 1.5.0
 """
 
 EXAMPLES = r"""
@@ -50,16 +55,22 @@ _value:
 
 import typing as t
 
-from ..module_utils._cluster.spec.sizing import format_size_proposal, parse_load
+from ..module_utils._cluster.spec.sizing import ORDINARY_SYNC, format_size_proposal, parse_load
 from ..module_utils._common.errors import InputError
 
 
 def propose_cluster_size(
-    devices: t.Any, every: t.Any = "1s", values: t.Any = 1, retention: t.Any = "365d", durability: t.Any = ""
+    devices: t.Any,
+    every: t.Any = "1s",
+    values: t.Any = 1,
+    retention: t.Any = "365d",
+    durability: t.Any = "",
+    sync_time: t.Any = ORDINARY_SYNC,
 ) -> dict[str, t.Any]:
     """Return inventory lines with a cluster size for this load (`lines`), or an error message (`failure`)."""
     try:
-        return {"lines": format_size_proposal(parse_load(devices, every, values, retention, durability)), "failure": ""}
+        load = parse_load(devices, every, values, retention, durability, sync_time)
+        return {"lines": format_size_proposal(load), "failure": ""}
     except InputError as error:
         return {"lines": [], "failure": f"kaiwudb_{error.msg}"}
 

@@ -191,6 +191,7 @@ KNOWN = frozenset(
         "kaiwudb_size_devices",
         "kaiwudb_size_every",
         "kaiwudb_size_retention",
+        "kaiwudb_size_sync_time",
         "kaiwudb_size_values",
         "kaiwudb_soak",
         "kaiwudb_sql_clients",

@@ -54,6 +54,7 @@ class Reason(StrEnum):
     DIFFERS = "differs"
     DIRECTORY_NOT_EMPTY = "directory_not_empty"
     DISK_FULL = "disk_full"
+    DURABILITY = "durability"
     DRAINING = "draining"
     ENGINE_ANSWERS = "engine_answers"
     EXISTS = "exists"

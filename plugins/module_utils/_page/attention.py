@@ -64,6 +64,8 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
         concerns.append(
             build_concern(State.HINT, "drift", "deploy --check --diff", steps=", ".join(cluster_info["drift"]))
         )
+        if "durability" in cluster_info["drift"]:
+            concerns.append(build_concern(State.WARNING, "durability_drift", "deploy"))
     return sorted(concerns, key=lambda item: (State.BAD, State.WARNING, State.HINT).index(item["state"]))
 
 

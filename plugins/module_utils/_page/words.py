@@ -79,6 +79,7 @@ WORDS: dict[str, tuple[str, str]] = {
     "volume": ("volume: {text}", "卷：{text}"),
     "table_empty": ("has no rows yet", "还没有数据"),
     "table_silent": ("receives nothing; its newest value is from {since:ago}", "没有收到数据，最新值是 {since:ago}的"),
+    "durability_drift": ("The chosen durability is not in force", "所选的持久性模式没有生效"),
     "stream_stopped": ("Stream {name} does not work: {why}", "流计算 {name} 没有正常工作：{why}"),
     "upgrade_stuck": (
         "The old pods crash in the middle of the upgrade to {image}. Complete it; that keeps all data.",

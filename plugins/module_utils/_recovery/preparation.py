@@ -27,6 +27,7 @@ from .._cluster.steps.objects import refuse_foreign_object
 from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
+from .._engine.durability import AUTO, WAL_LEVEL, Mode, find_mode_of_level
 from .._kube.deletion import delete_if_own
 from .._sql.objects.declared import parse_declared_objects
 from . import old_cluster, workers
@@ -52,6 +53,8 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
     backup = _choose_backup(task, state)
     if state is None:
         old_cluster.refuse_answering_old_cluster(client, backup, requested)
+    if observed.statefulset is None:
+        requested = keep_former_durability(requested, backup.catalogue.settings)
     saved_identity = _open_identity(location, backup, options)
     if saved_identity:
         backup = saved_identity.add_to(backup)
@@ -94,6 +97,16 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
     if ends_pause:
         run.deploy()
     return _run_phases(run, task.warn)
+
+
+def keep_former_durability(requested: Options, saved_settings: t.Sequence[t.Mapping[str, t.Any]]) -> Options:
+    """Return the options with the durability that a backup's cluster had, unless the user chooses one."""
+    if "durability" in requested or not saved_settings:
+        return requested
+    former = find_mode_of_level(next((row["value"] for row in saved_settings if row["name"] == WAL_LEVEL), None))
+    if former is Mode.FAST and requested.get("profile") == "trial":  # its default
+        return requested
+    return {**requested, "durability": AUTO if former is Mode.JOURNAL else former.value}  # the new volumes may differ
 
 
 def _check_secrets_and_files(run: RebuildRun, observed: Observed) -> None:

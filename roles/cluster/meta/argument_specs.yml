@@ -239,12 +239,16 @@ argument_specs:
       kaiwudb_durability:
         description:
           - What a power failure does to time series. Relational tables are safe either way.
-          - 'V(sync): rows reach the disk before they are acknowledged. Writing is several times slower. This needs
-            KWDB 3.1 or later.'
-          - 'V(fast): the database''s default. A power failure can lose the last minute, and damage the stores.'
-          - A new production cluster gets V(sync). Without this option, all others have V(fast). O(kaiwudb_settings)
+          - 'V(journal): rows reach the disk before they are acknowledged, at nearly full speed. This needs ext4
+            with C(data=journal).'
+          - 'V(sync): the same on any file system, but the disk has to sync twice for each device in a statement.
+            This needs KWDB 3.1 or later.'
+          - 'V(fast): a power failure can lose the last minute, and damage the stores.'
+          - 'V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release
+            allow that, or else V(sync).'
+          - A new production cluster gets V(auto). Trial and adopted clusters have V(fast). O(kaiwudb_settings)
             take precedence.
-          - One of V(sync), V(fast).
+          - One of V(sync), V(fast), V(journal), V(auto).
           - A change restarts the nodes, one by one.
         type: str
       kaiwudb_cache:

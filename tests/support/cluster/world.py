@@ -90,6 +90,8 @@ class World(Client):
         self.budget = 1  # maxUnavailable of the PodDisruptionBudget
         self.zone = 3  # num_replicas of the default zone configuration
         self.helper_seconds = 0.0  # seconds that a helper pod takes
+        self.mounts: dict[str, str] = {}  # Kubernetes node -> type and options of its file system
+        self.disk_measurements = 0
         self.maps = 611  # memory maps of each database
         self.quota = 99  # helper pods that may exist at the same time
         self.mesh = False  # whether a webhook puts an init container and a proxy into every helper pod
@@ -426,6 +428,8 @@ class World(Client):
         self._receive("exec", "Pod", pod)
         if "max_map_count" in argv[-1]:
             return ExecResult(0, f"65530\n{self.maps}\n", "")
+        if argv[4] == "sh":
+            return ExecResult(0, self._answer_about_disk(pod, argv[6]), "")
         words = list(argv[5:])
         statements = [word.removeprefix("--execute=") for word in words if word.startswith("--execute=")]
         changes = [text for text in statements if re.match("(SET|RESET) CLUSTER|ALTER STREAM", text)]
@@ -450,6 +454,12 @@ class World(Client):
             text = "".join(self._answer_sql(statement, node_id) for statement in statements)
         self._finish_request(changed=bool(changes))
         return ExecResult(0, text, "")
+
+    def _answer_about_disk(self, pod: str, script: str) -> str:
+        if "mounts" in script:
+            return f"/dev/sdb /store {self.mounts.get(self['Pod/' + pod]['spec'].get('nodeName'), 'xfs rw')} 0 0\n"
+        self.disk_measurements += 1
+        return "204800 bytes (205 kB, 200 KiB) copied, 0.1 s, 2.0 MB/s\n" if " dd " in script else "0\n"
 
     def _answer_node_status(self) -> str:
         rows: list[Sequence[Any]] = []
@@ -512,9 +522,6 @@ class World(Client):
         setting = re.match(r"(SET|SHOW|RESET) CLUSTER SETTING (\S+)(?: = '(.*)')?$", statement)
         if setting and setting[1] == "SHOW":
             return csv_of(setting[2], [(self.settings.get(setting[2], ""),)])
-        if setting and setting[1] == "RESET" and setting[2] in SERIES_DEFAULTS:
-            self.settings[setting[2]] = SERIES_DEFAULTS[setting[2]]
-            return "SET CLUSTER SETTING\n"
         if numeric := re.match(r"SET CLUSTER SETTING (\S+) = (\d+|true)$", statement):
             self.settings[numeric[1]] = numeric[2]
             return "SET CLUSTER SETTING\n"

@@ -19,6 +19,7 @@ from ..state.kube_nodes import zones_by_kube_node
 from ..state.lost_majority import check_majority
 from ..state.not_serving import describe_pods_that_lost_their_data
 from ..state.observed import Observed, are_all_pods_serving
+from ..state.power_failure import Syncing
 from . import (
     backup_schedule,
     cert_manager,
@@ -41,7 +42,7 @@ from .rollout import plan_rollout
 from .spread import plan_range_split_setting
 from .step import Changes, LoginStep, Step, VolumeStep
 from .step_kinds import Kind, Trait
-from .sync_settings import plan_sync_settings
+from .sync_settings import plan_sync_settings, warn_of_release
 from .updates import mark_updates
 from .volumes import claims, identity, lost_volumes, make, migration, missing_directories, placement, resize
 from .zone_forecast import foresee_zone_loss
@@ -59,6 +60,7 @@ def plan_cluster(
     login_steps: t.Sequence[LoginStep] = (),
     program_version: str = "",
     health: EngineHealth | None = None,
+    syncing: Syncing | None = None,
 ) -> Plan:
     """Return the plan that leads from the observed state `observed` to the requested state `spec`.
 
@@ -72,6 +74,7 @@ def plan_cluster(
         login_steps: the steps for the Secrets of declared users.
         program_version: the version that the pods of scheduled backups should run.
         health: the ranges, if pods may restart together.
+        syncing: the settings and mounts that the durability depends on.
     """
     changes: Changes = {}
     _refuse_impossible_changes(spec, observed)
@@ -88,7 +91,7 @@ def plan_cluster(
         *_plan_statefulset_creation(spec, observed, kube_nodes, changes),
         *_plan_initialization(spec, observed),
         *plan_range_split_setting(spec, observed, changes),
-        *plan_sync_settings(spec, observed, changes),
+        *plan_sync_settings(spec, observed, syncing, changes),
         *switch,
         *certificates.plan_application_user(spec, observed, changes),
         *after_switch,
@@ -185,6 +188,7 @@ def _list_warnings(
     ]
     if not volumes_only:
         warnings += single_replica.warn_of_missing_backup_schedule(spec)
+        warnings += warn_of_release(spec, observed)
     return [*warnings, *describe_pods_that_lost_their_data(observed).values()]
 
 

@@ -41,7 +41,7 @@ def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple
             name in _SET_WITHOUT_INVENTORY
             or (name == "resources" and not since)  # from the size of the Kubernetes nodes
             or (name in caches.FLAGS and value == caches.AUTO)
-            or (name == "durability" and value == "sync")
+            or (name == "durability" and value != "fast")
             or (name == "run_as" and value == "openshift" and not since)
             or (name == "storage_size" and spec.storage_limit)  # volumes grow by themselves
         )

@@ -220,19 +220,36 @@ def choose_automatic_caches(spec: Spec, options: t.Iterable[str] = tuple(caches.
     return replace(spec, values={**spec.values, **dict.fromkeys(unset, caches.AUTO)})
 
 
-def choose_durability(spec: Spec) -> Spec:
-    """Return the spec with `durability=sync` for production, unless the option is set."""
+def choose_durability(spec: Spec, observed: Observed) -> Spec:
+    """Return the spec with the former durability, or with `auto` for production, unless the option is set."""
+    if spec.durability or spec.engine != "kwdb":
+        return spec
+    if observed.journal.initialized:
+        former = observed.journal.options.get("durability")
+        return spec.with_derived_option("durability", former, "as before") if former else spec
+    if observed.cluster_id:
+        return spec.with_derived_option("durability", "auto", "the existing data keeps its mode")
+    if spec.profile != "production":
+        return spec
+    return spec.with_derived_option(
+        "durability", "auto", "journal on ext4 with data=journal, or else the far slower sync"
+    )
+
+
+def choose_forgotten_durability(spec: Spec, observed: Observed) -> Spec:
+    """Return the spec with a mode that syncs for production. If the cluster has one, it stays."""
     if spec.durability or spec.profile != "production" or spec.engine != "kwdb":
         return spec
-    explanation = "time series reach the disk before they are acknowledged; fast writes them several times faster"
-    return spec.with_derived_option("durability", "sync", explanation)
+    former = observed.stored_options.get("durability", "fast")
+    explanation = "time series reach the disk before they are acknowledged"
+    return spec.with_derived_option("durability", "sync" if former == "fast" else former, explanation)
 
 
 def restore_options_from_pods(spec: Spec, observed: Observed) -> Spec:
     """Return the spec with the locality, start mode, durability, resources and caches of a pod that lost its StatefulSet."""
     pod = observed.pods[min(observed.pods)]
     if not spec.durability and start_command.has_sync_script(find_database_container(pod)):
-        spec = spec.with_derived_option("durability", "sync", "as its pods run")
+        spec = spec.with_derived_option("durability", "auto", "as its pods run")
     if not spec.locality and any(volume["name"] == "topology" for volume in pod["spec"].get("volumes") or ()):
         own_region = any(start_command.OWN_REGION in word for word in find_database_container(pod).get("command") or ())
         spec = spec.with_derived_option("locality", "node" if own_region else "zone", "as its pods run")

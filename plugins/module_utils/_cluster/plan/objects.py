@@ -186,7 +186,9 @@ def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> l
     if _has_same_options(recorded, desired) or rollout.changed_template_options(spec, observed):
         return []
     patch = {"metadata": {"annotations": {OPTIONS: desired}}}
-    return [ObjectStep(f"repair/StatefulSet/{spec.name}", "record the present options", operation, patch=patch)]
+    has_other_mode = "durability" in spec.requested and spec.durability != observed.stored_options.get("durability")
+    title = "record the present options"
+    return [ObjectStep(f"repair/StatefulSet/{spec.name}", title, operation, requested=has_other_mode, patch=patch)]
 
 
 def _has_same_options(recorded: str | None, desired: str) -> bool:

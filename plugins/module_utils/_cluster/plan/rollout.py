@@ -39,6 +39,8 @@ def changed_template_options(spec: Spec, observed: Observed) -> list[str]:
     """
     current_options = observed.stored_options
     requested_options = spec.options_to_record()
+    if spec.has_sync_script and current_options.get("durability", "fast") != "fast":
+        requested_options["durability"] = current_options["durability"]  # these modes differ only in settings
     return [
         option.name
         for option in OPTIONS

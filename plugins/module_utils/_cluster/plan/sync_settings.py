@@ -1,41 +1,129 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the cluster settings that go with option `durability`. Pure.
-
-They are set once, when the option changes. Values in option `settings`, and later changes by hand, stay.
-"""
+"""Chooses the mode of option `durability`, and plans its cluster settings. Values in option `settings` win. Pure."""
 
 from __future__ import annotations
 
+import typing as t
+
+from ..._common.errors import InputError, Reason, Refusal
+from ..._common.wording import user_option_name
+from ..._engine import durability
+from ..._engine.durability import AUTO, DEFAULT_LEVEL, SAFE_AT_LEVEL_1, SETTINGS, SYNC_FILES, WAL_LEVEL, Mode
 from ..spec.spec import Spec
+from ..state import power_failure
 from ..state.journal import Journal
 from ..state.observed import Observed
-from ..state.power_failure import SYNC_SETTINGS
+from ..state.power_failure import Mount, Syncing, describe_unfit_mounts, describe_unproven_releases, resolve_mode
+from ..state.releases import find_release_of_image, format_version, running_releases
+from ..state.snapshot import Stage
 from .step import Changes, Step
 
-ALL_SET = "durability"  # key in the journal's settings; it is missing while they change
+
+def is_mode_compared(spec: Spec, observed: Observed) -> bool:
+    """Return whether this run compares the database with option `durability`. New clusters get it at their first start."""
+    has_majority = 2 * sum(map(observed.is_serving, observed.expected_pods())) > observed.replicas
+    is_answering = observed.journal.initialized and has_majority
+    may_be_read_only = observed.snapshot and (observed.snapshot.sealed or observed.snapshot.stage is not Stage.KEPT)
+    if spec.engine != "kwdb" or not is_answering or may_be_read_only or "reconfigure" not in spec.operations:
+        return False
+    # Role ui and playbook pause may only reconfigure, and are not told the user's settings.
+    return len(spec.operations) > 1 or "durability" in spec.requested
 
 
-def _needs_other_sync_settings(spec: Spec, journal: Journal) -> bool:
-    """Return whether the journal notes another durability than the spec has, or a change that was interrupted."""
-    if spec.syncs_time_series:
-        return ALL_SET not in journal.settings
-    return not journal.settings.keys().isdisjoint((ALL_SET, *SYNC_SETTINGS))
-
-
-def list_own_sync_settings(spec: Spec) -> list[str]:
-    """Return the settings that follow option `durability`, because the user does not declare them."""
+def list_setting_changes(spec: Spec, journal: Journal, settings: t.Mapping[str, str]) -> dict[str, tuple[str, str]]:
+    """Return the present and the wanted value of each setting that does not suit the mode."""
+    present = {name: journal.hardened.get(name, value) for name, value in settings.items()}
+    wanted = dict(SETTINGS[resolve_mode(spec.durability, journal)])
+    # An adopted cluster keeps the level that its owner has set, unless the user asks for a mode.
+    is_own_level = "durability" in spec.requested or present.get(WAL_LEVEL) == journal.settings.get(WAL_LEVEL)
+    if is_own_level and durability.find_mode_of_level(present.get(WAL_LEVEL)) is not Mode.FAST:
+        wanted.setdefault(WAL_LEVEL, DEFAULT_LEVEL)
     declared = {str(name).strip().lower() for name in spec.settings or {}}
-    return [name for name in SYNC_SETTINGS if name not in declared]
+    return {
+        name: (present[name], value)
+        for name, value in wanted.items()
+        if present.get(name, value) != value and name not in declared
+    }
 
 
-def plan_sync_settings(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
-    """Return the step that sets or resets the settings. New clusters get them when they are initialised."""
-    is_answering = observed.statefulset is not None and observed.journal.initialized and observed.nodes is not None
-    if not is_answering or not _needs_other_sync_settings(spec, observed.journal):
+def plan_sync_settings(spec: Spec, observed: Observed, syncing: Syncing | None, changes: Changes) -> list[Step]:
+    """Return the step that brings the mode into force. Raise TaskError if the user asks for one that cannot hold."""
+    if spec.durability == Mode.JOURNAL and not spec.is_replicated:
+        # A single node writes time series without the Raft log (ts_txn_coord_sender.go), so nothing would sync them.
+        raise InputError("durability", "journal needs a cluster with copies of its data. Use sync")
+    if syncing is None:
         return []
-    for name in list_own_sync_settings(spec):
-        value = SYNC_SETTINGS[name]
-        changes[f"setting/{name}"] = (None, value) if spec.syncs_time_series else (value, None)
-    moment = "before" if spec.syncs_time_series else "after"
-    return [Step("durability", f"rows of time series reach the disk {moment} they are acknowledged")]
+    if spec.durability != observed.stored_options.get("durability"):
+        refuse_unfit_mounts(syncing.mounts)
+    mode = resolve_mode(spec.durability, observed.journal)
+    differences = list_setting_changes(spec, observed.journal, syncing.settings)
+    changes.update({f"setting/{name}": values for name, values in differences.items()})
+    if unfit := describe_unfit_mounts(syncing.mounts):
+        changes["durability"] = (unfit, "ext4 with data=journal")
+        return [Step("durability", f"journal does not hold, so the run will fail at its end: {unfit}")]
+    if not differences:
+        return []
+    if mode is Mode.FAST and WAL_LEVEL not in differences:
+        return [Step("durability", f"{SYNC_FILES} = true, so that a power failure cannot delete older time series")]
+    moment = "after" if mode is Mode.FAST else "before"
+    return [Step("durability", f"{mode}: rows of time series reach the disk {moment} they are acknowledged")]
+
+
+def refuse_unfit_mounts(mounts: t.Mapping[str, Mount]) -> None:
+    if unfit := describe_unfit_mounts(mounts):
+        problem = f"{user_option_name('durability')}=journal would not survive a power failure: {unfit}"
+        raise Refusal(problem, Reason.DURABILITY, f"{power_failure.format_cure_for_mounts()}.")
+
+
+def warn_of_release(spec: Spec, observed: Observed) -> list[str]:
+    """Return a warning if this run brings a mode together with a release for which it is not proven."""
+    release = find_release_of_image(observed, spec.image) if spec.image and spec.has_sync_script else None
+    is_unchanged = (observed.image, observed.stored_options.get("durability")) == (spec.image, spec.durability)
+    if release is None or is_unchanged or (spec.durability == AUTO and not observed.journal.initialized):
+        return []
+    mode = resolve_mode(spec.durability, observed.journal)
+    if mode is Mode.JOURNAL and (unproven := describe_unproven_releases([release])):
+        remedy = f"Use a newer collection, or {user_option_name('durability')}=sync"
+        return [f"{spec.name}: durability {unproven}, so a power failure may lose rows. {remedy}."]
+    return warn_of_lost_last_write(spec, [release]) if mode is Mode.SYNC else []
+
+
+def warn_of_lost_last_write(spec: Spec, releases: t.Iterable[tuple[int, ...]]) -> list[str]:
+    return [
+        f"{spec.name}: with durability sync, a node of KWDB {format_version(release)} loses its last write if it is "
+        f"killed. Use KWDB {format_version(SAFE_AT_LEVEL_1)} or later."
+        for release in releases
+        if release < SAFE_AT_LEVEL_1
+    ]
+
+
+def choose_mode(spec: Spec, observed: Observed, syncing: Syncing) -> tuple[Mode, str]:
+    """Return the mode for `durability=auto` and its reason, when the pods first serve."""
+    releases = running_releases(observed)
+    former = durability.find_mode_of_level(syncing.settings[WAL_LEVEL])
+    # Before older releases stop, `sync` gets the settings of `fast`.
+    may_have_synced = syncing.settings.get(SYNC_FILES) == "true" and any(item < SAFE_AT_LEVEL_1 for item in releases)
+    if observed.cluster_id and former is Mode.FAST and may_have_synced:
+        return (Mode.FAST if spec.profile == "trial" else Mode.SYNC), "the stores do not tell their former mode"
+    if observed.cluster_id and former is not Mode.JOURNAL:
+        return former, "the stores had it before"
+    if not spec.is_replicated:
+        return Mode.SYNC, "the data has no copies"
+    if not releases or set(observed.expected_pods()).difference(syncing.mounts):
+        return Mode.SYNC, "not every pod tells its release and its file system"
+    if obstacle := describe_unfit_mounts(syncing.mounts) or describe_unproven_releases(releases):
+        return Mode.SYNC, obstacle
+    return Mode.JOURNAL, "the data is on ext4 with data=journal"
+
+
+def describe_write_limit(spec: Spec, mode: Mode, sync_seconds: float | None) -> str:
+    """Return how many rows the volumes allow in this mode."""
+    if sync_seconds is None:
+        return "the time of a sync is unknown: dd with oflag=dsync gave no result in the pods"
+    measured = f"a sync takes {1000 * sync_seconds:.{2 if sync_seconds < 0.001 else 1}f} ms"
+    if mode is not Mode.SYNC:
+        return f"{measured} and serves whole statements, so the processors limit the rows a second (playbook size)"
+    copies = 3 if spec.is_replicated else 1
+    rate = durability.format_rate(durability.calculate_synced_rows_per_second(sync_seconds) * spec.replicas / copies)
+    return f"{measured}, which allows about {rate} rows a second, or that times the rows of a device in one statement"

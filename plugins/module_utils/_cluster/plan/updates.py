@@ -15,6 +15,7 @@ from dataclasses import replace
 
 from ..._common.stored_format import parse_json_dict
 from ..._common.types import Object
+from ..._engine.durability import SYNC_FILES, WAL_LEVEL
 from ..spec import diff
 from ..spec.images import is_same_image
 from ..spec.names import IDENTITY, KEPT_BY_ARGO, MANAGER, PROGRAM, annotations_of
@@ -49,7 +50,12 @@ def mark_updates(
 
 def _name_object(step: Step) -> str:
     """Return the name under which `changes` has the step's object."""
-    return {Kind.LOGIN: f"Secret/{step.subject}", Kind.SPREAD: f"setting/{SPLIT_INTERVAL}"}.get(step.kind, step.subject)
+    names = {
+        Kind.LOGIN: f"Secret/{step.subject}",
+        Kind.SPREAD: f"setting/{SPLIT_INTERVAL}",
+        Kind.DURABILITY: f"setting/{SYNC_FILES}",
+    }
+    return names.get(step.kind, step.subject)
 
 
 def _is_update(spec: Spec, observed: Observed, step: Step, path: str, values: tuple[t.Any, t.Any]) -> bool:
@@ -58,6 +64,8 @@ def _is_update(spec: Spec, observed: Observed, step: Step, path: str, values: tu
         return _only_adds_new_keys(step.live, diff.build_merge_patch({"data": step.desired["data"]}, step.live))
     if step.id == f"create/Secret/{spec.names.app}":
         return _is_of_first_release(observed)
+    if step.kind == Kind.DURABILITY:  # before 1.5.0, `fast` set nothing
+        return not spec.has_sync_script and observed.journal.settings.keys().isdisjoint((SYNC_FILES, WAL_LEVEL))
     if not isinstance(step, ObjectStep) or not step.patch:
         return step.kind == Kind.SPREAD
     kind, _slash, name = step.subject.partition("/")

@@ -43,6 +43,7 @@ def plan_deployment(ctx: Context) -> Draft:
     can_expand = reading.can_expand_volumes(ctx)
     declared = reading.read_declared_objects(ctx)
     health = reading.read_health_for_restart_batches(ctx)
+    syncing = reading.read_syncing(ctx)
 
     plan = plan_cluster(
         ctx.spec,
@@ -54,6 +55,7 @@ def plan_deployment(ctx: Context) -> Draft:
         login_steps=declared.login_steps,
         program_version=packing.hash_collection_code() if ctx.spec.backup_schedule else "",
         health=health,
+        syncing=syncing,
     )
     plan = replace(plan, decided=new_cluster.list_automatically_chosen_options(ctx.spec))
     plan = plan.with_warnings(*login_secrets.warn_of_denied_login_secrets(declared.logins), *ctx.spec.warnings)

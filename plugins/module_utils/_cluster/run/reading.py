@@ -9,15 +9,17 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from ..._common.errors import Reason, Refusal
-from ..._common.log import suppress
+from ..._common.log import log_ignored_error, suppress
 from ..._common.types import Object
 from ..._common.wording import user_option_name
+from ..._engine.durability import SYNC_FILES, WAL_LEVEL
 from ..._engine.errors import EngineError
 from ..._kube.client import Client
 from ..._kube.errors import fallback_if_forbidden
 from ..._sql.objects.change import Change
+from ..context import disks
 from ..context.context import Context
-from ..plan import login_secrets, new_cluster, openshift, restart_batches, rollout
+from ..plan import login_secrets, new_cluster, openshift, restart_batches, rollout, sync_settings
 from ..plan.step import LoginStep
 from ..plan.volumes import growth, make, resize
 from ..plan.zone_forecast import may_change_zones
@@ -28,6 +30,7 @@ from ..state.login_secrets import LoginSecrets, read_login_secrets
 from ..state.look import list_objects_if_allowed
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.observed import Observed
+from ..state.power_failure import Syncing
 from ..steps import sql_objects
 from . import storage_class
 from .login_secrets import mark_undeletable_as_denied
@@ -56,7 +59,7 @@ def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed) ->
         )
         spec = new_cluster.detect_cluster_domain(spec, lambda: _read_coredns_config(client))
         spec = openshift.choose_run_as(spec, _read_typical_namespace(client, observed))
-        spec = new_cluster.choose_durability(new_cluster.choose_automatic_caches(spec))
+        spec = new_cluster.choose_durability(new_cluster.choose_automatic_caches(spec), observed)
     return fill_in_options_for_volumes(client, spec, observed)
 
 
@@ -90,7 +93,7 @@ def _choose_forgotten_options(client: Client, spec: Spec, observed: Observed) ->
     if "locality" in spec.forget:
         spec = new_cluster.choose_default_locality(spec, list_objects_if_allowed(client, "Node"))
     if "durability" in spec.forget:
-        spec = new_cluster.choose_durability(spec)
+        spec = new_cluster.choose_forgotten_durability(spec, observed)
     if "run_as" in spec.forget:
         spec = openshift.choose_run_as(spec, observed.namespace)
     return spec
@@ -146,6 +149,19 @@ def read_declared_objects(ctx: Context) -> Declared:
     steps = login_secrets.plan_login_secrets(ctx.spec, ctx.observed, logins, users)
     logins = mark_undeletable_as_denied(ctx, logins, [step.subject for step in steps if not step.desired])
     return Declared(logins, [step for step in steps if step.subject not in logins.denied], sql_changes)
+
+
+def read_syncing(ctx: Context) -> Syncing | None:
+    """Return the settings and mounts that the durability depends on; None if this run does not compare them."""
+    if not sync_settings.is_mode_compared(ctx.spec, ctx.observed):
+        return None
+    try:
+        return Syncing(ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)), disks.read_mounts_for_journal(ctx))
+    except EngineError:
+        if ctx.spec.durability != ctx.observed.stored_options.get("durability"):
+            raise
+        log_ignored_error()  # this run may be the repair of the database
+        return None
 
 
 def read_health_for_restart_batches(ctx: Context) -> EngineHealth | None:

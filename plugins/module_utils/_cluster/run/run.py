@@ -428,6 +428,10 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
         )
     if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
         raise_if_pods_are_down(ctx)
+    if not task.is_removal:
+        from ..steps.sync_settings import raise_if_volumes_do_not_suit_mode
+
+        raise_if_volumes_do_not_suit_mode(ctx, map(kind_of_step, ctx.handover.steps))
     return build_run_result(ctx, plan, range_state=range_state)
 
 

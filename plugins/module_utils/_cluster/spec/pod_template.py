@@ -44,7 +44,11 @@ def _was_written_by_earlier_release(field: str, live: t.Any, desired: t.Any) -> 
     if field == "env":
         return list(live or ()) == [item for item in desired or () if item != NO_REPORTS]
     if field == "command[2]":
-        return bool(live == start_command.remove_log_deletion_from_script(desired or ""))
+        script = desired or ""
+        return live in (
+            start_command.remove_log_deletion_from_script(script),
+            start_command.restore_silent_sync_script(script),
+        )
     if field == "spec.securityContext":
         return not live and desired == ROOT_SECURITY
     if field == "spec.securityContext.fsGroup" and live == POD_SECURITY["fsGroup"]:  # root in an own container context
@@ -254,7 +258,7 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         own_region=spec.locality == "node",
         provisioned_store=profile.store if spec.scheduler_chooses_zones else "",
         only_namespace=spec.namespace if spec.guards_namespace else "",
-        sync_script=sync_script if spec.syncs_time_series else "",
+        sync_script=sync_script if spec.has_sync_script else "",
     )
 
 

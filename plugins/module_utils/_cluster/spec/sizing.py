@@ -17,15 +17,15 @@ from ..._common.quantities import format_bytes
 from ..._common.times import format_exact_duration, format_rounded_duration
 from ..._common.wording import pluralize
 from ..._engine import partitions
+from ..._engine.durability import AUTO, Mode, calculate_synced_rows_per_second, format_rate
 
 GIB = 1024**3
 REPLICAS = 3
 # Measured on KWDB 3.2.1.
 BYTES_PER_VALUE = 5.0  # bytes on disk for a value with two decimals, including its share of the row's timestamp
-# By option `durability`: rows per second for each core of the cluster, all copies included, if each row of a statement
-# is of another device.
-ROWS_PER_CORE = {"fast": 8_000, "sync": 800}
-SYNCS_PER_ROW = 2  # with `sync`, for each copy of such a row
+# Rows per second for each core of the cluster, all copies included, if each row of a statement is of another device.
+ROWS_PER_CORE = 8_000
+SYNCED_ROWS_PER_CORE = 800  # in mode `sync`
 # Of backups, for rows of ten values (docs/en/backup.md).
 BACKUP_BYTES_PER_VALUE = 3.2
 BACKUP_ROWS_PER_SECOND = {
@@ -33,7 +33,10 @@ BACKUP_ROWS_PER_SECOND = {
     "binary": 68_000,
 }  # by psycopg; with the latter, two sessions set the limit
 RESTORE_ROWS_PER_CORE = 16_000
+RESTORE_ROWS_OF_A_DEVICE = 17  # in one statement
 # Assumptions.
+ORDINARY_SYNC = "2ms"
+SYNC_SHARE = 0.5  # share of the possible syncs that writes use; the rest is for catching up
 WRITE_SHARE = 0.25  # share of the cores for writes; the rest is for queries, and for the work of a node that is down
 DATA_SHARE = 2 / 3  # share of a disk for data; the rest is for the data of a node that leaves
 MIN_NODE_SIZE = (4, 8)  # minimum of cores and GiB of memory per node, as KaiwuDB recommends
@@ -50,7 +53,8 @@ class Load:
     columns: int  # values in a row
     retention: int  # seconds for which rows are kept
     partition_interval: int  # seconds
-    durability: str
+    durability: Mode | None  # None if the user leaves the choice to the proposal
+    sync_seconds: float
 
     @property
     def rows_per_second(self) -> float:
@@ -74,26 +78,28 @@ class Size:
 
 
 def parse_load(
-    devices: t.Any, interval: t.Any = "1s", columns: t.Any = 1, retention: t.Any = "365d", durability: t.Any = ""
+    devices: t.Any,
+    interval: t.Any = "1s",
+    columns: t.Any = 1,
+    retention: t.Any = "365d",
+    durability: t.Any = "",
+    sync_time: t.Any = ORDINARY_SYNC,
 ) -> Load:
-    """Parse the options that say how much devices write. Raise InputError for an invalid value.
-
-    Without `durability`, it is that of a new production cluster, unless no cluster is large enough for that.
-    """
+    """Parse the options that say how much devices write. Raise InputError for an invalid value."""
     device_count, column_count = _parse_count("size_devices", devices), _parse_count("size_values", columns)
     seconds, retention_seconds = _parse_duration("size_every", interval), _parse_duration("size_retention", retention)
     if values.parse_integer(retention) is not None:
         raise InputError("size_retention", f"{retention!r} has no unit; write {retention}d for days")
     kept = int(retention_seconds)
-    if durability and durability not in tuple(ROWS_PER_CORE):
-        raise InputError("durability", f"{durability!r} is not allowed. Use sync or fast")
-    load = Load(device_count, seconds, column_count, kept, partitions.propose_interval(kept), durability or "sync")
-    is_too_large = _calculate_cores(load) > MAX_NODES * MAX_NODE_SIZE[0]
-    return replace(load, durability="fast") if is_too_large and not durability else load
-
-
-def _calculate_cores(load: Load) -> float:
-    return load.rows_per_second / ROWS_PER_CORE[load.durability] / WRITE_SHARE
+    if durability and durability not in (*Mode, AUTO):
+        raise InputError("durability", f"{durability!r} is not allowed. Use journal, sync, fast or auto")
+    sync_seconds = values.parse_seconds(sync_time)
+    if not sync_seconds or sync_seconds >= 1:
+        raise InputError(
+            "size_sync_time", f"{sync_time!r} is not allowed. Use less than a second, such as 2ms or 0.3ms"
+        )
+    mode = Mode(durability) if durability and durability != AUTO else None
+    return Load(device_count, seconds, column_count, kept, partitions.propose_interval(kept), mode, sync_seconds)
 
 
 def _parse_count(option: str, value: t.Any) -> int:
@@ -112,7 +118,7 @@ def _parse_duration(option: str, value: t.Any) -> float:
 def calculate_cluster_size(load: Load) -> Size:
     """Return the smallest cluster for this load. Raise InputError if no cluster is large enough."""
     disk = load.disk_bytes_per_data_copy * REPLICAS / DATA_SHARE / GIB  # of all nodes
-    cores = _calculate_cores(load)
+    cores = load.rows_per_second / ROWS_PER_CORE / WRITE_SHARE
     nodes = max(3, math.ceil(disk / MAX_NODE_SIZE[1]), math.ceil(cores / MAX_NODE_SIZE[0]))
     if nodes > MAX_NODES:
         remedy = "Keep the rows for a shorter time, or use several clusters"
@@ -134,6 +140,8 @@ def _round_up_to_two_significant_digits(number: float) -> int:
 def format_size_proposal(load: Load) -> list[str]:
     """Return the proposed cluster size as inventory variables, after comment lines that describe the load."""
     cluster_size = calculate_cluster_size(load)
+    is_sync_enough = _count_rows_to_send_together(load, cluster_size) == 1
+    load = replace(load, durability=load.durability or (Mode.SYNC if is_sync_enough else Mode.JOURNAL))
     rate = f"{load.rows_per_second:,.0f}" if load.rows_per_second >= 10 else f"{load.rows_per_second:.2g}"
     interval = format_exact_duration(int(load.interval)) if load.interval >= 1 else f"{load.interval:g} s"
     values_each = f"{pluralize(load.columns, 'value')} every {interval}"
@@ -152,14 +160,31 @@ def format_size_proposal(load: Load) -> list[str]:
     ]
 
 
+def _calculate_sync_limit(load: Load, cluster_size: Size) -> float:
+    """Return the rows a second in mode `sync`, if each row of a statement is of another device."""
+    by_disks = calculate_synced_rows_per_second(load.sync_seconds) * cluster_size.nodes / REPLICAS
+    return min(by_disks, SYNCED_ROWS_PER_CORE * cluster_size.nodes * cluster_size.cores)
+
+
+def _count_rows_to_send_together(load: Load, cluster_size: Size) -> int:
+    """Return how many rows of a device a statement needs in mode `sync`."""
+    return math.ceil(load.rows_per_second / (SYNC_SHARE * _calculate_sync_limit(load, cluster_size)))
+
+
 def _format_price_of_durability(load: Load, cluster_size: Size) -> list[str]:
-    if load.durability == "fast":
+    if load.durability is Mode.FAST:
         return ["# With durability fast, a power failure can lose the last minute of rows, and damage the stores."]
-    syncs = math.ceil(load.rows_per_second * SYNCS_PER_ROW * REPLICAS / cluster_size.nodes)
-    lines = [f"# Each disk must sync up to {syncs:,} times a second; less if a statement has several rows of a device."]
-    smaller = calculate_cluster_size(replace(load, durability="fast"))
-    if smaller != cluster_size:
-        lines.append(f"# With durability fast, {smaller.nodes} nodes with {smaller.cores} cores would do.")
+    limit = format_rate(_calculate_sync_limit(load, cluster_size))
+    lines = [
+        f"# At {1000 * load.sync_seconds:g} ms for a sync, durability sync stores about {limit} single rows a second."
+    ]
+    if (together := _count_rows_to_send_together(load, cluster_size)) > 1:
+        delay = format_rounded_duration(max(1.0, together * load.interval))
+        lines.append(
+            f"# That is too few, unless writers send {together:,} rows of a device together, which delays them by {delay}."
+        )
+    if together > 1 or load.durability is Mode.JOURNAL:
+        lines.append("# Durability journal has no such limit. It needs volumes of ext4 with data=journal.")
     return lines
 
 
@@ -168,7 +193,12 @@ def _format_backup_costs(load: Load, cluster_size: Size) -> list[str]:
     work = rows * (load.columns + 2) / 12  # as rows of ten values; time and device count as values
     bucket = format_bytes(work * 10 * BACKUP_BYTES_PER_VALUE)
     default, binary = (work / rate for rate in BACKUP_ROWS_PER_SECOND.values())
-    restore = format_rounded_duration(work / RESTORE_ROWS_PER_CORE / (cluster_size.nodes * cluster_size.cores / 2))
+    restore_seconds = work / RESTORE_ROWS_PER_CORE / (cluster_size.nodes * cluster_size.cores / 2)
+    if load.durability is Mode.SYNC:
+        restore_seconds = max(
+            restore_seconds, rows / RESTORE_ROWS_OF_A_DEVICE / _calculate_sync_limit(load, cluster_size)
+        )
+    restore = format_rounded_duration(restore_seconds)
     lines = [
         f"# Backups need about {bucket}. The first takes {format_rounded_duration(default)}, a restore {restore} (calculated)."
     ]

@@ -71,9 +71,9 @@ class Spec(OptionTypes):
         return self.upgrade_offline or self.upgrade_snapshot
 
     @property
-    def syncs_time_series(self) -> bool:
-        """Whether rows of time series must reach the disk before they are acknowledged."""
-        return self.durability == "sync" and self.engine == "kwdb"
+    def has_sync_script(self) -> bool:
+        """Whether the pods keep the settings of option `durability` in force. All values but `fast` share the script."""
+        return self.durability not in (None, "fast") and self.engine == "kwdb"
 
     @property
     def passes_zone_to_pods(self) -> bool:
@@ -153,6 +153,8 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
     ended = {name for name in _list_options_without_meaning(requested, values) if values[name] is not None}
     values.update(dict.fromkeys(ended))
     values.update(changed)
+    if remembered and values["durability"] == "auto":
+        values["durability"] = remembered.get("durability")  # a cluster keeps its mode
     if remembered and "durability" not in remembered and values["durability"] == "fast":
         values["durability"] = None  # it means the same, and recording it would restart the pods
     if requested.get("env"):

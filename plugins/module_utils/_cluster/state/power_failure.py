@@ -1,9 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Judges what a power failure would do to the time series of a cluster. Pure.
-
-Relational data is always synced. docs/en/durability.md has the measurements behind the verdicts.
-"""
+"""Judges what a power failure would do to the time series of a cluster. Relational data is always synced. Pure."""
 
 from __future__ import annotations
 
@@ -11,20 +8,49 @@ import typing as t
 
 from ..._common.wording import user_option_name
 from ..._engine import start_command
+from ..._engine.durability import (
+    AUTO,
+    RELEASES_PROVEN_FOR_JOURNAL,
+    SETTINGS,
+    SYNC_FILES,
+    WAL_LEVEL,
+    Mode,
+    find_mode_of_level,
+)
+from ..._engine.profiles import Version
+from .journal import Journal
 from .observed import Observed
 from .pods import find_database_container
+from .releases import format_version, running_releases
 
-WAL_LEVEL, SYNC_FILES = "ts.wal.wal_level", "ts.force_sync_file.enabled"
-SYNC_SETTINGS = {SYNC_FILES: "true", WAL_LEVEL: "1"}  # what `durability=sync` sets
-_NO_SECOND_LOG, _RAFT_SYNC_PERIOD = "ts.raftlog_combine_wal.enabled", "ts.raft_log.sync_period"
-_SAFE_VALUES = {
-    SYNC_FILES: ("true",),
-    WAL_LEVEL: ("1",),
-    _NO_SECOND_LOG: ("false",),
-    _RAFT_SYNC_PERIOD: ("0s", "00:00:00"),
-}
-SETTING_NAMES = tuple(_SAFE_VALUES)
+CHOSEN_MODE = "durability"  # key in the journal's settings: the mode that `auto` stands for
+_SAFE_DEFAULTS = {"ts.raftlog_combine_wal.enabled": ("false",), "ts.raft_log.sync_period": ("0s", "00:00:00")}
+SETTING_NAMES = (SYNC_FILES, WAL_LEVEL, *_SAFE_DEFAULTS)
 NODE_LEVEL_QUERY = "SELECT wal_level FROM kwdb_internal.kwdb_tse_info"  # the level that the node really uses
+_BUSY_SHARE = 0.8  # of the time in which a node waits for its disk
+
+
+class Mount(t.NamedTuple):
+    """How a pod's store is mounted."""
+
+    file_system: str
+    options: tuple[str, ...]
+
+    @property
+    def obstacle(self) -> str:
+        """Why mode `journal` does not hold here; "" if it does."""
+        if self.file_system != "ext4":
+            return self.file_system
+        if "data=journal" not in self.options:
+            return "ext4 without data=journal"
+        return "ext4 with nobarrier" if {"nobarrier", "barrier=0"}.intersection(self.options) else ""
+
+
+class Syncing(t.NamedTuple):
+    """What a running cluster does to get time series onto its disks."""
+
+    settings: t.Mapping[str, str]  # those that the release has
+    mounts: t.Mapping[str, Mount]  # by pod; only read in mode `journal`
 
 
 class PowerFailureRisk(t.NamedTuple):
@@ -34,29 +60,95 @@ class PowerFailureRisk(t.NamedTuple):
     why: str
 
 
+def resolve_mode(durability: str | None, journal: Journal) -> Mode:
+    """Return the mode that a value of option `durability` stands for."""
+    if durability == AUTO:
+        return next((mode for mode in Mode if mode == journal.settings.get(CHOSEN_MODE)), Mode.SYNC)
+    return Mode(durability or Mode.FAST)
+
+
+def describe_unfit_mounts(mounts: t.Mapping[str, Mount]) -> str:
+    """Return which volumes do not suit mode `journal`; "" if all do."""
+    pods_by_obstacle: dict[str, list[str]] = {}
+    for pod, mount in mounts.items():
+        if mount.obstacle:
+            pods_by_obstacle.setdefault(mount.obstacle, []).append(pod)
+    return "; ".join(f"the data of {', '.join(pods)} is on {obstacle}" for obstacle, pods in pods_by_obstacle.items())
+
+
+def describe_unproven_releases(releases: t.Iterable[Version]) -> str:
+    """Return with which of these releases mode `journal` was not tested; "" if it was with all."""
+    unproven = ", ".join(map(format_version, sorted(set(releases).difference(RELEASES_PROVEN_FOR_JOURNAL))))
+    return f"journal was not tested with KWDB {unproven}" if unproven else ""
+
+
+def format_cure_for_mounts() -> str:
+    return f"Mount these volumes as ext4 with data=journal, or run deploy with {user_option_name('durability')}=sync"
+
+
+def format_cure_for_slow_syncs() -> str:
+    return f"Send several rows of a device in one statement, or use {user_option_name('durability')}=journal"
+
+
+def describe_waiting_writes(waiting_shares: t.Mapping[str, float]) -> str:
+    """Return which nodes have hardly done anything but wait for their disks; "" if there are none."""
+    busy = [f"{pod} ({100 * share:.0f} %)" for pod, share in waiting_shares.items() if share >= _BUSY_SHARE]
+    if not busy:
+        return ""
+    return f"WAITED FOR THE DISK in the last second on {', '.join(busy)}. {format_cure_for_slow_syncs()}"
+
+
 def judge_power_failure(
-    observed: Observed, settings: t.Mapping[str, str], level_by_pod: t.Mapping[str, str]
+    observed: Observed, syncing: Syncing, level_by_pod: t.Mapping[str, str]
 ) -> PowerFailureRisk | None:
     """Return the risk, from the cluster settings and what each node uses; None if the release has no such settings."""
-    if WAL_LEVEL not in settings:
+    if WAL_LEVEL not in syncing.settings:
         return None
-    loss = "a power failure can lose the last minute of time series"
-    damage = f"{loss}, and damage all stores"
-    switch = f"Set {user_option_name('durability')}=sync, which writes slower"
-    is_asked_for = observed.stored_options.get("durability") == "sync"
-    if SYNC_FILES not in settings:
-        return PowerFailureRisk(False, f"{damage}. Only KWDB 3.1 and later can sync them")
-    unsafe = [name for name, values in _SAFE_VALUES.items() if settings.get(name, values[0]) not in values]
-    if unsafe and not is_asked_for and set(unsafe) <= set(SYNC_SETTINGS):
-        return PowerFailureRisk(False, f"{damage}. {switch}")
-    if unsafe:
-        wanted = ", ".join(f"{name} is {settings[name]}, not {_SAFE_VALUES[name][0]}" for name in unsafe)
-        return PowerFailureRisk(False, f"{damage}: {wanted}. Correct that in {user_option_name('settings')}")
-    if behind := sorted(pod for pod, level in level_by_pod.items() if level != settings[WAL_LEVEL]):
-        remedy = "Pods correct that soon after their start" if is_asked_for else switch
-        return PowerFailureRisk(False, f"{loss}: {WAL_LEVEL} is not in force on {', '.join(behind)}. {remedy}")
-    if not all(start_command.has_sync_script(find_database_container(pod)) for pod in observed.pods.values()):
-        return PowerFailureRisk(False, f"{loss} once a pod has restarted: it forgets {WAL_LEVEL}. {switch}")
-    if silent := sorted(set(observed.ready_pods) - set(level_by_pod)):
+    mode = resolve_mode(observed.stored_options.get("durability"), observed.journal)
+    if loss := _explain_loss_by_settings(mode, syncing.settings) or _explain_loss_in_pods(
+        observed, syncing, level_by_pod
+    ):
+        return PowerFailureRisk(False, loss)
+    answered = set(level_by_pod).intersection(syncing.mounts) if mode is Mode.JOURNAL else set(level_by_pod)
+    if silent := sorted(set(observed.ready_pods) - answered):
         return PowerFailureRisk(None, f"time series should be synced, but {', '.join(silent)} could not be asked")
-    return PowerFailureRisk(True, "every node syncs rows of time series before it acknowledges them")
+    if mode is Mode.JOURNAL and (unproven := describe_unproven_releases(running_releases(observed))):
+        return PowerFailureRisk(None, f"time series should be synced, but {unproven}")
+    in_force = find_mode_of_level(syncing.settings[WAL_LEVEL])
+    return PowerFailureRisk(True, f"every node syncs rows of time series before it acknowledges them ({in_force})")
+
+
+_LOSS = "a power failure can lose the last minute of time series"
+
+
+def _format_switch() -> str:
+    return f"Set {user_option_name('durability')} to journal or sync"
+
+
+def _explain_loss_by_settings(mode: Mode, settings: t.Mapping[str, str]) -> str:
+    damage = f"{_LOSS}, and damage all stores"
+    if SYNC_FILES not in settings:
+        return f"{damage}. Only KWDB 3.1 and later can sync them"
+    safe_values = {name: (value,) for name, value in SETTINGS[mode].items()} | _SAFE_DEFAULTS
+    if settings[SYNC_FILES] != "true":
+        damage = f"{_LOSS}, and soon after a start all of them"
+    unsafe = [
+        f"{name} is {settings[name]}, not {values[0]}"
+        for name, values in safe_values.items()
+        if settings.get(name, values[0]) not in values
+    ]
+    if unsafe:
+        return f"{damage}: {', '.join(unsafe)}. Check {user_option_name('settings')}, and run deploy"
+    if mode is Mode.FAST and find_mode_of_level(settings[WAL_LEVEL]) is not Mode.SYNC:
+        return f"{damage}. {_format_switch()}"
+    return ""
+
+
+def _explain_loss_in_pods(observed: Observed, syncing: Syncing, level_by_pod: t.Mapping[str, str]) -> str:
+    if unfit := describe_unfit_mounts(syncing.mounts):
+        return f"{_LOSS}: {unfit}. {format_cure_for_mounts()}"
+    have_script = all(start_command.has_sync_script(find_database_container(pod)) for pod in observed.pods.values())
+    if behind := sorted(pod for pod, level in level_by_pod.items() if level != syncing.settings[WAL_LEVEL]):
+        remedy = "Pods correct that soon after their start, or log why they cannot" if have_script else _format_switch()
+        return f"{_LOSS}: {WAL_LEVEL} is not in force on {', '.join(behind)}. {remedy}"
+    return "" if have_script else f"{_LOSS} once a pod has restarted: it forgets {WAL_LEVEL}. {_format_switch()}"

@@ -9,15 +9,17 @@ import typing as t
 from contextlib import closing
 from dataclasses import dataclass, field
 
-from ..._common.log import log_ignored_error, suppress
+from ..._common.log import suppress
 from ..._common.quantities import format_bytes
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_exact_duration, format_rounded_duration, format_utc
 from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
+from ..._engine.durability import Mode, find_mode_of_level
 from ..._engine.errors import EngineError
 from ..._sql import open_transactions
 from ..context.context import Context
+from ..context.disks import measure_waiting_shares, read_mounts_for_journal
 from ..state import failed_statements, growth, power_failure, series
 from ..state.each_node import NodeSessions
 from ..state.engine_health import EngineHealth
@@ -45,6 +47,7 @@ class Figures:
     streams: t.Sequence[StreamState] = ()
     power_risk: power_failure.PowerFailureRisk | None = None
     transactions: t.Sequence[open_transactions.OpenTransaction] = ()
+    waiting_writes: str = ""
 
     @property
     def tables_without_new_rows(self) -> list[series.SeriesTable]:
@@ -74,11 +77,16 @@ def read_series_and_error_statistics(
         if before:  # the rate of failures is measured over at least a second
             time.sleep(max(0.0, began + 1.0 - time.monotonic()))
         after, seconds = read_error_counts(), time.monotonic() - began
-        power_risk = _read_power_failure_risk(ctx, sessions, pods)
+        settings = _read_sync_settings(ctx)
+        levels = _read_levels(sessions, pods) if settings else {}
+    syncing = power_failure.Syncing(settings, read_mounts_for_journal(ctx))
+    power_risk = power_failure.judge_power_failure(ctx.observed, syncing, levels)
+    syncs_each_device = report.series and Mode.SYNC in map(find_mode_of_level, levels.values())
+    waits = power_failure.describe_waiting_writes(measure_waiting_shares(ctx)) if syncs_each_device else ""
     total = failed_statements.sum_error_counts({**before, **after})
     rate = failed_statements.compute_failures_per_second(before, after, seconds)
     streams = read_streams_if_possible(ctx.engine, ctx.observed) or ()
-    return Figures(report, total, rate, silence_limits, streams, power_risk, _read_open_transactions(ctx))
+    return Figures(report, total, rate, silence_limits, streams, power_risk, _read_open_transactions(ctx), waits)
 
 
 def _read_open_transactions(ctx: Context) -> t.Sequence[open_transactions.OpenTransaction]:
@@ -89,17 +97,15 @@ def _read_open_transactions(ctx: Context) -> t.Sequence[open_transactions.OpenTr
     return ()
 
 
-def _read_power_failure_risk(
-    ctx: Context, sessions: NodeSessions, pods: t.Mapping[str, Object]
-) -> power_failure.PowerFailureRisk | None:
-    try:
-        settings = ctx.engine.read_settings(power_failure.SETTING_NAMES) if ctx.profile.has_time_series else {}
-    except EngineError:
-        log_ignored_error()
-        return None
-    answers = sessions.query_each_node(power_failure.NODE_LEVEL_QUERY, pods) if settings else {}
-    levels = {pod: str(row["wal_level"]) for pod, rows in answers.items() for row in rows}
-    return power_failure.judge_power_failure(ctx.observed, settings, levels)
+def _read_sync_settings(ctx: Context) -> dict[str, str]:
+    with suppress(EngineError):
+        return ctx.engine.read_settings(power_failure.SETTING_NAMES) if ctx.profile.has_time_series else {}
+    return {}
+
+
+def _read_levels(sessions: NodeSessions, pods: t.Mapping[str, Object]) -> dict[str, str]:
+    answers = sessions.query_each_node(power_failure.NODE_LEVEL_QUERY, pods)
+    return {pod: str(row["wal_level"]) for pod, rows in answers.items() for row in rows}
 
 
 def forecast_disks_of_live_nodes(
@@ -143,6 +149,7 @@ def format_statistics_lines(figures: Figures, disks: growth.DiskForecast | None,
     """Return the status lines about power failures, disks, time series, failed statements and locks."""
     return [
         *([f"  power    {figures.power_risk.why}"] if figures.power_risk and figures.series_report.series else []),
+        *([f"  writes   {figures.waiting_writes}"] if figures.waiting_writes else []),
         *_format_disk_forecast(disks, now),
         *_format_time_series(figures),
         *_format_failed_statements(figures),

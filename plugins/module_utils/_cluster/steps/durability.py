@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ..._engine.durability import SAFE_AT_LEVEL_1
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_literal
 from ..context.context import Context
@@ -22,9 +23,7 @@ from .part import Part
 
 # For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
 _DURABLE_VALUES = {"ts.wal.wal_level": ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}
-# At level 1, earlier releases sync the log while its last write is still in a buffer of the process
-# (st_wal_internal_logfile_mgr.cpp). A killed node loses that write.
-_SAFE_AT_LEVEL_1 = (3, 2, 2)
+_STILL_APPLYING = "setting updated but timed out"
 
 
 def make_rows_durable(ctx: Context) -> None:
@@ -39,7 +38,7 @@ def make_rows_durable(ctx: Context) -> None:
             journal = ctx.observed.journal
             ctx.write_journal(replace(journal, hardened={**journal.hardened, **unsafe}))
         for name in unsafe:
-            _set(ctx, name, _DURABLE_VALUES[name][0])
+            set_and_wait(ctx, name, _DURABLE_VALUES[name][0])
         if ctx.observed.journal.hardened:
             wait_until_done(ctx, lambda: _check_each_node_is_durable(ctx), ctx.run_progress.step, poll_seconds=1.0)
             changed = ", ".join(f"{name} is {_DURABLE_VALUES[name][0]}" for name in ctx.observed.journal.hardened)
@@ -53,7 +52,7 @@ def make_rows_durable(ctx: Context) -> None:
 def _read_unsafe_settings(ctx: Context, pod: str | None = None) -> dict[str, str]:
     """Return the settings that have a value with which a killed node loses rows, as this or any pod knows them."""
     values = ctx.engine.read_settings(_DURABLE_VALUES, pod)
-    is_older = any(release < _SAFE_AT_LEVEL_1 for release in running_releases(ctx.observed))
+    is_older = any(release < SAFE_AT_LEVEL_1 for release in running_releases(ctx.observed))
     return {
         name: value
         for name, value in values.items()
@@ -74,15 +73,28 @@ def restore_settings(ctx: Context) -> None:
     hardened = ctx.observed.journal.hardened
     for name in _DURABLE_VALUES:
         if name in hardened:
-            _set(ctx, name, hardened[name])
+            set_and_wait(ctx, name, hardened[name])
             ctx.report_progress(f"{name} is {hardened[name]} again")
     if hardened:
         ctx.write_journal(replace(ctx.observed.journal, hardened={}))
 
 
-def _set(ctx: Context, name: str, value: str) -> None:
-    literal = value if value.isdigit() else quote_literal(value)
-    ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {name} = {literal}", repeatable=True, timeout=ctx.spec.wait_timeout)
+def set_and_wait(ctx: Context, name: str, value: str) -> None:
+    """Set a cluster setting. Another level needs a checkpoint, for which the statement waits only ten seconds."""
+    literal = value if value.isdigit() or value == "true" else quote_literal(value)
+    statement = f"SET CLUSTER SETTING {name} = {literal}"
+
+    def try_to_set() -> Verdict:
+        try:
+            ctx.engine.run_sql_in_pod(statement, repeatable=True, timeout=ctx.spec.wait_timeout)
+        except EngineError as error:
+            if _STILL_APPLYING not in error.text:
+                raise
+            return Verdict.not_yet(f"{error.pod} is writing its rows to disk", pod=error.pod)
+        return DONE
+
+    if not try_to_set().done:
+        wait_until_done(ctx, try_to_set, ctx.run_progress.step)
 
 
 PARTS = {

@@ -26,7 +26,7 @@ from ..state.verdict import DONE, Verdict
 from . import health
 from .part import Part
 from .spread import set_range_split_setting_once
-from .sync_settings import set_sync_settings_once
+from .sync_settings import refuse_unfit_volumes, set_first_mode
 from .volumes import identity
 
 
@@ -49,6 +49,7 @@ def initialize_cluster(ctx: Context, step: Step) -> None:
         return
     pod = ctx.names.pod_name(0)
     _refuse_wrong_cluster_domain(ctx, pod)
+    refuse_unfit_volumes(ctx)
     if not ctx.observed.journal.initializing:
         ctx.write_journal(replace(ctx.observed.journal, initializing={"since": format_utc(), "who": ctx.call.who}))
 
@@ -114,12 +115,13 @@ def verify_and_record_initialization(ctx: Context, step: Step) -> None:
         remedy = "Nothing more was changed. Check whether the right disks are mounted."
         raise TaskError(cause, Reason.CLUSTER_ID, remedy, resumable=False)
     _raise_if_pod_has_decommissioned_store(ctx)
+    set_first_mode(ctx)  # while only stores of an earlier cluster are marked
     # Mark claims and volumes before the journal says that the cluster is initialised. So none is forgotten if the run
     # is killed in between.
     identity.record_store_identities(ctx, cluster_id)
     initialized = Completed(at=format_utc(), who=ctx.call.who)
     journal = replace(ctx.observed.journal, cluster_id=cluster_id, initialized=initialized, initializing={})
-    ctx.write_journal(set_sync_settings_once(ctx, set_range_split_setting_once(ctx, journal)))
+    ctx.write_journal(set_range_split_setting_once(ctx, journal))
     ctx.report_progress(f"cluster {cluster_id}: {pluralize(len(ids), 'node')} live")
 
 

@@ -1,55 +1,91 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Sets and resets the cluster settings that go with option `durability`."""
+"""Brings the mode of option `durability` into force."""
 
 from __future__ import annotations
 
+import typing as t
 from dataclasses import replace
 
+from ..._common.errors import Reason, TaskError
+from ..._engine.durability import AUTO, SYNC_FILES, WAL_LEVEL, Mode
+from ..context import disks
 from ..context.context import Context
+from ..plan import sync_settings
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
-from ..plan.sync_settings import ALL_SET, list_own_sync_settings
-from ..state.journal import Journal
-from ..state.power_failure import SYNC_SETTINGS
+from ..state.power_failure import CHOSEN_MODE, Syncing, describe_unfit_mounts, format_cure_for_mounts, resolve_mode
+from ..state.releases import running_releases
+from .durability import set_and_wait
 from .part import Part
+
+# After these steps, a pod may have another volume, or the cluster another mode.
+_CHECKED_AFTER = frozenset({Kind.DURABILITY, Kind.INITIALIZE, Kind.REMEMBER, Kind.SCALE_OUT, Kind.JOIN, Kind.RENEW})
+
+
+def refuse_unfit_volumes(ctx: Context) -> None:
+    """Raise Refusal if the user asks for mode `journal` on other volumes. The pods need not be ready."""
+    if ctx.spec.durability == Mode.JOURNAL:
+        sync_settings.refuse_unfit_mounts(disks.read_mounts(ctx, ctx.observed.expected_pods()))
+
+
+def set_first_mode(ctx: Context) -> None:
+    """Choose and set the mode of a cluster whose pods serve for the first time, and report it."""
+    settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)) if ctx.profile.has_time_series else {}
+    if WAL_LEVEL not in settings:
+        return
+    reason = ""
+    if ctx.spec.durability == AUTO and CHOSEN_MODE not in ctx.observed.journal.settings:
+        syncing = Syncing(settings, disks.read_mounts(ctx, ctx.observed.ready_pods))
+        chosen, reason = sync_settings.choose_mode(ctx.spec, ctx.observed, syncing)
+        _note(ctx, {CHOSEN_MODE: chosen.value})
+        if chosen is Mode.SYNC:
+            for warning in sync_settings.warn_of_lost_last_write(ctx.spec, running_releases(ctx.observed)):
+                ctx.warn(warning)
+    _change_settings(ctx, settings)
+    _report_mode(ctx, reason)
 
 
 def change_sync_settings(ctx: Context, step: Step) -> None:
-    """Set or reset the settings. The journal first notes their values, so that a later run can go either way."""
-    journal = ctx.observed.journal
-    notes = {name: value for name, value in journal.settings.items() if name != ALL_SET}
-    if ctx.spec.syncs_time_series:
-        notes |= {name: SYNC_SETTINGS[name] for name in list_own_sync_settings(ctx.spec)}
-    journal = replace(journal, settings=notes)
-    ctx.write_journal(journal)
-    ctx.write_journal(set_sync_settings_once(ctx, journal) if ctx.spec.syncs_time_series else _reset(ctx, journal))
+    if WAL_LEVEL in _change_settings(ctx, ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL))):
+        _report_mode(ctx)
 
 
-def set_sync_settings_once(ctx: Context, journal: Journal) -> Journal:
-    """Set the settings if the spec asks for them and the journal lacks them. Return the journal with a note."""
-    if not ctx.spec.syncs_time_series or ALL_SET in journal.settings:
-        return journal
-    values = {name: SYNC_SETTINGS[name] for name in _read_own_settings(ctx)}
+def _change_settings(ctx: Context, settings: t.Mapping[str, str]) -> t.Collection[str]:
+    """Give the settings the values of the mode, and return the names of those that had others."""
+    differences = sync_settings.list_setting_changes(ctx.spec, ctx.observed.journal, settings)
+    values = {name: wanted for name, (_present, wanted) in differences.items()}
+    if ctx.spec.has_sync_script:
+        _note(ctx, values)  # first, so that a later run can take them back
     for name, value in values.items():
-        ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {name} = {value}", repeatable=True)
-    return replace(journal, settings={**journal.settings, **values, ALL_SET: "sync"})
+        set_and_wait(ctx, name, value)
+    journal = ctx.observed.journal
+    hardened = {name: value for name, value in journal.hardened.items() if name not in values}
+    ctx.write_journal(replace(journal, settings={**journal.settings, **values}, hardened=hardened))
+    return values
 
 
-def _reset(ctx: Context, journal: Journal) -> Journal:
-    """Reset the settings that still have the values in the journal. Return the journal without them."""
-    for name, value in _read_own_settings(ctx).items():
-        if value == journal.settings.get(name):
-            ctx.engine.run_sql_in_pod(f"RESET CLUSTER SETTING {name}", repeatable=True)
-    return replace(
-        journal, settings={name: value for name, value in journal.settings.items() if name not in SYNC_SETTINGS}
-    )
+def _note(ctx: Context, notes: t.Mapping[str, str]) -> None:
+    journal = ctx.observed.journal
+    ctx.write_journal(replace(journal, settings={**journal.settings, **notes}))
 
 
-def _read_own_settings(ctx: Context) -> dict[str, str]:
-    """Return the values of the settings that the user does not declare, as far as this release has them."""
-    own_names = list_own_sync_settings(ctx.spec)
-    return {name: value for name, value in ctx.engine.read_settings(SYNC_SETTINGS).items() if name in own_names}
+def _report_mode(ctx: Context, reason: str = "") -> None:
+    mode = resolve_mode(ctx.spec.durability, ctx.observed.journal)
+    ctx.report_progress(f"durability is {mode}" + (f", because {reason}" if reason else ""))
+    ctx.report_progress(sync_settings.describe_write_limit(ctx.spec, mode, disks.measure_sync_seconds(ctx)))
+
+
+def raise_if_volumes_do_not_suit_mode(ctx: Context, done: t.Iterable[str]) -> None:
+    """Raise TaskError if mode `journal` does not hold in a pod, after steps of the kinds `done`.
+
+    This comes last in a run, so that it never holds up a repair or the renewal of certificates.
+    """
+    if _CHECKED_AFTER.isdisjoint(done):
+        return
+    if unfit := describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
+        problem = f"all steps are done, but with durability journal a power failure can lose rows: {unfit}"
+        raise TaskError(problem, Reason.DURABILITY, f"{format_cure_for_mounts()}.")
 
 
 PARTS = {

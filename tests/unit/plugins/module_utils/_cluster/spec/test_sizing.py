@@ -28,15 +28,29 @@ def test_proposed_cluster_size_grows_with_the_load(load, nodes_cores_memory_disk
     assert sizing.calculate_cluster_size(sizing.parse_load(*load, "fast")) == sizing.Size(*nodes_cores_memory_disk)
 
 
-def test_proposal_counts_the_price_of_durability_and_names_the_alternative():
-    lines = sizing.format_size_proposal(sizing.parse_load(3000, "1s", 10, "90d"))
-    assert {"kaiwudb_durability: sync", 'kaiwudb_cpu: "6"'} <= set(lines)
-    assert "up to 6,000 times a second" in lines[2] and "3 nodes with 4 cores" in lines[3]
+def propose_for_plant(*arguments):
+    return "\n".join(sizing.format_size_proposal(sizing.parse_load(3000, "1s", 10, "90d", *arguments)))
 
 
-def test_load_that_is_too_large_for_sync_gets_a_proposal_with_fast_and_a_warning():
-    lines = sizing.format_size_proposal(sizing.parse_load(32_000_000, "1s", 1, "1h"))
-    assert "kaiwudb_durability: fast" in lines and any("power failure can lose" in line for line in lines)
+@pytest.mark.parametrize(
+    ("arguments", "words"),
+    [
+        ((), ["kaiwudb_durability: journal", "At 2 ms", "about 500 single rows", "data=journal"]),
+        (("auto", "0.1ms"), ["kaiwudb_durability: sync", "about 9,600 single rows"]),
+        (("sync",), ["send 12 rows of a device together", "a restore 32 days"]),
+        (("sync", "4 ms"), ["send 24 rows of a device together", "a restore 64 days"]),
+        (("fast",), ["power failure can lose"]),
+    ],
+)
+def test_proposal_follows_the_time_of_a_sync_and_adds_no_cores_for_it(arguments, words):
+    proposal = propose_for_plant(*arguments)
+    assert [text for text in [*words, 'kaiwudb_cpu: "4"'] if text not in proposal] == []
+
+
+@pytest.mark.parametrize("typed", [2, "2", "0.5", "0ms", "-1ms", "fast", "2m"])
+def test_sync_time_without_a_plausible_unit_is_refused(typed):
+    with pytest.raises(InputError, match=r"size_sync_time.*such as 2ms"):
+        propose_for_plant("", typed)
 
 
 def simulate_peak_days(retention, interval):

@@ -1,0 +1,69 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Looks at the disks from inside the database pods. Pods that cannot tell are left out of each result."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ..._common.log import suppress
+from ..._common.parallel import run_parallel
+from ..._engine.durability import Mode
+from ..._kube.errors import KubeError
+from ..state.pods import data_mount_path
+from ..state.power_failure import Mount, resolve_mode
+from .context import Context
+
+# In each script, $1 is the directory of the store.
+_READ_MOUNT = 'grep -F " $1 " /proc/self/mounts'
+# Four files at once, like the four logs of a node. Each is unlinked first, so that a killed script leaves none.
+_SYNC_COUNT = 50
+MEASURE_SYNC = (
+    'for log in 1 2 3 4; do f="$1/kaiwudb-sync-test.$log"; '
+    f'{{ rm "$f"; LC_ALL=C dd if=/dev/zero bs=4k count={_SYNC_COUNT} oflag=dsync of=/dev/fd/3; }} 3>"$f" 2>&1 & done; wait'
+)
+# A thread in the state D waits for the disk.
+_COUNT_WAITING_THREADS = "for i in $(seq 20); do cat /proc/1/task/*/stat | grep -c ') D '; sleep 0.05; done"
+_TIME_LIMIT = 20  # seconds
+
+
+def read_mounts(ctx: Context, pods: t.Iterable[str]) -> dict[str, Mount]:
+    """Return how the store of each pod is mounted."""
+    outputs = _run_in_each_pod(ctx, pods, _READ_MOUNT)
+    fields_by_pod = {pod: output.splitlines()[-1].split() for pod, output in outputs.items()}
+    return {pod: Mount(fields[2], tuple(fields[3].split(","))) for pod, fields in fields_by_pod.items() if fields[3:]}
+
+
+def read_mounts_for_journal(ctx: Context) -> dict[str, Mount]:
+    """Return the mounts of the ready pods if the durability depends on them; otherwise {}."""
+    is_journal = resolve_mode(ctx.spec.durability, ctx.observed.journal) is Mode.JOURNAL
+    return read_mounts(ctx, ctx.observed.ready_pods) if is_journal else {}
+
+
+def measure_sync_seconds(ctx: Context) -> float | None:
+    """Return how long a sync takes on the slowest volume."""
+    return parse_sync_seconds("\n".join(_run_in_each_pod(ctx, ctx.observed.ready_pods, MEASURE_SYNC).values()))
+
+
+def parse_sync_seconds(output: str) -> float | None:
+    times = re.findall(rf"(?m)^{_SYNC_COUNT * 4096} bytes .*copied, ([\d.e-]+) s", output)
+    return max(map(float, times)) / _SYNC_COUNT if times else None
+
+
+def measure_waiting_shares(ctx: Context) -> dict[str, float]:
+    """Return for each pod the share of one second in which its database waits for the disk."""
+    outputs = _run_in_each_pod(ctx, ctx.observed.ready_pods, _COUNT_WAITING_THREADS)
+    samples = {pod: output.split() for pod, output in outputs.items()}
+    return {pod: 1 - counts.count("0") / len(counts) for pod, counts in samples.items()}
+
+
+def _run_in_each_pod(ctx: Context, pods: t.Iterable[str], script: str) -> dict[str, str]:
+    def run(pod: str) -> str:
+        store = data_mount_path(ctx.observed.pods.get(pod)) or ctx.profile.store
+        command = ["timeout", "-s", "KILL", str(_TIME_LIMIT), "sh", "-c", script, "sh", store]
+        with suppress(KubeError):
+            return ctx.engine.run(pod, command, _TIME_LIMIT + 5).stdout.strip()
+        return ""
+
+    return {pod: output for pod, output in run_parallel(run, pods).items() if output}

@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Option `durability` in whole runs: which mode a cluster gets, and that it stays in force."""
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.sync_settings import list_setting_changes
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.durability import (
+    SETTINGS,
+    SYNC_FILES,
+    WAL_LEVEL,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.preparation import keep_former_durability
+
+from tests.support.cluster.factories import spec
+from tests.support.cluster.living_world import LivingWorld
+from tests.support.cluster.runs import run_once
+from tests.support.cluster.stories import NEW
+from tests.support.cluster.world import SERIES_DEFAULTS
+
+PROVEN = NEW | {"image": "kwdb/kwdb:3.2.2"}
+JOURNALED = "ext4 rw,data=journal"
+
+
+def create_world(clock, mount="xfs rw", **arguments):
+    world = LivingWorld(clock, **arguments)
+    world.settings |= SERIES_DEFAULTS
+    world.mounts = dict.fromkeys(("w1", "w2", "w3", "w4"), mount)
+    return world
+
+
+def deploy(clock, mount=JOURNALED, **options):
+    world = create_world(clock, mount, empty=True)
+    return world, run_once(world, options=PROVEN | options)
+
+
+def mode_of(world):
+    """Return the mode that is in force, also after a restart; None if there is none."""
+    modes = (mode for mode, values in SETTINGS.items() if (SERIES_DEFAULTS | values).items() <= world.settings.items())
+    return next((mode for mode in modes if mode == "fast" or start_command.has_sync_script(world.container)), None)
+
+
+@pytest.mark.parametrize(
+    ("mount", "options", "mode", "words"),
+    [
+        (JOURNALED, {}, "journal", "durability is journal, because the data is on ext4 with data=journal"),
+        (JOURNALED, {"image": "kwdb/kwdb:3.3.0"}, "sync", "journal was not tested with KWDB 3.3.0"),
+        (JOURNALED, {"image": "kwdb/kwdb:3.3.0", "durability": "journal"}, "journal", "a power failure may lose rows"),
+        (JOURNALED, {"image": "kwdb/kwdb:3.2.1"}, "sync", "loses its last write"),
+        (JOURNALED, {"single_replica": True}, "sync", "the data has no copies"),
+        (JOURNALED, {"durability": "sync"}, "sync", "a sync takes 2.0 ms, which allows about 500 rows a second"),
+        (JOURNALED, {"profile": "trial"}, "fast", "durability is fast"),
+        ("ext4 rw", {}, "sync", "the data of kw-0, kw-1, kw-2 is on ext4 without data=journal"),
+    ],
+)
+def test_new_cluster_gets_a_mode_says_why_and_measures_only_once(clock, mount, options, mode, words):
+    world, result = deploy(clock, mount, **options)
+    assert mode_of(world) == mode
+    assert words in str([result["progress"], result["warnings"]])
+    assert run_once(world, options=PROVEN | options | {"strict": True})["steps"] == []
+    assert world.disk_measurements == 3
+
+
+def test_killed_first_deploy_ends_with_the_same_mode(clock, kill_at_each_write):
+    for _write, world in kill_at_each_write(
+        lambda: create_world(clock, JOURNALED, empty=True), lambda world: run_once(world, options=PROVEN)
+    ):
+        clock.now += 60  # the lock of the killed run ends
+        run_once(world, options=PROVEN)
+        assert mode_of(world) == "journal"
+
+
+def test_journal_on_other_volumes_is_refused_before_the_initialisation(clock):
+    world = create_world(clock, empty=True)
+    with pytest.raises(Refusal, match="is on xfs"):
+        run_once(world, options=PROVEN | {"durability": "journal"})
+    assert not world.initialized
+    run_once(world, options=PROVEN | {"durability": "sync"})
+    assert mode_of(world) == "sync"
+
+
+def test_journal_is_refused_for_a_single_node_which_has_no_raft_log(clock):
+    with pytest.raises(InputError, match="journal needs a cluster with copies"):
+        deploy(clock, single_node=True, replicas=1, durability="journal")
+
+
+def test_switch_to_journal_needs_the_mount_in_every_pod_and_restarts_none(clock):
+    world, _result = deploy(clock, durability="sync")
+    pods = world.uids()
+    world.mounts["w2"] = "ext4 rw"
+    with pytest.raises(Refusal, match="kw-1 is on ext4 without"):
+        run_once(world, options={"durability": "journal"})
+    assert run_once(world)["steps"] == []
+    world.mounts["w2"] = JOURNALED
+    run_once(world, options={"durability": "journal"})
+    assert (mode_of(world), world.uids()) == ("journal", pods)
+
+
+def test_added_node_without_the_mount_fails_every_run_until_it_is_cured(clock):
+    world, _result = deploy(clock)
+    world.mounts["w4"] = "xfs rw"
+    for options in ({"replicas": 4, "operations": ("scale_out",)}, {}):
+        with pytest.raises(TaskError, match=r"all steps are done.*kw-3 is on xfs"):
+            run_once(world, options=options)
+    assert not world.journal.operation
+    run_once(world, options={"durability": "sync"})
+    assert mode_of(world) == "sync"
+
+
+@pytest.mark.parametrize("options", [{}, {"durability": "fast"}, {"durability": "auto"}])
+def test_cluster_of_an_earlier_release_syncs_its_files_after_an_update_without_a_restart(clock, options):
+    world = create_world(clock)
+    [step] = run_once(world, options=options)["plan"]["steps"]
+    assert (step["id"], step["update"], mode_of(world)) == ("durability", True, "fast")
+
+
+def test_durability_changes_in_both_directions(clock):
+    world = create_world(clock)
+    assert run_once(world, options={"durability": "sync"})["steps"][:2] == ["durability", "reconfigure/kw-2"]
+    assert mode_of(world) == "sync"
+    run_once(world, options={"durability": "fast"})
+    assert (mode_of(world), start_command.has_sync_script(world.container)) == ("fast", False)
+    run_once(world, options={"forget": ("durability",)})
+    assert mode_of(world) == "sync"
+
+
+def test_killed_change_is_completed_or_taken_back_by_a_plain_run(clock, kill_at_each_write):
+    for _write, world in kill_at_each_write(
+        lambda: create_world(clock), lambda world: run_once(world, options={"durability": "sync"})
+    ):
+        clock.now += 60
+        run_once(world)
+        assert mode_of(world) == ("sync" if start_command.has_sync_script(world.container) else "fast")
+
+
+@pytest.mark.parametrize("mode", ["journal", "sync", "fast"])
+def test_mode_that_is_not_in_force_is_drift_and_gets_mended(clock, mode):
+    world, _result = deploy(clock, durability=mode)
+    world.settings |= SERIES_DEFAULTS
+    assert run_once(world, options={"operations": ("reconfigure",)})["steps"] == []  # as role ui, without the settings
+    [step] = run_once(world)["plan"]["steps"]
+    assert not step.get("update")
+    assert mode_of(world) == mode
+
+
+def test_declared_setting_wins():
+    options = spec(durability="sync", settings={WAL_LEVEL.upper(): None})
+    assert list_setting_changes(options, Journal(), SERIES_DEFAULTS) == {SYNC_FILES: ("false", "true")}
+
+
+def test_level_of_an_adopted_cluster_stays(clock):
+    world = create_world(clock)
+    world.settings[WAL_LEVEL] = "1"
+    run_once(world)
+    assert world.settings[WAL_LEVEL] == "1"
+
+
+def test_checkpoint_that_outlasts_the_statement_is_waited_for(clock):
+    world, _result = deploy(clock)
+    late = [
+        ExecResult(1, "", 'ERROR: setting updated but timed out waiting to read new value\nFailed running "sql"')
+    ] * 2
+    run = world.exec
+    world.exec = lambda *call, **limit: late.pop() if late and "SET CLUSTER" in call[3][-1] else run(*call, **limit)
+    run_once(world, options={"durability": "sync"})
+    assert (late, mode_of(world)) == ([], "sync")
+
+
+@pytest.mark.parametrize("profile", ["production", "trial"])
+@pytest.mark.parametrize("mode", ["journal", "sync", "fast"])
+def test_deploy_on_kept_volumes_keeps_the_former_mode(clock, mode, profile):
+    world, _result = deploy(clock, durability=mode, profile=profile)
+    run_once(world, RemovalTask)
+    result = run_once(world, options=PROVEN | {"profile": profile})
+    assert mode_of(world) == mode
+    assert f"durability is {mode}, because" in str(result["progress"])
+
+
+@pytest.mark.parametrize(
+    ("requested", "saved", "durability"),
+    [
+        ({}, SETTINGS["sync"], "sync"),
+        ({}, SETTINGS["journal"], "auto"),
+        ({}, {"diagnostics.reporting.enabled": "false"}, "fast"),
+        ({}, {}, None),
+        ({"durability": "journal"}, SETTINGS["fast"], "journal"),
+    ],
+)
+def test_rebuild_keeps_the_mode_of_the_backup_unless_the_user_chooses(requested, saved, durability):
+    rows = [{"name": name, "value": value} for name, value in saved.items()]
+    assert keep_former_durability(requested, rows).get("durability") == durability
