@@ -65,6 +65,7 @@ def test_new_cluster_gets_a_mode_says_why_and_measures_only_once(clock, mount, o
     assert world.disk_measurements == 3
 
 
+@pytest.mark.exhaustive
 def test_killed_first_deploy_ends_with_the_same_mode(clock, kill_at_each_write):
     for _write, world in kill_at_each_write(
         lambda: create_world(clock, JOURNALED, empty=True), lambda world: run_once(world, options=PROVEN)
@@ -98,6 +99,21 @@ def test_switch_to_journal_needs_the_mount_in_every_pod_and_restarts_none(clock)
     world.mounts["w2"] = JOURNALED
     run_once(world, options={"durability": "journal"})
     assert (mode_of(world), world.uids()) == ("journal", pods)
+
+
+def test_switch_to_journal_is_refused_while_a_pod_cannot_show_its_mount(clock):
+    world, _result = deploy(clock, durability="sync")
+    world.node_dies("w3")
+    with pytest.raises(Refusal, match="mount of kw-2, which cannot be read"):
+        run_once(world, options={"durability": "journal"})
+
+
+def test_kept_volumes_that_do_not_suit_journal_keep_syncing(clock):
+    world, _result = deploy(clock, "xfs rw")
+    run_once(world, RemovalTask, {"deletion_protection": False})
+    with pytest.raises(Refusal, match="is on xfs"):
+        run_once(world, options=PROVEN | {"durability": "journal"})
+    assert mode_of(world) == "sync"
 
 
 def test_added_node_without_the_mount_fails_every_run_until_it_is_cured(clock):
@@ -174,7 +190,7 @@ def test_checkpoint_that_outlasts_the_statement_is_waited_for(clock):
 @pytest.mark.parametrize("mode", ["journal", "sync", "fast"])
 def test_deploy_on_kept_volumes_keeps_the_former_mode(clock, mode, profile):
     world, _result = deploy(clock, durability=mode, profile=profile)
-    run_once(world, RemovalTask)
+    run_once(world, RemovalTask, {"deletion_protection": False})
     result = run_once(world, options=PROVEN | {"profile": profile})
     assert mode_of(world) == mode
     assert f"durability is {mode}, because" in str(result["progress"])

@@ -286,7 +286,7 @@ def test_created_objects_equal_their_manifests(created, admin, api_namespace):
     assert created["in_progress"] and created["changed"] and not created.get("failed"), created
     assert created["at"] == "create/StatefulSet/kw" and [*created["steps"], created["at"]] == STEPS
     assert created["remaining"] == ["initialize"]
-    chosen = {"cache": "auto", "max_sql_memory": "auto", "durability": "sync"}  # for a new cluster
+    chosen = {"cache": "auto", "max_sql_memory": "auto", "durability": "auto"}  # for a new cluster
     of = build_spec(api_namespace, ui="nodeport", cpu="0.5", memory="1024Mi", local_pv_prepare="none", **chosen)
     profile = PROFILES["kwdb"]
     # From 1.30 on, Kubernetes has a sleep action for preStop.

@@ -124,7 +124,7 @@ class LivingWorld(World):
 
     def _observe_statefulset(self, live: Object) -> None:
         """Give a changed StatefulSet a new generation, and the revision of its template."""
-        if live["spec"] != self.spec:
+        if live["spec"] != self.spec or "generation" not in live["metadata"]:
             self.spec = copied(live["spec"])
             self.version += 1
             live["metadata"]["generation"] = live["metadata"].get("generation", 0) + 1

@@ -174,6 +174,9 @@ class Settings:
             raise EngineError("sql", "relation does not exist")
         return [] if self.past == "default" else [{"past": self.past}]
 
+    def read_settings(self, names) -> dict[str, str]:
+        return {name: self.values[name] for name in names if name in self.values}
+
     def read_setting(self, name: str) -> str:
         self.asked.append(name)
         return self.values.get(name, "")
@@ -240,7 +243,10 @@ def run_start_command(command: list[str], env: dict[str, str] | None = None) -> 
     """Run the command of a database container on this machine, and end the loops that it leaves in the background."""
     pipe = subprocess.PIPE
     with subprocess.Popen(command, env=env, stdout=pipe, stderr=pipe, text=True, start_new_session=True) as process:
+        try:
+            process.wait(timeout=60)
+        finally:
+            with suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
         output, errors = process.communicate(timeout=60)
-    with suppress(ProcessLookupError):
-        os.killpg(process.pid, signal.SIGKILL)
     return subprocess.CompletedProcess(command, process.returncode, output, errors)

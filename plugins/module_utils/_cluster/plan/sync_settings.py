@@ -54,14 +54,15 @@ def plan_sync_settings(spec: Spec, observed: Observed, syncing: Syncing | None, 
         raise InputError("durability", "journal needs a cluster with copies of its data. Use sync")
     if syncing is None:
         return []
-    if spec.durability != observed.stored_options.get("durability"):
-        refuse_unfit_mounts(syncing.mounts)
-    mode = resolve_mode(spec.durability, observed.journal)
-    differences = list_setting_changes(spec, observed.journal, syncing.settings)
-    changes.update({f"setting/{name}": values for name, values in differences.items()})
+    former = resolve_mode(observed.stored_options.get("durability"), observed.journal)
+    if spec.durability == Mode.JOURNAL and former is not Mode.JOURNAL:
+        refuse_unfit_mounts(observed, syncing.mounts)
     if unfit := describe_unfit_mounts(syncing.mounts):
         changes["durability"] = (unfit, "ext4 with data=journal")
         return [Step("durability", f"journal does not hold, so the run will fail at its end: {unfit}")]
+    mode = resolve_mode(spec.durability, observed.journal)
+    differences = list_setting_changes(spec, observed.journal, syncing.settings)
+    changes.update({f"setting/{name}": values for name, values in differences.items()})
     if not differences:
         return []
     if mode is Mode.FAST and WAL_LEVEL not in differences:
@@ -70,7 +71,11 @@ def plan_sync_settings(spec: Spec, observed: Observed, syncing: Syncing | None, 
     return [Step("durability", f"{mode}: rows of time series reach the disk {moment} they are acknowledged")]
 
 
-def refuse_unfit_mounts(mounts: t.Mapping[str, Mount]) -> None:
+def refuse_unfit_mounts(observed: Observed, mounts: t.Mapping[str, Mount]) -> None:
+    """Raise Refusal unless every pod has shown a mount that suits mode `journal`."""
+    if silent := ", ".join(pod for pod in observed.expected_pods() if pod not in mounts):
+        problem = f"{user_option_name('durability')}=journal depends on the mount of {silent}, which cannot be read"
+        raise Refusal(problem, Reason.DURABILITY, "Run again when all pods serve.")
     if unfit := describe_unfit_mounts(mounts):
         problem = f"{user_option_name('durability')}=journal would not survive a power failure: {unfit}"
         raise Refusal(problem, Reason.DURABILITY, f"{power_failure.format_cure_for_mounts()}.")

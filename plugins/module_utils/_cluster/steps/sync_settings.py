@@ -20,13 +20,13 @@ from .durability import set_and_wait
 from .part import Part
 
 # After these steps, a pod may have another volume, or the cluster another mode.
-_CHECKED_AFTER = frozenset({Kind.DURABILITY, Kind.INITIALIZE, Kind.REMEMBER, Kind.SCALE_OUT, Kind.JOIN, Kind.RENEW})
+_CHECKED_AFTER = frozenset({Kind.DURABILITY, Kind.SCALE_OUT, Kind.JOIN, Kind.RENEW})
 
 
 def refuse_unfit_volumes(ctx: Context) -> None:
     """Raise Refusal if the user asks for mode `journal` on other volumes. The pods need not be ready."""
     if ctx.spec.durability == Mode.JOURNAL:
-        sync_settings.refuse_unfit_mounts(disks.read_mounts(ctx, ctx.observed.expected_pods()))
+        sync_settings.refuse_unfit_mounts(ctx.observed, disks.read_mounts(ctx, ctx.observed.expected_pods()))
 
 
 def set_first_mode(ctx: Context) -> None:
@@ -34,6 +34,7 @@ def set_first_mode(ctx: Context) -> None:
     settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)) if ctx.profile.has_time_series else {}
     if WAL_LEVEL not in settings:
         return
+    refuse_unfit_volumes(ctx)
     reason = ""
     if ctx.spec.durability == AUTO and CHOSEN_MODE not in ctx.observed.journal.settings:
         syncing = Syncing(settings, disks.read_mounts(ctx, ctx.observed.ready_pods))
@@ -47,6 +48,8 @@ def set_first_mode(ctx: Context) -> None:
 
 
 def change_sync_settings(ctx: Context, step: Step) -> None:
+    if describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
+        return  # the present settings may be safer there
     if WAL_LEVEL in _change_settings(ctx, ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL))):
         _report_mode(ctx)
 

@@ -205,7 +205,7 @@ def choose_requests(wanted, nodes, other_pods=()):
 
 @pytest.mark.parametrize(
     "requested",
-    [{}, {"locality": "zone"}, {"locality": "node"}, {"single_replica": True}, {"durability": "sync"},
+    [{}, {"locality": "zone"}, {"locality": "node"}, {"single_replica": True}, {"durability": "auto"},
      {"resources": {"requests": {"cpu": "1"}}}],
 )  # fmt: skip
 def test_lost_locality_start_mode_and_resources_are_restored_from_a_running_pod(requested):
@@ -298,7 +298,7 @@ SYSTEM_POOL = {
     ],
 )
 def test_cluster_that_is_created_before_its_machines_gets_zones_and_requests(nodes, requested, chosen):
-    expected = {"durability": "sync", "locality": "node", "resources": {"requests": {"cpu": "4", "memory": "8Gi"}}}
+    expected = {"durability": "auto", "locality": "node", "resources": {"requests": {"cpu": "4", "memory": "8Gi"}}}
     rows = plan_new_cluster(server(STANDARD, nodes=nodes), storage="dynamic", **requested)["plan"]["decided"]
     assert {row["option"]: row["value"] for row in rows} == {name: expected[name] for name in chosen}
 

@@ -149,16 +149,16 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
     "create": ("create ×6, volume ×3, initialize", (137, 38, 14, 15)),
-    "scale_out": ("volume, scale_out", (74, 18, 16, 4)),
-    "scale_in": ("scale_in", (84, 10, 31, 0)),
-    "upgrade": ("prepull, upgrade ×3", (168, 21, 68, 23)),
-    "options": ("reconfigure ×3", (206, 13, 59, 38)),
-    "larger_volumes": ("template", (50, 10, 5, 0)),
+    "scale_out": ("volume, scale_out", (74, 18, 18, 4)),
+    "scale_in": ("scale_in", (84, 10, 33, 0)),
+    "upgrade": ("prepull, upgrade ×3", (168, 21, 70, 23)),
+    "options": ("reconfigure ×3", (206, 13, 61, 38)),
+    "larger_volumes": ("template", (50, 10, 7, 0)),
     "lost_node": ("decommission_lost, release_volume, volume, join, drained", (129, 27, 52, 0)),
     "drain": ("extend, cordon, evict", (58, 11, 27, 0)),
     "decommission": ("decommission", (51, 6, 25, 0)),
-    "pause": ("pause", (36, 4, 4, 0)),
-    "settled": ("", (10, 0, 1, 0)),
+    "pause": ("pause", (36, 4, 6, 0)),
+    "settled": ("", (10, 0, 2, 0)),  # without a SQL session, each query is an exec
     "remove": ("remove ×5", (63, 18, 3, 0)),
 }
 
@@ -274,7 +274,7 @@ def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_numb
     world = LivingWorld(clock)
     error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
     assert format_step_summary(error.facts["steps"]) == "prepull, upgrade"
-    assert world.counts == {"reads": 149, "writes": 20, "execs": 39, "dry_runs": 11}
+    assert world.counts == {"reads": 149, "writes": 20, "execs": 42, "dry_runs": 11}
 
 
 def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_initialised(clock):

@@ -118,10 +118,11 @@ def test_failed_statements_are_counted_by_error_code_over_all_nodes():
 @pytest.mark.parametrize(("query_seconds", "rate"), [(0.25, 10.0), (2.0, 5.0)])
 def test_rate_of_failed_statements_is_measured_over_at_least_a_second(monkeypatch, clock, query_seconds, rate):
     counts = iter(("5", "15"))
+    report = series.SeriesReport(queried_at=7.0)
     monkeypatch.setattr(NodeSessions, "query_each_node", lambda *_query: {"kw-0": error_rows({"42703": next(counts)})})
-    monkeypatch.setattr(series, "query_series_tables", lambda *_engine, **_how: clock.sleep(query_seconds) or "report")
+    monkeypatch.setattr(series, "query_series_tables", lambda *_engine, **_how: clock.sleep(query_seconds) or report)
     statistics = figures.read_series_and_error_statistics(context(Client(clock)), engine_health(), {"*": 60})
-    assert statistics == figures.Figures("report", (("42703", 15),), rate, {"*": 60})
+    assert statistics == figures.Figures(report, (("42703", 15),), rate, {"*": 60})
 
 
 @pytest.mark.parametrize(
