@@ -621,7 +621,7 @@ sections:
       kaiwudb_local_device:
         zh: 挂载到 `kaiwudb_local_path` 的块设备，建议使用 `/dev/disk/by-id` 下的名称。默认使用现有的文件系统。
       kaiwudb_local_fstype:
-        zh: 文件系统：`ext4`（默认）或 `xfs`（推荐，升级时的快照几乎不占时间和空间）。不会覆盖已有的文件系统。
+        zh: 文件系统：`ext4`（默认，持久性模式 `journal` 需要它和挂载选项 `data=journal`）或 `xfs`（升级时的快照几乎不占时间和空间）。不会覆盖已有的文件系统。
       kaiwudb_local_mount_options:
         zh: 挂载选项，总会加上 `nofail`。新条目默认为 `noatime`，修改在下次挂载时生效。
       kaiwudb_local_owner:

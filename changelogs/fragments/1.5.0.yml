@@ -59,7 +59,21 @@ bugfixes:
   - kaiwudb_restore, kaiwudb_rebuild - a zone configuration with constraints or lease preferences is restored. The database refused it, so it was left out.
   - kaiwudb_cluster - after the database has refused the trial of a zone or stream, the later queries of the run no longer fail.
   - kaiwudb_backup, kaiwudb_restore - they no longer keep a processor core busy while their sessions close.
+  - >-
+    kaiwudb_cluster - with ``durability=fast``, a power failure soon after a start could delete all time series. The next ``deploy`` sets
+    ``ts.force_sync_file.enabled`` without a restart. That makes the first row of a new device slower.
+  - >-
+    kaiwudb_cluster - a durability that is not in force is drift, and ``deploy`` corrects it. ``rebuild``, and ``deploy`` on kept volumes, keep the former mode.
+    A change of the WAL level no longer fails if its checkpoint takes more than ten seconds.
+  - size - it no longer adds cores for ``sync``. It takes the time of a sync (``kaiwudb_size_sync_time``), also for the time of a restore.
+  - examples - Telegraf and ``write.py`` send several rows of a device together. Two pods of Telegraf no longer run at once.
 minor_changes:
+  - >-
+    kaiwudb_cluster - ``durability=journal`` keeps time series through power failures at nearly full speed, on ext4 with ``data=journal``. New production
+    clusters have ``auto``, which chooses it where it is proven. The first ``deploy`` prints the mode and the time of a sync.
+  - >-
+    status and the alert ``KaiwuDBWritesWaitForDisk`` name writes that wait for the disk. Pods log why their WAL level does not come into force, from the next
+    ``restart`` or change of their options on.
   - >-
     With ``-vvv``, a run prints each request, command and kind of SQL statement with its outcome and duration, each retry and each ignored error, without values
     or secrets. Backup pods do so with ``KAIWUDB_LOG=1``.

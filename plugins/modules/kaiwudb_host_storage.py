@@ -48,7 +48,7 @@ options:
   fstype:
     description:
       - Filesystem for O(device). The default V(ext4) is what the database's guide recommends.
-      - Prefer V(xfs), whose reflinks make the snapshot of an upgrade cheap.
+      - The durability V(journal) needs V(ext4) with the mount option C(data=journal). The reflinks of V(xfs) make the snapshot of an upgrade cheap.
       - An existing filesystem is never replaced. If it is another one, the run refuses.
       - Without O(device), the filesystem that O(path) must be on.
     type: str

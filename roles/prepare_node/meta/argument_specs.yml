@@ -23,7 +23,8 @@ argument_specs:
       kaiwudb_local_fstype:
         description:
           - Filesystem for O(kaiwudb_local_device). The default V(ext4) is what the database's guide recommends.
-          - Prefer V(xfs), whose reflinks make the snapshot of an upgrade cheap.
+          - The durability V(journal) needs V(ext4) with the mount option C(data=journal). The reflinks of V(xfs)
+            make the snapshot of an upgrade cheap.
           - An existing filesystem is never replaced. If it is another one, the run refuses.
           - Without O(kaiwudb_local_device), the filesystem that O(kaiwudb_local_path) must be on.
           - One of V(ext4), V(xfs).
