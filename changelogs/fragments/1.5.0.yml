@@ -64,7 +64,7 @@ bugfixes:
     ``ts.force_sync_file.enabled`` without a restart. That makes the first row of a new device slower.
   - >-
     kaiwudb_cluster - a durability that is not in force is drift, and ``deploy`` corrects it. ``rebuild``, and ``deploy`` on kept volumes, keep the former mode.
-    A change of the WAL level no longer fails if its checkpoint takes more than ten seconds.
+    ``restore`` and a rollback no longer change it. A change of the WAL level no longer fails if its checkpoint takes more than ten seconds.
   - size - it no longer adds cores for ``sync``. It takes the time of a sync (``kaiwudb_size_sync_time``), also for the time of a restore.
   - examples - Telegraf and ``write.py`` send several rows of a device together. Two pods of Telegraf no longer run at once.
 minor_changes:

@@ -13,12 +13,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.durabil
     WAL_LEVEL,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.preparation import keep_former_durability
 
 from tests.support.cluster.factories import spec
-from tests.support.cluster.living_world import LivingWorld
+from tests.support.cluster.living_world import BEFORE_NEW_ROWS, NEW_ROWS, LivingWorld
 from tests.support.cluster.runs import run_once
+from tests.support.cluster.snapshot_world import SnapshotWorld
 from tests.support.cluster.stories import NEW
 from tests.support.cluster.world import SERIES_DEFAULTS
 
@@ -75,12 +76,13 @@ def test_killed_first_deploy_ends_with_the_same_mode(clock, kill_at_each_write):
         assert mode_of(world) == "journal"
 
 
-def test_journal_on_other_volumes_is_refused_before_the_initialisation(clock):
+@pytest.mark.parametrize("cure", ["sync", "auto"])
+def test_journal_on_other_volumes_is_refused_before_the_initialisation(clock, cure):
     world = create_world(clock, empty=True)
     with pytest.raises(Refusal, match="is on xfs"):
         run_once(world, options=PROVEN | {"durability": "journal"})
     assert not world.initialized
-    run_once(world, options=PROVEN | {"durability": "sync"})
+    run_once(world, options=PROVEN | {"durability": cure})
     assert mode_of(world) == "sync"
 
 
@@ -163,6 +165,39 @@ def test_mode_that_is_not_in_force_is_drift_and_gets_mended(clock, mode):
     assert mode_of(world) == mode
 
 
+def test_upgrade_sets_the_mode_that_it_records(clock):
+    world = create_world(clock)
+    run_once(world, options={"image": NEW_ROWS, "durability": "sync", "operations": ("upgrade",)})
+    assert mode_of(world) == "sync"
+
+
+def test_rollback_keeps_a_mode_that_was_chosen_after_the_snapshot(clock):
+    world = SnapshotWorld(clock)
+    world.settings |= SERIES_DEFAULTS
+    run_once(world, options={"image": NEW_ROWS, "upgrade_snapshot": True})
+    run_once(world, options={"durability": "sync"})
+    run_once(world, options={"image": BEFORE_NEW_ROWS, "waive": ["rollback_backup"]})
+    assert mode_of(world) == "sync"
+
+
+def test_mode_changes_in_the_run_that_brings_a_deleted_statefulset_back(clock):
+    world, _result = deploy(clock, durability="sync")
+    world.delete("StatefulSet", "kw", "db")
+    run_once(world, options=PROVEN | {"durability": "journal"})
+    assert mode_of(world) == "journal"
+
+
+def test_mount_that_has_lost_its_option_is_named_by_start_and_holds_up_no_repair(clock):
+    world, _result = deploy(clock)
+    run_once(world, SleepTask, state="stopped")
+    world.mounts["w1"] = "ext4 rw"
+    assert "kw-0 is on ext4 without" in str(run_once(world, SleepTask, state="started")["warnings"])
+    world.settings[SYNC_FILES] = "false"
+    with pytest.raises(TaskError, match="all steps are done"):
+        run_once(world)
+    assert world.settings[SYNC_FILES] == "true"
+
+
 def test_declared_setting_wins():
     options = spec(durability="sync", settings={WAL_LEVEL.upper(): None})
     assert list_setting_changes(options, Journal(), SERIES_DEFAULTS) == {SYNC_FILES: ("false", "true")}
@@ -171,7 +206,7 @@ def test_declared_setting_wins():
 def test_level_of_an_adopted_cluster_stays(clock):
     world = create_world(clock)
     world.settings[WAL_LEVEL] = "1"
-    run_once(world)
+    run_once(world, options={"durability": "auto"})
     assert world.settings[WAL_LEVEL] == "1"
 
 

@@ -11,7 +11,7 @@ from graphlib import TopologicalSorter
 
 from ..._common.errors import Reason, TaskError
 from ..._common.log import log_ignored_error
-from ..._engine.durability import SETTINGS, WAL_LEVEL, Mode
+from ..._engine.durability import SYNC_FILES, WAL_LEVEL
 from ..._sql.objects import grants, settings, users
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..._sql.objects.declared import answer_query_as_new_cluster
@@ -80,9 +80,8 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
 def _list_settings_to_restore(plan: RestorePlan) -> list[Setting]:
     """Return the cluster settings of the backup; none if the plan does not include settings."""
     values = plan.backup.catalogue.settings if "settings" in plan.include else []
-    # On other volumes than those of the saved cluster, this level would switch syncing off.
-    journal_level = WAL_LEVEL, SETTINGS[Mode.JOURNAL][WAL_LEVEL]
-    return [Setting(row["name"], row["value"]) for row in values if (row["name"], row["value"]) != journal_level]
+    # The durability of the target decides these two.
+    return [Setting(row["name"], row["value"]) for row in values if row["name"] not in (SYNC_FILES, WAL_LEVEL)]
 
 
 def _apply_cluster_settings(session: RetryingSession, desired: t.Sequence[Setting]) -> dict[str, str]:

@@ -42,7 +42,7 @@ from .rollout import plan_rollout
 from .spread import plan_range_split_setting
 from .step import Changes, LoginStep, Step, VolumeStep
 from .step_kinds import Kind, Trait
-from .sync_settings import plan_sync_settings, warn_of_release
+from .sync_settings import plan_sync_settings, plan_uncompared_change, warn_of_release
 from .updates import mark_updates
 from .volumes import claims, identity, lost_volumes, make, migration, missing_directories, placement, resize
 from .zone_forecast import foresee_zone_loss
@@ -109,6 +109,7 @@ def plan_cluster(
         steps += _plan_final_wait_and_cleanup(spec, observed, steps, volumes_only)
         if observed.initialized and not held_steps:
             steps += rollout.plan_upgrade_finalization(spec, observed, profile, steps)
+    steps += [] if volumes_only else plan_uncompared_change(spec, observed, syncing)
     steps += _plan_sql_objects_and_logins(observed, sql_changes, login_steps, changes)
     steps += backup_schedule.plan_backup_program_update(spec, observed, program_version, steps)
     steps, updates = mark_updates(spec, observed, steps, changes, program_version)

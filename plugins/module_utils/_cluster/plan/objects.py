@@ -187,7 +187,7 @@ def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> l
         return []
     patch = {"metadata": {"annotations": {OPTIONS: desired}}}
     has_other_mode = "durability" in spec.requested and spec.durability != observed.stored_options.get("durability")
-    title = "record the present options"
+    title = f"record durability {spec.durability}" if has_other_mode else "record the present options"
     return [ObjectStep(f"repair/StatefulSet/{spec.name}", title, operation, requested=has_other_mode, patch=patch)]
 
 

@@ -25,10 +25,10 @@ def is_mode_compared(spec: Spec, observed: Observed) -> bool:
     has_majority = 2 * sum(map(observed.is_serving, observed.expected_pods())) > observed.replicas
     is_answering = observed.journal.initialized and has_majority
     may_be_read_only = observed.snapshot and (observed.snapshot.sealed or observed.snapshot.stage is not Stage.KEPT)
-    if spec.engine != "kwdb" or not is_answering or may_be_read_only or "reconfigure" not in spec.operations:
+    if spec.engine != "kwdb" or not is_answering or may_be_read_only:
         return False
     # Role ui and playbook pause may only reconfigure, and are not told the user's settings.
-    return len(spec.operations) > 1 or "durability" in spec.requested
+    return set(spec.operations) != {"reconfigure"} or "durability" in spec.requested
 
 
 def list_setting_changes(spec: Spec, journal: Journal, settings: t.Mapping[str, str]) -> dict[str, tuple[str, str]]:
@@ -36,7 +36,8 @@ def list_setting_changes(spec: Spec, journal: Journal, settings: t.Mapping[str, 
     present = {name: journal.hardened.get(name, value) for name, value in settings.items()}
     wanted = dict(SETTINGS[resolve_mode(spec.durability, journal)])
     # An adopted cluster keeps the level that its owner has set, unless the user asks for a mode.
-    is_own_level = "durability" in spec.requested or present.get(WAL_LEVEL) == journal.settings.get(WAL_LEVEL)
+    is_asked_for = spec.durability or "durability" in spec.requested
+    is_own_level = is_asked_for or present.get(WAL_LEVEL) == journal.settings.get(WAL_LEVEL)
     if is_own_level and durability.find_mode_of_level(present.get(WAL_LEVEL)) is not Mode.FAST:
         wanted.setdefault(WAL_LEVEL, DEFAULT_LEVEL)
     declared = {str(name).strip().lower() for name in spec.settings or {}}
@@ -69,6 +70,15 @@ def plan_sync_settings(spec: Spec, observed: Observed, syncing: Syncing | None, 
         return [Step("durability", f"{SYNC_FILES} = true, so that a power failure cannot delete older time series")]
     moment = "after" if mode is Mode.FAST else "before"
     return [Step("durability", f"{mode}: rows of time series reach the disk {moment} they are acknowledged")]
+
+
+def plan_uncompared_change(spec: Spec, observed: Observed, syncing: Syncing | None) -> list[Step]:
+    """Return the step for another mode if the database cannot be compared yet. It follows the wait for the pods."""
+    former = resolve_mode((observed.stored_options or observed.journal.options).get("durability"), observed.journal)
+    mode = resolve_mode(spec.durability, observed.journal)
+    if syncing or spec.engine != "kwdb" or not observed.journal.initialized or mode is former:
+        return []
+    return [Step("durability", f"{mode}, as soon as the database answers")]
 
 
 def refuse_unfit_mounts(observed: Observed, mounts: t.Mapping[str, Mount]) -> None:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from ..._common.errors import Reason, Refusal
-from ..._common.log import log_ignored_error, suppress
+from ..._common.log import suppress
 from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._engine.durability import SYNC_FILES, WAL_LEVEL
@@ -155,13 +155,9 @@ def read_syncing(ctx: Context) -> Syncing | None:
     """Return the settings and mounts that the durability depends on; None if this run does not compare them."""
     if not sync_settings.is_mode_compared(ctx.spec, ctx.observed):
         return None
-    try:
+    with suppress(EngineError):  # this run may be the repair of the database
         return Syncing(ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)), disks.read_mounts_for_journal(ctx))
-    except EngineError:
-        if ctx.spec.durability != ctx.observed.stored_options.get("durability"):
-            raise
-        log_ignored_error()  # this run may be the repair of the database
-        return None
+    return None
 
 
 def read_health_for_restart_batches(ctx: Context) -> EngineHealth | None:

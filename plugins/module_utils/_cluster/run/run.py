@@ -130,9 +130,11 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
         raise build_missing_cluster_error(client, task.names)
     requested = omit_options_that_wait(requested, observed.rebuild)
     remembered = task.options_in_force(observed)
-    if remembered and not observed.initialized and "cluster_domain" in requested:
-        # Before the initialisation, the domain can still be corrected.
-        remembered = {**remembered, "cluster_domain": requested["cluster_domain"]}
+    if remembered and not observed.initialized:  # until then, these options can take any value
+        remembered = {
+            **remembered,
+            **{name: requested[name] for name in ("cluster_domain", "durability") if name in requested},
+        }
     continued_restart_id = restart_id_to_continue(requested, observed)
     if continued_restart_id:
         requested = {**requested, "restart_id": continued_restart_id}
@@ -429,9 +431,9 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
     if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
         raise_if_pods_are_down(ctx)
     if not task.is_removal:
-        from ..steps.sync_settings import raise_if_volumes_do_not_suit_mode
+        from ..steps.sync_settings import check_volumes_after_run
 
-        raise_if_volumes_do_not_suit_mode(ctx, map(kind_of_step, ctx.handover.steps))
+        check_volumes_after_run(ctx, map(kind_of_step, ctx.handover.steps))
     return build_run_result(ctx, plan, range_state=range_state)
 
 

@@ -122,6 +122,8 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
     if a required option is missing, or if an option that cannot change has another value.
     """
     values = default_options(requested.get("profile", "production") if remembered is None else "production")
+    if remembered and requested.get("durability") == "auto" and remembered.get("durability") != "auto":
+        requested = {name: value for name, value in requested.items() if name != "durability"}  # it keeps its mode
     forgotten = set(requested.get("forget", ())).difference(requested)
     if requested.get("single_node"):
         values["replicas"] = 1
@@ -153,8 +155,6 @@ def resolve_spec(requested: Options, remembered: Options | None, required: t.Col
     ended = {name for name in _list_options_without_meaning(requested, values) if values[name] is not None}
     values.update(dict.fromkeys(ended))
     values.update(changed)
-    if remembered and values["durability"] == "auto":
-        values["durability"] = remembered.get("durability")  # a cluster keeps its mode
     if remembered and "durability" not in remembered and values["durability"] == "fast":
         values["durability"] = None  # it means the same, and recording it would restart the pods
     if requested.get("env"):

@@ -20,7 +20,7 @@ from .durability import set_and_wait
 from .part import Part
 
 # After these steps, a pod may have another volume, or the cluster another mode.
-_CHECKED_AFTER = frozenset({Kind.DURABILITY, Kind.SCALE_OUT, Kind.JOIN, Kind.RENEW})
+_NEED_FIT_VOLUMES = frozenset({Kind.DURABILITY, Kind.SCALE_OUT, Kind.JOIN, Kind.RENEW})
 
 
 def refuse_unfit_volumes(ctx: Context) -> None:
@@ -48,9 +48,10 @@ def set_first_mode(ctx: Context) -> None:
 
 
 def change_sync_settings(ctx: Context, step: Step) -> None:
+    settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL))
     if describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
-        return  # the present settings may be safer there
-    if WAL_LEVEL in _change_settings(ctx, ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL))):
+        settings.pop(WAL_LEVEL, None)  # the present level may be safer there
+    if WAL_LEVEL in _change_settings(ctx, settings):
         _report_mode(ctx)
 
 
@@ -79,16 +80,16 @@ def _report_mode(ctx: Context, reason: str = "") -> None:
     ctx.report_progress(sync_settings.describe_write_limit(ctx.spec, mode, disks.measure_sync_seconds(ctx)))
 
 
-def raise_if_volumes_do_not_suit_mode(ctx: Context, done: t.Iterable[str]) -> None:
-    """Raise TaskError if mode `journal` does not hold in a pod, after steps of the kinds `done`.
+def check_volumes_after_run(ctx: Context, done: t.Iterable[str]) -> None:
+    """Warn if mode `journal` does not hold in a pod. Raise TaskError instead if the kinds of steps in `done` call for it.
 
     This comes last in a run, so that it never holds up a repair or the renewal of certificates.
     """
-    if _CHECKED_AFTER.isdisjoint(done):
-        return
     if unfit := describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
         problem = f"all steps are done, but with durability journal a power failure can lose rows: {unfit}"
-        raise TaskError(problem, Reason.DURABILITY, f"{format_cure_for_mounts()}.")
+        if _NEED_FIT_VOLUMES.intersection(done):
+            raise TaskError(problem, Reason.DURABILITY, f"{format_cure_for_mounts()}.")
+        ctx.warn(f"{ctx.spec.name}: {problem}. {format_cure_for_mounts()}.")
 
 
 PARTS = {

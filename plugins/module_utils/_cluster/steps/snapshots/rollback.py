@@ -19,7 +19,7 @@ from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Kind
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
-from .. import certificates, durability, sql_objects
+from .. import certificates, durability, sql_objects, sync_settings
 from ..part import Part
 from ..remove import check_no_backup_runs
 from ..rollout import full_restart, restart_gates
@@ -136,6 +136,7 @@ def _check_no_insert_runs(ctx: Context) -> Verdict:
 def load_newer_rows(ctx: Context, step: Step) -> None:
     """Bring back logins, declared objects and the rows of time series. Raise TaskError if some are not back."""
     snapshot = get_snapshot(ctx)
+    sync_settings.change_sync_settings(ctx, step)  # the stores have the settings of the snapshot's time
     if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
         certificates.create_app_user(ctx, step)
     _apply_declared_objects(ctx, step, ("streams", *_AFTER_USERS))

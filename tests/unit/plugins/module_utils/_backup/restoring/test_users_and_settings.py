@@ -125,6 +125,7 @@ def test_refused_settings_and_zones_are_reported_and_the_restore_continues(unkno
         return []
 
     values = {**dict.fromkeys(unknown, 5), "ts.rows_per_block.max_limit": 400, "ts.rows_per_block.min_limit": 100}
+    values |= {"ts.wal.wal_level": 2, "ts.force_sync_file.enabled": "false"}  # the target keeps its durability
     settings = [{"name": name, "value": str(value)} for name, value in values.items()]
     saved_zones = [
         saved_zone("TABLE plant.public.meters", "constraints = '[+region=NODE1]'"),
