@@ -75,10 +75,10 @@ VALUES_BY_OPTION = {
         [{**READ_ALL, "state": "absent"}],
     ],
     "settings": [
-        {"kv.rangefeed.enabled": True, "ts.wal.wal_level": 0},
-        {"kv.rangefeed.enabled": "0", "ts.wal.wal_level": 1},
-        {"kv.rangefeed.enabled": None, "ts.wal.wal_level": None},
-        {"ts.wal.wal_level": 3, "kv.rangefeed.enabled": "maybe"},
+        {"kv.rangefeed.enabled": True, "server.rest.timeout": 30},
+        {"kv.rangefeed.enabled": "0", "server.rest.timeout": 1},
+        {"kv.rangefeed.enabled": None, "server.rest.timeout": None},
+        {"server.rest.timeout": 3, "kv.rangefeed.enabled": "maybe"},
     ],
     "zones": [
         [{"database": "defaultdb", "gc_ttlseconds": 600}],

@@ -6,7 +6,7 @@ import re
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 
-SETTING_TYPES = {"kv.rangefeed.enabled": "b", "ts.wal.wal_level": "i"}
+SETTING_TYPES = {"kv.rangefeed.enabled": "b", "server.rest.timeout": "i"}
 BOOLEANS = {"true": "true", "0": "false"}
 
 

@@ -142,7 +142,8 @@ class Neighbours:
         return bool(named)
 
     def _find_named(self, text):
-        return self.objects.keys() & pairwise(re.findall(r"[\w.-]*\w", text))
+        words = re.findall(r"[\w.-]*\w", text.replace(f" {self.site.namespace}/", " "))
+        return self.objects.keys() & pairwise(words)
 
     def give_up(self, keys):
         for key in sorted(self.objects.keys() & keys):

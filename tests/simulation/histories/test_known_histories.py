@@ -135,7 +135,7 @@ HISTORIES = {
         refused(zones=ON_SSD, replicas=3),
     ],
     "a setting has a value of another type": [
-        refused(settings={"ts.wal.wal_level": 1, "kv.rangefeed.enabled": "maybe"})
+        refused(settings={"server.rest.timeout": 1, "kv.rangefeed.enabled": "maybe"})
     ],
     "the limit falls below the size": [{"storage_size": "20Gi"}, left_out("storage_size"), {"storage_limit": "5Gi"}],
     "a new quota demands requests that the pods lack": [
