@@ -14,7 +14,7 @@ from psycopg_pool import ConnectionPool
 
 DEVICES = int(os.environ.get("DEVICES", "3000"))
 ROWS = 1000  # in one INSERT; one INSERT for each row would be far slower
-SECONDS = 15  # for which rows are collected: the database works for each device in an INSERT
+SECONDS = 30  # for which rows are collected: the database works for each device in an INSERT
 INSERT = "INSERT INTO measurements (ts, temperature, pressure, device, hall) VALUES "
 
 pool = ConnectionPool(
