@@ -5,7 +5,7 @@
 import pytest
 
 from tests.lab.runner import database
-from tests.support.kind.kindlab import workers
+from tests.support.kind.kindlab import INFO, workers
 from tests.support.kind.plant import NAME, Plant
 from tests.support.kind.power import disks_for_volumes
 
@@ -34,11 +34,11 @@ def test_new_cluster_takes_journal(plant):
     plant.create_table()
 
 
-def test_setting_that_has_left_the_inventory_is_drift_until_deploy_mends_it(plant):
+def test_setting_that_has_left_the_inventory_is_drift_until_deploy_mends_it(plant, place):
     assert SYNC_FILES in plant.play("drift", fail_on_drift=True, fails=True)
     assert "durability is not in force" in plant.play("status", alert=True, fails=True)
     plant.play("deploy")
-    assert "acknowledges them (journal)" in plant.play("status")
+    assert "acknowledges them (journal)" in place.good(NAME, module=INFO).data["power_failure"]["why"]
 
 
 def test_node_on_another_mount_is_named_and_sync_cures_it_without_a_restart(plant, place, disks):

@@ -68,9 +68,9 @@ def count_rows(place):
     return int(place.first_row(NAME, "SELECT count(*) FROM kept"))
 
 
-def test_cluster_of_the_last_release_needs_no_change(then):
+def test_cluster_of_the_last_release_needs_no_restart(then):
     before = then.uids(NAME)
-    assert then.good(NAME).steps == []
+    assert set(then.good(NAME).steps) <= {"durability"}
     then.assert_settled(NAME)
     assert then.uids(NAME) == before
 

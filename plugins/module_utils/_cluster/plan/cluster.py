@@ -109,7 +109,7 @@ def plan_cluster(
         steps += _plan_final_wait_and_cleanup(spec, observed, steps, volumes_only)
         if observed.initialized and not held_steps:
             steps += rollout.plan_upgrade_finalization(spec, observed, profile, steps)
-    steps += [] if volumes_only else plan_uncompared_change(spec, observed, syncing)
+    steps += [] if volumes_only else plan_uncompared_change(spec, observed, syncing, steps)
     steps += _plan_sql_objects_and_logins(observed, sql_changes, login_steps, changes)
     steps += backup_schedule.plan_backup_program_update(spec, observed, program_version, steps)
     steps, updates = mark_updates(spec, observed, steps, changes, program_version)

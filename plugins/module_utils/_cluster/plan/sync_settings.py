@@ -15,15 +15,22 @@ from ..state import power_failure
 from ..state.journal import Journal
 from ..state.observed import Observed
 from ..state.power_failure import Mount, Syncing, describe_unfit_mounts, describe_unproven_releases, resolve_mode
-from ..state.releases import find_release_of_image, format_version, running_releases
+from ..state.releases import (
+    find_release_of_image,
+    format_version,
+    list_pods_crashing_beside_new_release,
+    running_releases,
+    should_database_answer,
+)
 from ..state.snapshot import Stage
 from .step import Changes, Step
+from .step_kinds import Kind
 
 
 def is_mode_compared(spec: Spec, observed: Observed) -> bool:
     """Return whether this run compares the database with option `durability`. New clusters get it at their first start."""
     has_majority = 2 * sum(map(observed.is_serving, observed.expected_pods())) > observed.replicas
-    is_answering = observed.journal.initialized and has_majority
+    is_answering = observed.journal.initialized and has_majority and not list_pods_crashing_beside_new_release(observed)
     may_be_read_only = observed.snapshot and (observed.snapshot.sealed or observed.snapshot.stage is not Stage.KEPT)
     if spec.engine != "kwdb" or not is_answering or may_be_read_only:
         return False
@@ -72,11 +79,15 @@ def plan_sync_settings(spec: Spec, observed: Observed, syncing: Syncing | None, 
     return [Step("durability", f"{mode}: rows of time series reach the disk {moment} they are acknowledged")]
 
 
-def plan_uncompared_change(spec: Spec, observed: Observed, syncing: Syncing | None) -> list[Step]:
-    """Return the step for another mode if the database cannot be compared yet. It follows the wait for the pods."""
+def plan_uncompared_change(
+    spec: Spec, observed: Observed, syncing: Syncing | None, steps: t.Sequence[Step]
+) -> list[Step]:
+    """Return the step that sets the mode after `steps`, if the database cannot be compared before them."""
     former = resolve_mode((observed.stored_options or observed.journal.options).get("durability"), observed.journal)
     mode = resolve_mode(spec.durability, observed.journal)
-    if syncing or spec.engine != "kwdb" or not observed.journal.initialized or mode is former:
+    is_repair = not should_database_answer(observed) and any(step.kind == Kind.FULL_STOP for step in steps)
+    is_needed = mode is not former or (is_repair and SYNC_FILES not in observed.journal.settings)
+    if syncing or spec.engine != "kwdb" or not observed.journal.initialized or not is_needed:
         return []
     return [Step("durability", f"{mode}, as soon as the database answers")]
 
