@@ -20,8 +20,11 @@ KILL_SHARES = 4
 COMPILES = "the first run compiles for 10 to 30 minutes"
 REAL = "on the real database"
 NEEDS_AWX = "on the real database; needs a running AWX"
-# Of a whole run on two cores, with the cluster and the programs in place. Other tests ran beside some of them.
-MINUTES = {"conformance": 2, "faults-scaling": 10, "migrations": 8, "workers": 14}
+# Of a whole run on two cores, with the cluster and the programs in place. Other tests ran beside most of them.
+MINUTES = {
+    "backups-others": 25, "conformance": 2, "faults-scaling": 10, "histories-api-server": 35, "histories-kind": 15, "manual": 37,
+    "migrations": 8, "security": 15, "workers": 14,
+}  # fmt: skip
 
 
 @dataclass(frozen=True)
@@ -78,7 +81,7 @@ THREE_AT_ONCE = ("-n", "3", "--dist", "worksteal")
 PARTS = (
     marked("volumes", *BY_FILE),
     marked("lost-pods", *BY_FILE),
-    marked("manual"),
+    marked("manual", seconds=3600),
     *(marked(name, *BY_FILE) for name in ("fleets", "security", "rebuild-logins")),
     marked("workers"),
     marked("no-harm"),
@@ -96,7 +99,7 @@ PARTS = (
     *(faults(name, *THREE_AT_ONCE) for name in ("scaling", "upgrading", "mistakes", "control")),
     Part("modules", [partial(stages.modules, which="newer", markers="")]),
     Part("local", [partial(stage, markers="thorough") for stage in (stages.units, stages.harness, stages.backup)]),
-    marked("histories-api-server", "-rP"),
+    marked("histories-api-server", "-s", seconds=3600),
     marked("histories-kind", "-rP"),
     Part("ansible-test-sanity", stages.SLOW_SANITY_TESTS),
     Part("ansible-test-units", [partial(stages.ansible_test, arguments="units")]),
