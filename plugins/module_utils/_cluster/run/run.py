@@ -131,7 +131,7 @@ def _read_cluster_and_build_context(task: Task, client: Client, call: ModuleCall
     requested = omit_options_that_wait(requested, observed.rebuild)
     remembered = task.options_in_force(observed)
     if remembered and not observed.initialized:  # until then, these options can take any value
-        corrected = {name: requested[name] for name in ("cluster_domain", "durability") if name in requested}
+        corrected = {name: value for name, value in requested.items() if name in ("cluster_domain", "durability")}
         remembered = {**remembered, **corrected}
     continued_restart_id = restart_id_to_continue(requested, observed)
     if continued_restart_id:
