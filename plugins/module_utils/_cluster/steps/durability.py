@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..._engine.durability import SAFE_AT_LEVEL_1
+from ..._engine.durability import SAFE_AT_LEVEL_1, WAL_LEVEL
 from ..._engine.errors import EngineError
 from ..._sql.objects.change import quote_literal
 from ..context.context import Context
@@ -22,7 +22,7 @@ from ..state.verdict import DONE, Verdict
 from .part import Part
 
 # For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
-_DURABLE_VALUES = {"ts.wal.wal_level": ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}
+_DURABLE_VALUES = {WAL_LEVEL: ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}
 _STILL_APPLYING = "setting updated but timed out"
 
 
@@ -56,7 +56,7 @@ def _read_unsafe_settings(ctx: Context, pod: str | None = None) -> dict[str, str
     return {
         name: value
         for name, value in values.items()
-        if value not in _DURABLE_VALUES[name] or (is_older and (name, value) == ("ts.wal.wal_level", "1"))
+        if value not in _DURABLE_VALUES[name] or (is_older and (name, value) == (WAL_LEVEL, "1"))
     }
 
 
