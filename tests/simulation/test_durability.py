@@ -3,7 +3,7 @@
 """Option `durability` in whole runs: which mode a cluster gets, and that it stays in force."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.sync_settings import list_setting_changes
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.durability import list_setting_changes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command

@@ -37,7 +37,7 @@ SUBJECTS = {
     "roles": "roles molecule option_variables",
     "scaling": "scale decommission transfers ranges wait_for_replicas old_stores",
     "security": "security tls certificates cert_manager masking secrets vault full_restart",
-    "series": "series streams stream durability sync_settings power_failure disks spread devices",
+    "series": "series streams stream durability hardening power_failure disks spread devices",
     "simulator": "lab/engine support/workload local_cluster",
     "snapshots": "snapshot snapshots way_back newer_rows newer_tables rollback_backup _recovery/rollback",
     "sql": "sql kaiwudb_db kaiwudb_user kaiwudb_privs kaiwudb_setting kaiwudb_zone engine",

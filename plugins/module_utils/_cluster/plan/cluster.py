@@ -35,6 +35,7 @@ from . import (
     single_replica,
 )
 from .deferred import list_deferred_steps
+from .durability import plan_durability, plan_uncompared_change, warn_of_release
 from .headline import format_headline
 from .interrupted import find_interrupted_step_id, plan_interrupted_step
 from .plan import Plan, add_resume_step, exclude_disallowed_steps, refuse_steps_during_pause
@@ -42,7 +43,6 @@ from .rollout import plan_rollout
 from .spread import plan_range_split_setting
 from .step import Changes, LoginStep, Step, VolumeStep
 from .step_kinds import Kind, Trait
-from .sync_settings import plan_sync_settings, plan_uncompared_change, warn_of_release
 from .updates import mark_updates
 from .volumes import claims, identity, lost_volumes, make, migration, missing_directories, placement, resize
 from .zone_forecast import foresee_zone_loss
@@ -91,7 +91,7 @@ def plan_cluster(
         *_plan_statefulset_creation(spec, observed, kube_nodes, changes),
         *_plan_initialization(spec, observed),
         *plan_range_split_setting(spec, observed, changes),
-        *plan_sync_settings(spec, observed, syncing, changes),
+        *plan_durability(spec, observed, syncing, changes),
         *switch,
         *certificates.plan_application_user(spec, observed, changes),
         *after_switch,

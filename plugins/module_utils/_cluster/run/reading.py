@@ -19,7 +19,7 @@ from ..._kube.errors import fallback_if_forbidden
 from ..._sql.objects.change import Change
 from ..context import disks
 from ..context.context import Context
-from ..plan import login_secrets, new_cluster, openshift, restart_batches, rollout, sync_settings
+from ..plan import durability, login_secrets, new_cluster, openshift, restart_batches, rollout
 from ..plan.step import LoginStep
 from ..plan.volumes import growth, make, resize
 from ..plan.zone_forecast import may_change_zones
@@ -153,7 +153,7 @@ def read_declared_objects(ctx: Context) -> Declared:
 
 def read_syncing(ctx: Context) -> Syncing | None:
     """Return the settings and mounts that the durability depends on; None if this run does not compare them."""
-    if not sync_settings.is_mode_compared(ctx.spec, ctx.observed):
+    if not durability.is_mode_compared(ctx.spec, ctx.observed):
         return None
     with suppress(EngineError):  # this run may be the repair of the database
         return Syncing(ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)), disks.read_mounts_for_journal(ctx))

@@ -429,7 +429,7 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
     if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
         raise_if_pods_are_down(ctx)
     if not task.is_removal:
-        from ..steps.sync_settings import check_volumes_after_run
+        from ..steps.durability import check_volumes_after_run
 
         check_volumes_after_run(ctx, map(kind_of_step, ctx.handover.steps))
     return build_run_result(ctx, plan, range_state=range_state)

@@ -21,6 +21,7 @@ from . import (
     close,
     decommission,
     durability,
+    hardening,
     health,
     initialize,
     login_secrets,
@@ -35,7 +36,6 @@ from . import (
     spread,
     sql_objects,
     streams,
-    sync_settings,
 )
 from .additions import restore_additions
 from .rollout import cluster_version, full_restart, pre_pull, restart
@@ -51,7 +51,7 @@ PARTS = {
     **close.PARTS,
     **cluster_version.PARTS,
     **decommission.PARTS,
-    **durability.PARTS,
+    **hardening.PARTS,
     **full_restart.PARTS,
     **health.PARTS,
     **identity.PARTS,
@@ -75,7 +75,7 @@ PARTS = {
     **spread.PARTS,
     **sql_objects.PARTS,
     **streams.PARTS,
-    **sync_settings.PARTS,
+    **durability.PARTS,
     **upgrade.PARTS,
 }
 

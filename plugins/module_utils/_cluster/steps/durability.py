@@ -1,102 +1,97 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Makes acknowledged rows durable before all nodes stop, and restores the settings afterwards.
-
-The last nodes of a cluster never end by themselves, so they are killed. With some settings they have acknowledged rows
-of time series only in memory. A node that turns on its write-ahead log first writes a checkpoint, and only then shows
-the new value (KWDB/KWDB: TSEngineImpl::UpdateSetting, settings/updater.go). So devices may write until the end.
-"""
+"""Brings the mode of option `durability` into force."""
 
 from __future__ import annotations
 
+import typing as t
 from dataclasses import replace
 
-from ..._engine.durability import SAFE_AT_LEVEL_1, WAL_LEVEL
-from ..._engine.errors import EngineError
-from ..._sql.objects.change import quote_literal
+from ..._common.errors import Reason, TaskError
+from ..._engine.durability import AUTO, SYNC_FILES, WAL_LEVEL, Mode
+from ..context import disks
 from ..context.context import Context
-from ..context.waiting import wait_until_done
+from ..plan import durability as planned
+from ..plan.step import Step
 from ..plan.step_kinds import Kind
-from ..state.releases import running_releases, should_database_answer
-from ..state.verdict import DONE, Verdict
+from ..state.power_failure import CHOSEN_MODE, Syncing, describe_unfit_mounts, format_cure_for_mounts, resolve_mode
+from ..state.releases import running_releases
+from .hardening import set_and_wait
 from .part import Part
 
-# For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
-_DURABLE_VALUES = {WAL_LEVEL: ("2", "1", "3"), "ts.raft_log.sync_period": ("0s", "00:00:00")}
-_STILL_APPLYING = "setting updated but timed out"
+# After these steps, a pod may have another volume, or the cluster another mode.
+_NEED_FIT_VOLUMES = frozenset({Kind.DURABILITY, Kind.SCALE_OUT, Kind.JOIN, Kind.RENEW})
 
 
-def make_rows_durable(ctx: Context) -> None:
-    """Change the settings with which a killed node would lose rows, and wait until each node has done so.
+def refuse_unfit_volumes(ctx: Context) -> None:
+    """Raise Refusal if the user asks for mode `journal` on other volumes. The pods need not be ready."""
+    if ctx.spec.durability == Mode.JOURNAL:
+        planned.refuse_unfit_mounts(ctx.observed, disks.read_mounts(ctx, ctx.observed.expected_pods()))
 
-    If the database is down in part and does not answer, go on without: the stop may be its repair.
-    """
-    if not ctx.profile.has_time_series or not ctx.observed.ready_pods:
+
+def set_first_mode(ctx: Context) -> None:
+    """Choose and set the mode of a cluster whose pods serve for the first time, and report it."""
+    settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)) if ctx.profile.has_time_series else {}
+    if WAL_LEVEL not in settings:
         return
-    try:
-        if unsafe := _read_unsafe_settings(ctx):
-            journal = ctx.observed.journal
-            ctx.write_journal(replace(journal, hardened={**journal.hardened, **unsafe}))
-        for name in unsafe:
-            set_and_wait(ctx, name, _DURABLE_VALUES[name][0])
-        if ctx.observed.journal.hardened:
-            wait_until_done(ctx, lambda: _check_each_node_is_durable(ctx), ctx.run_progress.step, poll_seconds=1.0)
-            changed = ", ".join(f"{name} is {_DURABLE_VALUES[name][0]}" for name in ctx.observed.journal.hardened)
-            ctx.report_progress(f"every node has its rows on disk: {changed} until the nodes have started again")
-    except EngineError as error:
-        if should_database_answer(ctx.observed):
-            raise
-        ctx.report_progress(f"could not check whether the write-ahead log is on: {error}")
+    refuse_unfit_volumes(ctx)
+    reason = ""
+    if ctx.spec.durability == AUTO and CHOSEN_MODE not in ctx.observed.journal.settings:
+        syncing = Syncing(settings, disks.read_mounts(ctx, ctx.observed.ready_pods))
+        chosen, reason = planned.choose_mode(ctx.spec, ctx.observed, syncing)
+        _note(ctx, {CHOSEN_MODE: chosen.value})
+        if chosen is Mode.SYNC:
+            for warning in planned.warn_of_lost_last_write(ctx.spec, running_releases(ctx.observed)):
+                ctx.warn(warning)
+    _change_settings(ctx, settings)
+    _report_mode(ctx, reason)
 
 
-def _read_unsafe_settings(ctx: Context, pod: str | None = None) -> dict[str, str]:
-    """Return the settings that have a value with which a killed node loses rows, as this or any pod knows them."""
-    values = ctx.engine.read_settings(_DURABLE_VALUES, pod)
-    is_older = any(release < SAFE_AT_LEVEL_1 for release in running_releases(ctx.observed))
-    return {
-        name: value
-        for name, value in values.items()
-        if value not in _DURABLE_VALUES[name] or (is_older and (name, value) == (WAL_LEVEL, "1"))
-    }
+def bring_mode_into_force(ctx: Context, step: Step) -> None:
+    settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL))
+    if describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
+        settings.pop(WAL_LEVEL, None)  # the present level may be safer there
+    if WAL_LEVEL in _change_settings(ctx, settings):
+        _report_mode(ctx)
 
 
-def _check_each_node_is_durable(ctx: Context) -> Verdict:
-    ctx.refresh_pods()
-    for pod in ctx.observed.ready_pods:
-        if _read_unsafe_settings(ctx, pod):
-            return Verdict.not_yet(f"{pod} is writing its rows to disk", pod=pod)
-    return DONE
+def _change_settings(ctx: Context, settings: t.Mapping[str, str]) -> t.Collection[str]:
+    """Give the settings the values of the mode, and return the names of those that had others."""
+    differences = planned.list_setting_changes(ctx.spec, ctx.observed.journal, settings)
+    values = {name: wanted for name, (_present, wanted) in differences.items()}
+    if ctx.spec.has_sync_script:
+        _note(ctx, values)  # first, so that a later run can take them back
+    for name, value in values.items():
+        set_and_wait(ctx, name, value)
+    journal = ctx.observed.journal
+    hardened = {name: value for name, value in journal.hardened.items() if name not in values}
+    ctx.write_journal(replace(journal, settings={**journal.settings, **values}, hardened=hardened))
+    return values
 
 
-def restore_settings(ctx: Context) -> None:
-    """Give the settings that `make_rows_durable` has changed their earlier values."""
-    hardened = ctx.observed.journal.hardened
-    for name in _DURABLE_VALUES:
-        if name in hardened:
-            set_and_wait(ctx, name, hardened[name])
-            ctx.report_progress(f"{name} is {hardened[name]} again")
-    if hardened:
-        ctx.write_journal(replace(ctx.observed.journal, hardened={}))
+def _note(ctx: Context, notes: t.Mapping[str, str]) -> None:
+    journal = ctx.observed.journal
+    ctx.write_journal(replace(journal, settings={**journal.settings, **notes}))
 
 
-def set_and_wait(ctx: Context, name: str, value: str) -> None:
-    """Set a cluster setting. Another level needs a checkpoint, for which the statement waits only ten seconds."""
-    literal = value if value.isdigit() or value == "true" else quote_literal(value)
-    statement = f"SET CLUSTER SETTING {name} = {literal}"
+def _report_mode(ctx: Context, reason: str = "") -> None:
+    mode = resolve_mode(ctx.spec.durability, ctx.observed.journal)
+    ctx.report_progress(f"durability is {mode}" + (f", because {reason}" if reason else ""))
+    ctx.report_progress(planned.describe_write_limit(ctx.spec, mode, disks.measure_sync_seconds(ctx)))
 
-    def try_to_set() -> Verdict:
-        try:
-            ctx.engine.run_sql_in_pod(statement, repeatable=True, timeout=ctx.spec.wait_timeout)
-        except EngineError as error:
-            if _STILL_APPLYING not in error.text:
-                raise
-            return Verdict.not_yet(f"{error.pod} is writing its rows to disk", pod=error.pod)
-        return DONE
 
-    if not try_to_set().done:
-        wait_until_done(ctx, try_to_set, ctx.run_progress.step)
+def check_volumes_after_run(ctx: Context, done: t.Iterable[str]) -> None:
+    """Warn if mode `journal` does not hold in a pod. Raise TaskError instead if the kinds of steps in `done` call for it.
+
+    This comes last in a run, so that it never holds up a repair or the renewal of certificates.
+    """
+    if unfit := describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
+        problem = f"all steps are done, but with durability journal a power failure can lose rows: {unfit}"
+        if _NEED_FIT_VOLUMES.intersection(done):
+            raise TaskError(problem, Reason.DURABILITY, f"{format_cure_for_mounts()}.")
+        ctx.warn(f"{ctx.spec.name}: {problem}. {format_cure_for_mounts()}.")
 
 
 PARTS = {
-    Kind.RELAX: [Part(lambda ctx, _step: restore_settings(ctx))],
+    Kind.DURABILITY: [Part(bring_mode_into_force)],
 }

@@ -24,9 +24,9 @@ from ..state.not_serving import describe_decommissioned_store
 from ..state.records import Completed
 from ..state.verdict import DONE, Verdict
 from . import health
+from .durability import refuse_unfit_volumes, set_first_mode
 from .part import Part
 from .spread import set_range_split_setting_once
-from .sync_settings import refuse_unfit_volumes, set_first_mode
 from .volumes import identity
 
 

@@ -31,7 +31,7 @@ from ..state.pods import describe_pod_stuck_terminating
 from ..state.scheduling import GONE, NOT_READY, is_kube_node_ready
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import kube_node_of, ordinals_of
-from . import durability, login_secrets
+from . import hardening, login_secrets
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
 from .part import Part
@@ -93,7 +93,7 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
     stopping. The cluster's options are saved in the journal first, because later steps need them.
     """
     if ctx.spec.volumes != "wipe":
-        durability.make_rows_durable(ctx)
+        hardening.make_rows_durable(ctx)
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})
     journal = ctx.observed.journal.begin_operation("remove", ctx.call.who, format_utc(), options=options)
     ctx.write_journal(replace(journal, recreate={}))

@@ -28,7 +28,7 @@ from ..plan.step import RestartStep, Step
 from ..plan.step_kinds import Kind
 from ..spec.names import STOPPED
 from ..state import pods, sleep, verdict
-from . import durability, health
+from . import hardening, health
 from .objects import record_image_if_webhook_rewrote_it
 from .part import Part
 from .remove import check_no_backup_runs
@@ -64,7 +64,7 @@ def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:
 
 def stop_cluster(ctx: Context, step: RestartStep) -> None:
     """End all pods, and tell the user what the stopped cluster still needs and costs."""
-    durability.make_rows_durable(ctx)
+    hardening.make_rows_durable(ctx)
     scale_to_zero_and_wait(ctx, step.id)
     costs = sleep.describe_costs_of_stopped_cluster(ctx.observed)
     ctx.report_progress(f"The cluster is stopped. Run playbook start to start it again. {costs}")
@@ -129,7 +129,7 @@ def start_cluster(ctx: Context, step: Step) -> None:
         ctx.refresh_objects()
     wait_until_done(ctx, lambda: health.check_pods_serve(ctx, without_data), step.id, poll_seconds=0.5)
     raise_if_pod_has_other_cluster_id(ctx, without_data)
-    durability.restore_settings(ctx)
+    hardening.restore_settings(ctx)
     wait_for_replicas(ctx, step.id, include_down_nodes=not without_data)
 
 

@@ -29,7 +29,7 @@ from ...state import pods, releases, verdict
 from ...state.journal import Outcome
 from ...state.pods import find_database_container
 from ...state.records import Failure, FullRestart
-from .. import durability, health, objects, sleep, sql_objects, streams
+from .. import hardening, health, objects, sleep, sql_objects, streams
 from ..part import Part
 from ..wait_for_replicas import wait_for_replicas
 from . import release_gates, restart_gates, statefulset
@@ -141,7 +141,7 @@ def _restart_all_pods(ctx: Context, step: RestartStep, desired: Manifest) -> Non
     has_old_pods = not all(statefulset.is_pod_up_to_date(ctx, pod) for pod in ctx.observed.pods)
     must_restart = has_new_template or has_old_pods
     if must_restart:
-        durability.make_rows_durable(ctx)
+        hardening.make_rows_durable(ctx)
     if must_restart and ctx.observed.journal.switching.get("offline"):
         sleep.scale_to_zero_and_wait(ctx, step.id)
         ctx.report_progress(f"all nodes have stopped; now they start with {image}")
@@ -171,7 +171,7 @@ def complete_full_restart(ctx: Context, step_id: str) -> None:
     strategy = {"updateStrategy": statefulset.build_rolling_strategy(0)}
     statefulset.patch_statefulset(ctx, {"metadata": {"annotations": {STOPPED: None}}, "spec": strategy})
     statefulset.wait_until_template_processed(ctx, step_id)
-    durability.restore_settings(ctx)
+    hardening.restore_settings(ctx)
 
 
 def _delete_outdated_pods_and_check_serving(ctx: Context) -> verdict.Verdict:

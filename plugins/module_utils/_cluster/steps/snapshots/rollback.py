@@ -19,7 +19,7 @@ from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Kind
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
-from .. import certificates, durability, sql_objects, sync_settings
+from .. import certificates, durability, hardening, sql_objects
 from ..part import Part
 from ..remove import check_no_backup_runs
 from ..rollout import full_restart, restart_gates
@@ -105,7 +105,7 @@ def _begin(ctx: Context, step: Step) -> None:
         except (TaskError, EngineError):
             with suppress(EngineError):
                 outage.let_writers_in(ctx, step.id)
-                durability.restore_settings(ctx)
+                hardening.restore_settings(ctx)
             outage.resume_scheduled_backups(ctx)
             raise
     before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
@@ -116,7 +116,7 @@ def _shut_out_writers_and_save(ctx: Context, step: Step) -> None:
     if not explain_impossible_backup(ctx):
         try:
             if not get_snapshot(ctx).sealed:
-                durability.make_rows_durable(ctx)
+                hardening.make_rows_durable(ctx)
             outage.shut_out_writers(ctx)
             outage.wait_until_nodes_have_mode(ctx, step.id, is_read_only=True)
             wait_until_done(ctx, lambda: _check_no_insert_runs(ctx), step.id, poll_seconds=0.5)
@@ -136,7 +136,7 @@ def _check_no_insert_runs(ctx: Context) -> Verdict:
 def load_newer_rows(ctx: Context, step: Step) -> None:
     """Bring back logins, declared objects and the rows of time series. Raise TaskError if some are not back."""
     snapshot = get_snapshot(ctx)
-    sync_settings.change_sync_settings(ctx, step)  # the stores have the settings of the snapshot's time
+    durability.bring_mode_into_force(ctx, step)  # the stores have the settings of the snapshot's time
     if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
         certificates.create_app_user(ctx, step)
     _apply_declared_objects(ctx, step, ("streams", *_AFTER_USERS))

@@ -17,7 +17,7 @@ from ...plan.step import RestartStep, SnapshotStep, Step
 from ...plan.step_kinds import Kind
 from ...state.records import Failure
 from ...state.snapshot import Method, Stage
-from .. import durability, streams
+from .. import hardening, streams
 from ..part import Part
 from ..rollout import full_restart, statefulset
 from ..wait_for_replicas import wait_for_replicas
@@ -48,7 +48,7 @@ def take_snapshot(ctx: Context, step: SnapshotStep) -> None:
 
 
 def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
-    durability.make_rows_durable(ctx)
+    hardening.make_rows_durable(ctx)
     journal = ctx.observed.journal
     snapshot = replace(
         step.snapshot,

@@ -55,7 +55,7 @@ def list_setting_changes(spec: Spec, journal: Journal, settings: t.Mapping[str, 
     }
 
 
-def plan_sync_settings(spec: Spec, observed: Observed, syncing: Syncing | None, changes: Changes) -> list[Step]:
+def plan_durability(spec: Spec, observed: Observed, syncing: Syncing | None, changes: Changes) -> list[Step]:
     """Return the step that brings the mode into force. Raise TaskError if the user asks for one that cannot hold."""
     if spec.durability == Mode.JOURNAL and not spec.is_replicated:
         # A single node writes time series without the Raft log (ts_txn_coord_sender.go), so nothing would sync them.
