@@ -198,7 +198,8 @@ options:
       - 'V(fast): a power failure can lose the last minute, and damage the stores.'
       - 'V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release allow
         that, or else V(sync).'
-      - A new production cluster gets V(auto). Trial and adopted clusters have V(fast). C(settings) take precedence.
+      - A new production cluster gets V(auto). Trial and adopted clusters have V(fast). C(settings) take precedence
+        in each call that names them.
       - One of V(sync), V(fast), V(journal), V(auto).
       - A change restarts the nodes, one by one.
     type: str

@@ -198,6 +198,31 @@ def test_mount_that_has_lost_its_option_is_named_by_start_and_holds_up_no_repair
     assert world.settings[SYNC_FILES] == "true"
 
 
+def test_plan_names_the_settings_that_it_corrects_beside_an_unfit_mount(clock):
+    world, _result = deploy(clock)
+    world.mounts["w1"] = "ext4 rw"
+    world.settings |= SERIES_DEFAULTS
+    diff = str(run_once(world, check=True)["diff"])
+    assert (SYNC_FILES in diff, WAL_LEVEL in diff) == (True, False)
+
+
+def test_added_node_whose_mount_cannot_be_read_fails_the_run(clock):
+    world, _result = deploy(clock)
+    world.mounts["w4"] = ""
+    with pytest.raises(TaskError, match="mount of kw-3, which cannot be read"):
+        run_once(world, options={"replicas": 4})
+
+
+def test_stopped_cluster_does_not_take_journal_unchecked(clock):
+    world, _result = deploy(clock, "xfs rw", durability="fast")
+    run_once(world, SleepTask, state="stopped")
+    run_once(world, options={"durability": "journal", "pod_labels": {"team": "plant"}})
+    run_once(world, SleepTask, state="started")
+    assert not start_command.has_sync_script(world.container)
+    with pytest.raises(Refusal, match="is on xfs"):
+        run_once(world, options={"durability": "journal"})
+
+
 def test_declared_setting_wins():
     options = spec(durability="sync", settings={WAL_LEVEL.upper(): None})
     assert list_setting_changes(options, Journal(), SERIES_DEFAULTS) == {SYNC_FILES: ("false", "true")}

@@ -247,7 +247,7 @@ argument_specs:
           - 'V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release
             allow that, or else V(sync).'
           - A new production cluster gets V(auto). Trial and adopted clusters have V(fast). O(kaiwudb_settings)
-            take precedence.
+            take precedence in each call that names them.
           - One of V(sync), V(fast), V(journal), V(auto).
           - A change restarts the nodes, one by one.
         type: str

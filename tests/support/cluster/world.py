@@ -426,8 +426,6 @@ class World(Client):
     def exec(self, namespace: str, pod: str, container: str, argv: Sequence[str], *, timeout: float) -> ExecResult:
         self._authorize("create", "pods/exec")
         self._receive("exec", "Pod", pod)
-        if "max_map_count" in argv[-1]:
-            return ExecResult(0, f"65530\n{self.maps}\n", "")
         if argv[4] == "sh":
             return ExecResult(0, self._answer_about_disk(pod, argv[6]), "")
         words = list(argv[5:])
@@ -456,8 +454,11 @@ class World(Client):
         return ExecResult(0, text, "")
 
     def _answer_about_disk(self, pod: str, script: str) -> str:
+        if "max_map_count" in script:
+            return f"65530\n{self.maps}\n"
         if "mounts" in script:
-            return f"/dev/sdb /store {self.mounts.get(self['Pod/' + pod]['spec'].get('nodeName'), 'xfs rw')} 0 0\n"
+            mount = self.mounts.get(self["Pod/" + pod]["spec"].get("nodeName"), "xfs rw")
+            return mount and f"/dev/sdb /store {mount} 0 0\n"
         self.disk_measurements += 1
         return "204800 bytes (205 kB, 200 KiB) copied, 0.1 s, 2.0 MB/s\n" if " dd " in script else "0\n"
 

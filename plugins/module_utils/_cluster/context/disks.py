@@ -25,6 +25,7 @@ MEASURE_SYNC = (
 )
 # A thread in the state D waits for the disk.
 _COUNT_WAITING_THREADS = "for i in $(seq 20); do cat /proc/1/task/*/stat | grep -c ') D '; sleep 0.05; done"
+_COUNT_MEMORY_MAPS = "cat /proc/sys/vm/max_map_count; wc -l < /proc/1/maps"
 _TIME_LIMIT = 20  # seconds
 
 
@@ -56,6 +57,12 @@ def measure_waiting_shares(ctx: Context) -> dict[str, float]:
     outputs = _run_in_each_pod(ctx, ctx.observed.ready_pods, _COUNT_WAITING_THREADS)
     samples = {pod: output.split() for pod, output in outputs.items()}
     return {pod: 1 - counts.count("0") / len(counts) for pod, counts in samples.items()}
+
+
+def count_memory_maps(ctx: Context, pod: str) -> tuple[int, int] | None:
+    """Return how many files the database may map into its memory, and how many it has mapped."""
+    found = re.fullmatch(r"(\d+)\s+(\d+)", _run_in_each_pod(ctx, [pod], _COUNT_MEMORY_MAPS).get(pod, ""))
+    return (int(found[1]), int(found[2])) if found else None
 
 
 def _run_in_each_pod(ctx: Context, pods: t.Iterable[str], script: str) -> dict[str, str]:

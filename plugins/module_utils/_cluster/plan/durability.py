@@ -65,12 +65,12 @@ def plan_durability(spec: Spec, observed: Observed, syncing: Syncing | None, cha
     former = resolve_mode(observed.stored_options.get("durability"), observed.journal)
     if spec.durability == Mode.JOURNAL and former is not Mode.JOURNAL:
         refuse_unfit_mounts(observed, syncing.mounts)
+    mode = resolve_mode(spec.durability, observed.journal)
+    differences = list_setting_changes(spec, observed.journal, syncing.changeable_settings)
+    changes.update({f"setting/{name}": values for name, values in differences.items()})
     if unfit := describe_unfit_mounts(syncing.mounts):
         changes["durability"] = (unfit, "ext4 with data=journal")
         return [Step("durability", f"journal does not hold, so the run will fail at its end: {unfit}")]
-    mode = resolve_mode(spec.durability, observed.journal)
-    differences = list_setting_changes(spec, observed.journal, syncing.settings)
-    changes.update({f"setting/{name}": values for name, values in differences.items()})
     if not differences:
         return []
     if mode is Mode.FAST and WAL_LEVEL not in differences:

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize
+from ..._engine.durability import Mode
 from ..._engine.profiles import Profile
 from ..._engine.release_pairs import parse_release_in_tag
 from ..._kube.masking import mask_diff
@@ -76,6 +77,8 @@ def limit_spec_to_stopped_cluster(spec: Spec, observed: Observed) -> Spec:
     is_same_release = release is not None and release == parse_release_in_tag(observed.image or "")
     waiting = [option.name for option in OPTIONS if option.scope in ("object", "volume")]
     waiting += ["restart_id", "locality", *(() if is_same_release else ["image"])]
+    if spec.durability == Mode.JOURNAL:  # only running pods can show their mounts
+        waiting.append("durability")
     return spec.with_options_in_force(waiting, observed.options_in_force or {})
 
 

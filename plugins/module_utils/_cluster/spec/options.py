@@ -295,7 +295,7 @@ OPTIONS: tuple[Option, ...] = (
         "V(sync): the same on any file system, but the disk has to sync twice for each device in a statement. This needs KWDB 3.1 or later.",
         "V(fast): a power failure can lose the last minute, and damage the stores.",
         "V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release allow that, or else V(sync).",
-        "A new production cluster gets V(auto). Trial and adopted clusters have V(fast). O(settings) take precedence.",
+        "A new production cluster gets V(auto). Trial and adopted clusters have V(fast). O(settings) take precedence in each call that names them.",
         choices=("sync", "fast", "journal", "auto"),
         scope="template",
     ),

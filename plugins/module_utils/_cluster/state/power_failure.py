@@ -52,6 +52,12 @@ class Syncing(t.NamedTuple):
     settings: t.Mapping[str, str]  # those that the release has
     mounts: t.Mapping[str, Mount]  # by pod; only read in mode `journal`
 
+    @property
+    def changeable_settings(self) -> dict[str, str]:
+        """The settings that a run may change. On a mount that does not suit `journal`, the present level may be safer."""
+        is_unfit = any(mount.obstacle for mount in self.mounts.values())
+        return {name: value for name, value in self.settings.items() if not (is_unfit and name == WAL_LEVEL)}
+
 
 class PowerFailureRisk(t.NamedTuple):
     """The effect of a power failure of all machines."""

@@ -7,11 +7,9 @@ Each time series table needs eight of them (measured with KWDB 3.2.1), and no po
 
 from __future__ import annotations
 
-from ..._common.log import log_ignored_error
-from ..._kube.errors import KubeError
 from ..context.context import Context
+from ..context.disks import count_memory_maps
 
-_READ_COMMAND = ["timeout", "-s", "KILL", "5", "sh", "-c", "cat /proc/sys/vm/max_map_count; wc -l < /proc/1/maps"]
 _WARN_SHARE = 0.5  # share of the limit from which the user is warned
 
 
@@ -23,14 +21,9 @@ def read_memory_map_warning(ctx: Context) -> list[str]:
     pod = next(iter(ctx.observed.ready_pods), "")
     if not pod or not ctx.profile.has_brpc:  # older engines have no such files
         return []
-    try:
-        answer = ctx.client.exec(
-            ctx.names.namespace, pod, ctx.get_database_container_name(pod), _READ_COMMAND, timeout=10
-        )
-        limit, used = map(int, answer.stdout.split())
-    except (KubeError, ValueError):
-        log_ignored_error()
+    if (counts := count_memory_maps(ctx, pod)) is None:
         return []
+    limit, used = counts
     if used < limit * _WARN_SHARE:
         return []
     kube_node = ctx.observed.pods[pod]["spec"].get("nodeName")

@@ -48,10 +48,8 @@ def set_first_mode(ctx: Context) -> None:
 
 
 def bring_mode_into_force(ctx: Context, step: Step) -> None:
-    settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL))
-    if describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
-        settings.pop(WAL_LEVEL, None)  # the present level may be safer there
-    if WAL_LEVEL in _change_settings(ctx, settings):
+    syncing = Syncing(ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)), disks.read_mounts_for_journal(ctx))
+    if WAL_LEVEL in _change_settings(ctx, syncing.changeable_settings):
         _report_mode(ctx)
 
 
@@ -85,11 +83,19 @@ def check_volumes_after_run(ctx: Context, done: t.Iterable[str]) -> None:
 
     This comes last in a run, so that it never holds up a repair or the renewal of certificates.
     """
-    if unfit := describe_unfit_mounts(disks.read_mounts_for_journal(ctx)):
-        problem = f"all steps are done, but with durability journal a power failure can lose rows: {unfit}"
-        if _NEED_FIT_VOLUMES.intersection(done):
-            raise TaskError(problem, Reason.DURABILITY, f"{format_cure_for_mounts()}.")
-        ctx.warn(f"{ctx.spec.name}: {problem}. {format_cure_for_mounts()}.")
+    if resolve_mode(ctx.spec.durability, ctx.observed.journal) is not Mode.JOURNAL:
+        return
+    mounts = disks.read_mounts(ctx, ctx.observed.ready_pods)
+    if unfit := describe_unfit_mounts(mounts):
+        problem, remedy = f"with durability journal a power failure can lose rows: {unfit}", format_cure_for_mounts()
+    elif silent := ", ".join(pod for pod in ctx.observed.ready_pods if pod not in mounts):
+        problem = f"durability journal depends on the mount of {silent}, which cannot be read"
+        remedy = "Run playbook status, and look at its line about power"
+    else:
+        return
+    if _NEED_FIT_VOLUMES.intersection(done):
+        raise TaskError(f"all steps are done, but {problem}", Reason.DURABILITY, f"{remedy}.")
+    ctx.warn(f"{ctx.spec.name}: all steps are done, but {problem}. {remedy}.")
 
 
 PARTS = {
