@@ -278,6 +278,10 @@ sections:
         zh: 停机升级。有时序表的集群必须使用，除非两个版本已验证可以混合运行。
       kaiwudb_upgrade_snapshot:
         zh: 停机升级，并为所有数据目录创建快照。升级失败时自动回滚，以后也可以用旧镜像回滚。
+      kaiwudb_upgrade_snapshot_method:
+        zh: 快照的方式。`auto` 依次选择存储支持的 `reflinks`、`volume_snapshots` 或 `copy`。
+      kaiwudb_upgrade_snapshot_class:
+        zh: 快照使用的 VolumeSnapshotClass。设置后，`auto` 表示使用 VolumeSnapshot。
       kaiwudb_pause_after:
         zh: 灰度：更新这么多个 Pod 后暂停，返回 `held=true`。`0` 为不暂停。
       kaiwudb_soak:

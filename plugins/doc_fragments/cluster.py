@@ -651,11 +651,24 @@ options:
     type: str
   upgrade_snapshot:
     description:
-      - 'Upgrade offline, and take a snapshot of all stores while the nodes are stopped: with VolumeSnapshots, with
-        reflinks, or as a copy.'
+      - 'Upgrade offline, and take a snapshot of all stores while the nodes are stopped: with reflinks, with VolumeSnapshots,
+        or as a copy.'
       - A failed upgrade then returns by itself. Later, an upgrade to the old image is a rollback that keeps the
         rows of time series. The operation V(finalize) and the next upgrade delete the snapshot.
       - 'Default: V(false).'
+    type: str
+  upgrade_snapshot_method:
+    description:
+      - How O(upgrade_snapshot) keeps the stores. V(auto) takes the first of V(reflinks), V(volume_snapshots) and
+        V(copy) that the storage offers.
+      - V(copy) also uses reflinks where the file system has them.
+      - One of V(auto), V(reflinks), V(volume_snapshots), V(copy).
+      - 'Default: V(auto).'
+    type: str
+  upgrade_snapshot_class:
+    description:
+      - The VolumeSnapshotClass for O(upgrade_snapshot). With it, the method V(auto) means VolumeSnapshots.
+      - 'Default: a class of the volumes'' driver, if possible one with the deletion policy C(Delete).'
     type: str
   on_failure:
     description:

@@ -224,6 +224,8 @@ KNOWN = frozenset(
         "kaiwudb_ui_seconds",
         "kaiwudb_upgrade_offline",
         "kaiwudb_upgrade_snapshot",
+        "kaiwudb_upgrade_snapshot_class",
+        "kaiwudb_upgrade_snapshot_method",
         "kaiwudb_users",
         "kaiwudb_validate_certs",
         "kaiwudb_verify_namespace",

@@ -29,7 +29,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.snapshot import Method, Snapshot, Stage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.snapshots.record import write_snapshot
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 
 from tests.support.cluster.factories import spec_for
@@ -73,7 +72,7 @@ GATES = {
     "extend": ((*HEALTH_GATES, "nodes_caught_up", "claims_kept", "majority_kept"), ()),
     "evict": ((*HEALTH_GATES, "nodes_caught_up", "claims_kept", "majority_kept"), ()),
 }
-SNAPSHOT = Snapshot(stage=Stage.KEPT, method=Method.COPY)
+SNAPSHOT = Snapshot(stage=Stage.TAKING, method=Method.COPY)
 ASKED = {
     "stop": {},
     "upgrade": {"image": NEWER},
@@ -137,7 +136,7 @@ def prepare_run_before_step(kind, clock):
     ctx = context(world)
     ctx = ctx.with_spec(spec_for(ctx.refresh_observed_state(), **ASKED.get(kind, {})))
     if kind == "rollback":
-        write_snapshot(ctx, SNAPSHOT)
+        ctx.write_journal(replace(ctx.observed.journal, snapshot=replace(SNAPSHOT, stage=Stage.KEPT).to_journal()))
         ctx.open_newer_rows = Mock(side_effect=TaskError("the step ends here", "rollback_backup"))
     ctx.refresh_observed_state()
     world.writes.clear()

@@ -17,7 +17,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.snapshot_lines import (
     format_snapshot_lines,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import sql_objects
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
@@ -26,7 +28,7 @@ from tests.support.cluster.factories import JOURNAL, live
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS as OLD
 from tests.support.cluster.living_world import BROKEN
 from tests.support.cluster.living_world import NEW_ROWS as NEW
-from tests.support.cluster.runs import failure, killed, refused, run_in_calls, run_once
+from tests.support.cluster.runs import KW, failure, killed, list_printed_options, refused, run_in_calls, run_once
 from tests.support.cluster.snapshot_world import GIB, SnapshotWorld
 from tests.support.cluster.world import Stream
 
@@ -174,16 +176,68 @@ def test_killed_rollback_continues_whoever_scales_the_statefulset(make_world, ki
         assert not world.copies and not stage_of(world)
 
 
-def test_killed_rollback_is_called_off_or_must_be_completed(make_world, kill_at_each_write):
+def test_killed_rollback_can_be_given_up_until_clients_write_to_the_old_release(make_world, kill_at_each_write):
     for _at, world in kill_at_each_write(
         lambda: make_world(upgraded=True), lambda world: run_once(world, options=BACK)
     ):
-        if stage_of(world) == "kept":
-            run_once(world, options={"image": NEW})
-            assert_serves_with_all_rows(world, NEW)
-        elif stage_of(world) not in ("spent", None):
+        if stage_of(world) == "loading":
             with refused("interrupted", "rollback of kw .* is unfinished"):
                 run_once(world, options={"image": NEW})
+        elif stage_of(world) not in ("spent", None):
+            run_once(world, options={"image": NEW})
+            assert_serves_with_all_rows(world, NEW)
+
+
+def kill_in_stage(make_world, stage):
+    """Return a world whose run was killed in this stage, with the database read-only or stopped."""
+    if stage is Stage.GIVING_UP:
+        world, options = kill_in_stage(make_world, Stage.RETURNED), {"image": NEW}
+    elif Snapshot(stage=stage, method=Method.COPY).is_rolling_back:
+        world, options = make_world(upgraded=True), BACK
+    else:
+        world, options = make_world(), UP
+    with killed(world, after=lambda: stage_of(world) == stage and world.is_read_only):
+        run_once(world, options=options)
+    return world
+
+
+@pytest.mark.parametrize("stage", [stage for stage in Stage if stage is not Stage.SPENT])
+def test_each_printed_command_leads_from_each_stage_to_a_serving_database(make_world, stage):
+    start = kill_in_stage(make_world, stage)
+    [warning] = (line for line in read_cluster_info(start, KW, ModuleCall("ann"))["status"] if "NO CLIENT" in line)
+    commands = list_printed_options(warning)
+    assert commands
+    for options in commands:
+        world = deepcopy(start, {id(start.clock): start.clock})
+        run_once(world, options={"confirm": None, "operations": ["upgrade"], **options})
+        assert_serves_with_all_rows(world, options["image"])
+
+
+@pytest.mark.parametrize(("stage", "image", "other"), [("checking", NEW, OLD), ("returned", OLD, NEW)])
+def test_stores_that_somebody_has_opened_for_clients_are_not_replaced(make_world, stage, image, other):
+    world = make_world(upgraded=True)
+    with killed(world, after=lambda: stage_of(world) == stage and world.images() == {image}):
+        run_once(world, options=BACK)
+    world.settings[READ_ONLY_SETTING] = "false"
+    with refused("interrupted", "has let clients write"):
+        run_once(world, options={"image": other})
+
+
+def test_check_mode_notices_a_missing_copy(make_world):
+    world = make_world(upgraded=True)
+    del world.copies[1]
+    with refused("snapshot", "copy of kw-1 is missing", untouched=world):
+        run_once(world, options=BACK, check=True)
+
+
+@pytest.mark.parametrize(("image", "count"), [("kwdb/kwdb:3.3.0", 1), (NEW, 0)])
+def test_untested_release_is_named_once_and_gets_the_proposal_of_a_snapshot(make_world, image, count):
+    world = make_world()
+    world.series = []
+    for expected in (count, 0):
+        result = run_once(world, options={"image": image})
+        said = str([result["progress"], result["warnings"]])
+        assert (said.count("is untested"), said.count("set upgrade_snapshot to true")) == (expected, expected)
 
 
 def test_upgrade_and_rollback_work_in_short_calls(make_world):

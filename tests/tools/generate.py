@@ -242,6 +242,8 @@ ROLES: dict[str, Role] = {
             "namespace",
             "image",
             "upgrade_snapshot",
+            "upgrade_snapshot_method",
+            "upgrade_snapshot_class",
             "upgrade_offline",
             "confirm",
             "soak",

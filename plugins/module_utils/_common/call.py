@@ -38,6 +38,7 @@ class Timers:
     unscheduled: Timer = field(default_factory=Timer)  # the scheduler has overlooked this pod
     ending: Timer = field(default_factory=Timer)  # the pod with this uid is ending
     resizing: Timer = field(default_factory=Timer)  # the file system of this claim waits for a restart of its pod
+    uploading: Timer = field(default_factory=Timer)  # the storage has cut snapshots, but not completed them
     refused: Timer = field(default_factory=Timer)  # a node port refuses connections
 
 

@@ -32,6 +32,9 @@ class Failure:
     what_happens: str
 
 
+# The collection has run on real builds of these, and `make pair` on each two of them.
+TESTED_RELEASES = ((3, 1, 0), (3, 2, 1), (3, 2, 2))
+
 # Each entry is the older release, the newer one, and what `make pair` has shown.
 PROVEN: frozenset[tuple[Version, Version, Ability]] = frozenset()
 

@@ -24,7 +24,7 @@ CALM_STATES = (State.WORK, State.GOOD, State.STOPPED)  # states in which nobody 
 _CODES_WITH_COLUMNS = ("live", "data_whole", "all_whole", "one_whole")
 # Conditions that are normal for the pod of the current step.
 _TEMPORARY_CODES = ("not_ready", "not_ready_why", "not_live", "draining", "leaving")
-_ALL_PODS_STEPS = ("start/", "full_stop/", "snapshot/", "trial/", "rollback/")
+_ALL_PODS_STEPS = ("start/", "full_stop/", "snapshot/", "trial/", "rollback/", "give_up/")
 
 
 def find_current_step(work: CurrentOperation | None) -> StepProgress | None:

@@ -90,6 +90,7 @@ VALUES_BY_OPTION = {
 NOT_CHANGED = {
     "they choose another cluster": "name namespace",
     "they count only for a new cluster": "create_namespace profile ca_certificate ca_key",
+    "the stores have only one kind of snapshot": "upgrade_snapshot_method upgrade_snapshot_class",
     "moves give them": "volumes backup_options operations confirm forget upgrade_offline upgrade_snapshot on_failure paused",
     "only the real database has them": "streams",
     "they say how a run works, not what it makes": "defer strict waive max_runtime wait_timeout stall_timeout soak "

@@ -37,8 +37,8 @@ class WorldWithStores(LivingWorld):
 
     def _run_helper_pod(self, pod):
         action = ACTIONS.get(pod["spec"]["containers"][0]["command"][2])
-        if action is None:  # without a node, it mounts a claim
-            return super()._run_helper_pod(pod) if "nodeName" in pod["spec"] else finished_status()
+        if action is None:
+            return super()._run_helper_pod(pod)
         ordinal = ordinal_in_name(pod["metadata"]["name"])
         if action == "take":
             self.copies[ordinal] = deepcopy(self.database)

@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import json
+import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 from unittest.mock import Mock
@@ -105,6 +106,12 @@ def failure(function: Callable[..., Any], *args: Any, **kwargs: Any) -> TaskErro
         function(*args, **kwargs)
     check_resumable(error.value)
     return error.value
+
+
+def list_printed_options(message: str) -> list[dict[str, Any]]:
+    """Return the options of each command in a message."""
+    commands = (re.findall(r"-e kaiwudb_(\w+)=(\S+)", text) for text in message.split("ansible-playbook")[1:])
+    return [{name: value == "true" or value for name, value in options} for options in commands]
 
 
 def run_in_calls(

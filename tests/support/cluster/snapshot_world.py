@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.live_snapshot import FIND_COPY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import ordinal_in_name
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.snapshots.file_copies import SCRIPTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -68,16 +69,17 @@ class Backups:
 class SnapshotWorld(LivingWorld):
     """Fails as soon as a pod runs on a mixture of stores, or on one that a newer release has opened."""
 
-    def __init__(self, clock: Clock) -> None:
+    def __init__(self, clock: Clock, *, empty: bool = False) -> None:
         self.releases: dict[int, str] = {}  # by ordinal: the newest image that has opened the store
         self.copies: dict[int, Copy] = {}
+        self.newer: Copy | None = None  # what a return has moved aside
         self.rows: set[int] = set()
         self.acknowledged: set[int] = set()
         self.seen: set[str] = set()  # uids of pods
         self.has_reflinks, self.free = False, 80 * GIB
         self.failing_action = ""
         self.backups = Backups(self)
-        super().__init__(clock)
+        super().__init__(clock, empty=empty)
         self.settings[READ_ONLY_SETTING] = "false"
         self.series = ["meters"]
 
@@ -139,6 +141,8 @@ class SnapshotWorld(LivingWorld):
             return ExecResult(
                 0, f"{self.has_reflinks:d} {20 * GIB // 1024} {self.free} {self.free} {100 * GIB} 1 2049", ""
             )
+        if FIND_COPY in argv:
+            return ExecResult(0, "whole" if ordinal_in_name(pod) in self.copies else "missing", "")
         return super().exec(namespace, pod, container, argv, timeout=timeout)
 
     def _answer_sql(self, statement: str, number: int) -> str:
@@ -160,8 +164,13 @@ class SnapshotWorld(LivingWorld):
         if action == "take" and copy is None:
             self.copies[ordinal] = Copy(self.releases[ordinal], set(self.rows), dict(self.settings))
         elif action == "return" and copy and not copy.is_returned:
+            if not any(each.is_returned for each in self.copies.values()):
+                self.newer = Copy(self.releases[ordinal], self.rows, self.settings)
             copy.is_returned = True
             self.releases[ordinal], self.rows, self.settings = copy.release, set(copy.rows), dict(copy.settings)
+        elif action == "undo" and copy.is_returned:
+            copy.is_returned = False
+            self.releases[ordinal], self.rows, self.settings = self.newer.release, self.newer.rows, self.newer.settings
         elif action == "delete":
             self.copies.pop(ordinal, None)
         return finished_status(message="whole" if copy and not copy.is_returned else "missing")

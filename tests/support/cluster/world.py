@@ -374,7 +374,8 @@ class World(Client):
 
     def _run_helper_pod(self, pod: Object) -> Object:
         """Do the work of a helper pod, and return its final status."""
-        node_name = pod["spec"]["nodeName"]
+        if not (node_name := pod["spec"].get("nodeName")):  # it only mounts a claim
+            return finished_status()
         command = pod["spec"]["containers"][0]["command"]
         directory = f"{node_name}:{command[4]}"
         if command[2] == directories.SCRIPTS["make"] and directory in self.stores:

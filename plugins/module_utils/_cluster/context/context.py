@@ -296,7 +296,9 @@ class Context:
 
     def warn(self, message: str) -> None:
         """Add a warning to those of the run's first plan, which the result has."""
-        self.handover.first.setdefault("warnings", []).append(message)
+        warnings = self.handover.first.setdefault("warnings", [])
+        if message not in warnings:
+            warnings.append(message)
 
     def record_wait_cause(self, cause: str) -> None:
         """Record what the current step waits for, so that other users can see it. Pass "" if it does not wait."""

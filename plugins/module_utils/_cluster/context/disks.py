@@ -31,7 +31,7 @@ _TIME_LIMIT = 20  # seconds
 
 def read_mounts(ctx: Context, pods: t.Iterable[str]) -> dict[str, Mount]:
     """Return how the store of each pod is mounted."""
-    outputs = _run_in_each_pod(ctx, pods, _READ_MOUNT)
+    outputs = run_in_each_pod(ctx, pods, _READ_MOUNT)
     fields_by_pod = {pod: output.splitlines()[-1].split() for pod, output in outputs.items()}
     return {pod: Mount(fields[2], tuple(fields[3].split(","))) for pod, fields in fields_by_pod.items() if fields[3:]}
 
@@ -44,7 +44,7 @@ def read_mounts_for_journal(ctx: Context) -> dict[str, Mount]:
 
 def measure_sync_seconds(ctx: Context) -> float | None:
     """Return how long a sync takes on the slowest volume."""
-    return parse_sync_seconds("\n".join(_run_in_each_pod(ctx, ctx.observed.ready_pods, MEASURE_SYNC).values()))
+    return parse_sync_seconds("\n".join(run_in_each_pod(ctx, ctx.observed.ready_pods, MEASURE_SYNC).values()))
 
 
 def parse_sync_seconds(output: str) -> float | None:
@@ -54,18 +54,18 @@ def parse_sync_seconds(output: str) -> float | None:
 
 def measure_waiting_shares(ctx: Context) -> dict[str, float]:
     """Return for each pod the share of one second in which its database waits for the disk."""
-    outputs = _run_in_each_pod(ctx, ctx.observed.ready_pods, _COUNT_WAITING_THREADS)
+    outputs = run_in_each_pod(ctx, ctx.observed.ready_pods, _COUNT_WAITING_THREADS)
     samples = {pod: output.split() for pod, output in outputs.items()}
     return {pod: 1 - counts.count("0") / len(counts) for pod, counts in samples.items()}
 
 
 def count_memory_maps(ctx: Context, pod: str) -> tuple[int, int] | None:
     """Return how many files the database may map into its memory, and how many it has mapped."""
-    found = re.fullmatch(r"(\d+)\s+(\d+)", _run_in_each_pod(ctx, [pod], _COUNT_MEMORY_MAPS).get(pod, ""))
+    found = re.fullmatch(r"(\d+)\s+(\d+)", run_in_each_pod(ctx, [pod], _COUNT_MEMORY_MAPS).get(pod, ""))
     return (int(found[1]), int(found[2])) if found else None
 
 
-def _run_in_each_pod(ctx: Context, pods: t.Iterable[str], script: str) -> dict[str, str]:
+def run_in_each_pod(ctx: Context, pods: t.Iterable[str], script: str) -> dict[str, str]:
     def run(pod: str) -> str:
         store = data_mount_path(ctx.observed.pods.get(pod)) or ctx.profile.store
         command = ["timeout", "-s", "KILL", str(_TIME_LIMIT), "sh", "-c", script, "sh", store]

@@ -12,6 +12,7 @@ from ..._kube.errors import KubeError
 from ..spec.names import REMINDER
 from ..state.pods import claim_names_of
 from ..state.verdict import Verdict
+from ..state.volumes import is_bound
 from .context import Context
 from .deletion import delete_object
 
@@ -53,7 +54,7 @@ def recreate_pod_overlooked_by_scheduler(ctx: Context, verdict: Verdict) -> bool
     if pod is None or pod["spec"].get("nodeName"):
         return False
     claims = [ctx.client.get("PersistentVolumeClaim", name, ctx.spec.namespace) or {} for name in claim_names_of(pod)]
-    are_bound = all(claim.get("status", {}).get("phase") == "Bound" for claim in claims)
+    are_bound = all(map(is_bound, claims))
     if ctx.handover.timers.unscheduled.count_seconds_true(verdict.pod, are_bound) >= SCHEDULER_PATIENCE:
         ctx.handover.timers.unscheduled.clear()
         _delete_pod_if_allowed(ctx, pod)  # without the right to delete pods, the run waits for the scheduler

@@ -22,7 +22,7 @@ from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_p
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
 from ..state.verdict import Verdict
 from ..state.way_back import describe_kube_node_remedy
-from . import autoscaler, locality, stuck_pods
+from . import autoscaler, locality, pending_claims, stuck_pods
 from .context import POLL_SECONDS, CallTimeOver, Context
 from .countdown import REPORT_INTERVAL
 
@@ -56,7 +56,7 @@ def wait_until_done(
     shown_progress, progress_shown_at, kube_node_read_at = "", 0.0, time.time()
     try:
         while True:
-            verdict = autoscaler.judge_unschedulable_pod(ctx, check())
+            verdict = autoscaler.judge_unschedulable_pod(ctx, pending_claims.judge_pod_without_volume(ctx, check()))
             locality.tell_pods_their_zones(ctx)
             now = time.time()
             ctx.record_wait_cause("" if verdict.done else verdict.progress or verdict.why)
@@ -132,6 +132,8 @@ def _explain_why_no_pod_serves(ctx: Context) -> str:
     """Return advice for an initialised cluster in which no pod is ready; "" for any other cluster."""
     observed = ctx.observed
     if not observed.initialized or observed.nodes is not None or observed.ready_pods:
+        return ""
+    if observed.snapshot and observed.journal.switching:  # the run has stopped them
         return ""
     if lost_majority := explain_lost_majority(observed):
         return f" {lost_majority}"

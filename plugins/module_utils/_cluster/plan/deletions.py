@@ -16,7 +16,7 @@ from ..spec.names import Names
 from ..spec.spec import Spec
 from ..spec.volume_manifests import default_volume_directory
 from ..state.observed import Observed
-from ..state.ownership import is_piece_of_backup_program
+from ..state.ownership import is_piece_of_backup_program, is_probe
 from ..state.snapshot import Method, Snapshot
 from ..state.volumes import kube_node_of
 from .step import LoginStep, RemovalStep, ReplaceStep, SnapshotStep, Step
@@ -33,7 +33,8 @@ def name_object(names: Names, obj: Object) -> str:
 def is_temporary(names: Names, obj: Object) -> bool:
     """Return whether an object of the cluster needs no naming, because it holds nothing that is not made again."""
     is_lock = name_object(names, obj) == f"Lease/{names.lock}"
-    return obj["kind"] in ("Pod", "Job", "ControllerRevision") or is_lock or is_piece_of_backup_program(names, obj)
+    is_aid = is_lock or is_probe(names, obj) or is_piece_of_backup_program(names, obj)
+    return is_aid or obj["kind"] in ("Pod", "Job", "ControllerRevision")
 
 
 def list_deletions(spec: Spec, observed: Observed, step: Step) -> list[str]:
@@ -62,6 +63,8 @@ def list_deletions(spec: Spec, observed: Observed, step: Step) -> list[str]:
             return [f"directory {step.kube_node}:{default_volume_directory(spec, step.ordinal)}"]
         case Step(kind=Kind.SNAPSHOT | Kind.TRIAL | Kind.ROLLBACK | Kind.DISCARD):
             return _name_snapshot_deletions(observed, step)
+        case Step(kind=Kind.GIVE_UP) if observed.snapshot and observed.snapshot.old_volumes:
+            return [_name_claim(observed, ordinal) for ordinal in range(observed.replicas)]
     return []
 
 

@@ -25,7 +25,12 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
     snapshot = observed.snapshot
     if snapshot and snapshot.is_rolling_back and not any(step.operation == "upgrade" for step in plan.steps):
         return plan  # a stream would pass over the rows that are still missing
-    if snapshot and snapshot.sealed and snapshot.stage in (Stage.KEPT, Stage.SPENT) and observed.nodes is not None:
+    if (
+        snapshot
+        and snapshot.sealed
+        and (snapshot.stage is Stage.KEPT or snapshot.is_useless)
+        and observed.nodes is not None
+    ):
         headline = plan.headline if plan.steps else f"{observed.names.name}: open"
         opening = Step("open", "an interrupted run has left the database read-only")
         plan = replace(plan, headline=headline, steps=(opening, *plan.steps))

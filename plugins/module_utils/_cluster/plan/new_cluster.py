@@ -50,7 +50,7 @@ _DEFAULT_CLASS = ("storageclass.kubernetes.io/is-default-class", "storageclass.b
 # belong to root. Those of minikube and Docker Desktop can be used on a single node.
 _TEST_PROVISIONER = "kubernetes.io/host-path"
 _HOST_PATH_PROVISIONERS = (_TEST_PROVISIONER, "k8s.io/minikube-hostpath", "docker.io/hostpath")
-_NO_PROVISIONER = "kubernetes.io/no-provisioner"
+NO_PROVISIONER = "kubernetes.io/no-provisioner"
 _CLASSES_UNKNOWN = "the account may not list storage classes"
 
 # KaiwuDB recommends 4 cores and 8 GB for a node in production. A machine of this size reports a little less than 8Gi.
@@ -89,7 +89,7 @@ def choose_local_or_dynamic_storage(
     storage_classes = read_storage_classes()
     if storage_classes is None:
         return use_local_volumes(_CLASSES_UNKNOWN)
-    provisioning = [item for item in storage_classes if item.get("provisioner") != _NO_PROVISIONER]
+    provisioning = [item for item in storage_classes if item.get("provisioner") != NO_PROVISIONER]
     explanation = f"no storage class {requested_class or 'is the default and'} provisions volumes"
     if chosen := next((item for item in provisioning if is_requested_storage_class(item, requested_class)), None):
         name = chosen["metadata"]["name"]

@@ -55,6 +55,9 @@ class Plan:
     def with_warnings(self, *warnings: str) -> Plan:
         return replace(self, warnings=(*self.warnings, *warnings))
 
+    def with_notices(self, *notices: str) -> Plan:
+        return replace(self, notices=(*self.notices, *notices))
+
     def with_early_warnings(self, warnings: t.Sequence[str]) -> Plan:
         """Return a copy with warnings that are also notices. Ansible shows other warnings only when the task ends."""
         return replace(self, notices=(*self.notices, *warnings), warnings=(*self.warnings, *warnings))

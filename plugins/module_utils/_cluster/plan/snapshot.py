@@ -7,10 +7,13 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..._common.errors import InputError
 from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration
+from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._engine.profiles import Profile
+from ..spec.names import annotations_of
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.snapshot import Method, Snapshot, Stage
@@ -20,6 +23,7 @@ from .plan import Plan, exclude_disallowed_steps, stays_paused
 from .step import Changes, RestartStep, SnapshotStep, Step
 from .step_kinds import Kind, Trait
 
+_IS_DEFAULT_CLASS = "snapshot.storage.kubernetes.io/is-default-class"
 _FULLEST_DISK = 0.85  # after a plain copy
 _FIXED_SECONDS = 10  # to shut clients out, to start the pods that copy, and to let clients in again
 _COPY_SPEED = 200e6  # bytes per second that a plan assumes
@@ -36,15 +40,52 @@ class StoreSpace(t.NamedTuple):
     capacity: int
 
 
-def choose_method(stores: t.Sequence[StoreSpace], snapshot_class: str) -> Snapshot:
-    """Return a new snapshot with the best method for these stores."""
-    method = Method.REFLINKS if all(store.has_reflinks for store in stores) else Method.COPY
-    return Snapshot(
-        stage=Stage.TAKING,
-        method=Method.VOLUME_SNAPSHOTS if snapshot_class else method,
-        snapshot_class=snapshot_class,
-        size=max(store.size for store in stores),
+def choose_method(spec: Spec, stores: t.Sequence[StoreSpace], snapshot_class: Object | None) -> Snapshot:
+    """Return a new snapshot with the requested or the best method. Raise InputError if the storage lacks it."""
+    lacking = ", ".join(store.pod for store in stores if not store.has_reflinks)
+    requested = spec.upgrade_snapshot_method
+    if requested == "reflinks" and lacking:
+        raise InputError("upgrade_snapshot_method", f"the file system of {lacking} has no reflinks. Use auto")
+    if requested == "volume_snapshots" and not snapshot_class:
+        problem = "this account can use no VolumeSnapshotClass for the cluster's volumes"
+        raise InputError(
+            "upgrade_snapshot_method", f"{problem}. Create one, grant the rights of examples/rbac, or use auto"
+        )
+    size = max(store.size for store in stores)
+    prefers_class = requested == "volume_snapshots" or (
+        requested == "auto" and (lacking or spec.upgrade_snapshot_class)
     )
+    if snapshot_class and prefers_class:
+        name = snapshot_class["metadata"]["name"]
+        return Snapshot(stage=Stage.TAKING, method=Method.VOLUME_SNAPSHOTS, snapshot_class=name, size=size)
+    return Snapshot(stage=Stage.TAKING, method=Method.COPY if lacking else Method.REFLINKS, size=size)
+
+
+def choose_snapshot_class(spec: Spec, classes: t.Sequence[Object]) -> Object | None:
+    """Return the requested class, or else the one with the fewest drawbacks. Among equals, the default wins."""
+    by_name = {each["metadata"]["name"]: each for each in classes}
+    requested = spec.upgrade_snapshot_class if spec.upgrade_snapshot_method in ("auto", "volume_snapshots") else None
+    if requested and requested not in by_name:
+        advice = f"Use one of {', '.join(by_name)}" if by_name else "Leave it out"
+        problem = f"{requested!r} is no VolumeSnapshotClass that this account can use for the cluster's volumes"
+        raise InputError("upgrade_snapshot_class", f"{problem}. {advice}")
+
+    def rank(each: Object) -> tuple[int, bool]:
+        return len(warn_of_snapshot_class(each)), annotations_of(each).get(_IS_DEFAULT_CLASS) != "true"
+
+    return by_name[requested] if requested else min(classes, key=rank, default=None)
+
+
+def warn_of_snapshot_class(snapshot_class: Object) -> list[str]:
+    subject = f"VolumeSnapshotClass {snapshot_class['metadata']['name']}"
+    warnings = []
+    if snapshot_class.get("deletionPolicy") == "Retain":
+        warnings.append(
+            f"{subject} has deletionPolicy Retain, so the storage keeps its snapshots until you delete them there."
+        )
+    if days := (snapshot_class.get("parameters") or {}).get("retentionDays"):
+        warnings.append(f"{subject} has retentionDays {days}. After that no rollback works, even if status offers one.")
+    return warnings
 
 
 def explain_lack_of_room(stores: t.Sequence[StoreSpace], earlier: Snapshot | None) -> str:
@@ -66,16 +107,19 @@ def find_offline_upgrade(plan: Plan) -> RestartStep | None:
     return t.cast("RestartStep | None", next(steps, None))
 
 
-def add_snapshot_steps(spec: Spec, observed: Observed, plan: Plan, snapshot: Snapshot | None) -> Plan:
+def add_snapshot_steps(
+    spec: Spec, observed: Observed, plan: Plan, snapshot: Snapshot | None, *, is_probed: bool
+) -> Plan:
     """Return the plan with the steps that take this snapshot, and that delete the one whose time is over."""
     steps, upgrade, earlier = list(plan.steps), find_offline_upgrade(plan), observed.snapshot
     if snapshot and upgrade:
         position = steps.index(upgrade)
         replaced = [plan_deletion(earlier, "upgrade")] if earlier and not earlier.is_upgrading else []
-        steps[position : position + 1] = [*replaced, *_plan_snapshot_and_trial(spec, upgrade, snapshot)]
+        probe = [] if is_probed else _plan_probe(snapshot)
+        steps[position : position + 1] = [*probe, *replaced, *_plan_snapshot_and_trial(spec, upgrade, snapshot)]
     last = snapshot or earlier
     if last and not (plan.paused or plan.held or stays_paused(observed, plan.steps)):
-        is_over = not snapshot and (last.stage is Stage.SPENT or spec.image != last.target)
+        is_over = not snapshot and (last.is_useless or spec.image != last.target)
         if is_over and "upgrade" in spec.operations:
             if observed.journal.operation.name == "upgrade":  # it ends with the deletion
                 steps = [step for step in steps if step.kind is not Kind.CLOSE]
@@ -91,6 +135,13 @@ def add_snapshot_steps(spec: Spec, observed: Observed, plan: Plan, snapshot: Sna
 def _describe_change(spec: Spec, before: Snapshot | None, after: Snapshot | None) -> Changes:
     old, new = (f"{each.method} of {each.since or 'this upgrade'}" if each else None for each in (before, after))
     return {} if old == new else {f"snapshot/{spec.name}": (old, new)}
+
+
+def _plan_probe(snapshot: Snapshot) -> list[Step]:
+    if snapshot.method is not Method.VOLUME_SNAPSHOTS or snapshot.id:
+        return []
+    title = f"take and restore VolumeSnapshots of class {snapshot.snapshot_class} as a test, while clients write"
+    return [SnapshotStep("probe", title, "upgrade", snapshot=snapshot)]
 
 
 def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapshot) -> list[Step]:
@@ -133,7 +184,8 @@ def plan_rollback(
         steps += [step for step in rollout_steps if step.kind is Kind.PREPULL and not snapshot.is_rolling_back]
         options = tuple(rollout.changed_template_options(spec, observed))
     if saves_first:
-        title = "check the snapshot" + (", and back up while clients still write" if loads else "")
+        title = "restore the volumes" if snapshot.method is Method.VOLUME_SNAPSHOTS else "check the snapshot"
+        title += ", and back up while clients still write" if loads else ""
         steps.append(Step("save", title, "upgrade", requested=True))
     if snapshot.stage is not Stage.LOADING or observed.journal.switching or snapshot.failure:
         title = f"THE WHOLE CLUSTER STOPS, then {snapshot.image} starts with the stores of {snapshot.since}"
@@ -150,6 +202,14 @@ def plan_rollback(
     headline = f"{spec.name}: roll back to {snapshot.image} as of {snapshot.since}, {pluralize(len(steps), 'step')}"
     changes |= _describe_change(spec, snapshot, None)
     return exclude_disallowed_steps(Plan(headline, tuple(steps), changes=changes), spec)
+
+
+def plan_giving_up(spec: Spec, snapshot: Snapshot) -> Plan:
+    title = f"{spec.image} starts again with its own stores; no row is lost, and the snapshot stays"
+    step = Step(f"give_up/{spec.name}", title, "upgrade", requested=True)
+    changes = {f"StatefulSet/{spec.name} image": (snapshot.image, spec.image)}
+    plan = Plan(f"{spec.name}: give up the rollback to {snapshot.image}", (step,), changes=changes)
+    return exclude_disallowed_steps(plan, spec)
 
 
 def outdates_snapshot(step: Step) -> bool:

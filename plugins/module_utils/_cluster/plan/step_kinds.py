@@ -41,6 +41,7 @@ VOLUME_PERMISSIONS = (
 VOLUME_SNAPSHOT_PERMISSIONS = (
     *((verb, "volumesnapshots", "snapshot.storage.k8s.io", True) for verb in ("get", "create", "delete")),
     ("create", "persistentvolumeclaims", "", True),
+    _PATCH_CLAIM,
     _DELETE_CLAIM,
     ("get", "persistentvolumes", "", False),
     _PATCH_VOLUME,
@@ -117,10 +118,12 @@ class Kind(StrEnum):
     RECONFIGURE = "reconfigure"
     REVERT = "revert"
     FULL_STOP = "full_stop"
+    PROBE = "probe"
     SNAPSHOT = "snapshot"
     TRIAL = "trial"
     SAVE = "save"
     ROLLBACK = "rollback"
+    GIVE_UP = "give_up"
     RELOAD = "reload"
     OPEN = "open"
     DISCARD = "discard"
@@ -337,6 +340,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         corrected_drift="template",
     ),
     # An upgrade with a snapshot of all stores, and the way back.
+    Kind.PROBE: StepKind(traits={Trait.HARMLESS}, permissions=(_CREATE_POD, _DELETE_POD)),
     Kind.SNAPSHOT: StepKind(
         traits={Trait.DISRUPTIVE, Trait.STOPS_STREAMS, Trait.STOPS_ALL_PODS}, permissions=(*_RESTART, _CREATE_POD)
     ),
@@ -348,6 +352,11 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
     Kind.SAVE: StepKind(traits={Trait.HARMLESS}, permissions=(_FORWARD, _CREATE_POD, _DELETE_POD)),
     Kind.ROLLBACK: StepKind(
         traits=_INTERRUPTS_NODES | {Trait.STOPS_ALL_PODS}, permissions=(*_RESTART, _CREATE_POD), corrected_drift="image"
+    ),
+    Kind.GIVE_UP: StepKind(
+        traits={Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_ALL_PODS},
+        permissions=(*_RESTART, _CREATE_POD),
+        corrected_drift="image",
     ),
     Kind.RELOAD: StepKind(permissions=(_FORWARD,)),
     Kind.OPEN: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,), corrected_drift="settings"),

@@ -63,7 +63,7 @@ def _find_expansion_error(ctx: Context) -> str:
     for ordinal in resize.ordinals_with_too_small_claims(ctx.spec, ctx.observed):
         try:
             if (ctx.observed.claim(ordinal) or {})["spec"].get("volumeName"):
-                request_larger_size(ctx, ordinal, dry_run=True)
+                request_larger_size(ctx, ordinal, ctx.spec.storage_size, dry_run=True)
         except KubeError as error:
             if error.status not in (403, 422):
                 raise

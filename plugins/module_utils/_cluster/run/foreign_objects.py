@@ -16,7 +16,15 @@ from ..state.ownership import is_own, was_written_by_collection
 from ..state.volumes import ordinals_of
 from ..steps.objects import refuse_foreign_name
 
-_USING_VOLUME_PODS = (Kind.FREE, Kind.RELEASE_VOLUME, Kind.CLEAN_DIRECTORY, Kind.SNAPSHOT, Kind.ROLLBACK, Kind.DISCARD)
+_USING_VOLUME_PODS = (
+    Kind.FREE,
+    Kind.RELEASE_VOLUME,
+    Kind.CLEAN_DIRECTORY,
+    Kind.SNAPSHOT,
+    Kind.ROLLBACK,
+    Kind.GIVE_UP,
+    Kind.DISCARD,
+)
 
 
 def check_names_of_plan(ctx: Context, plan: Plan) -> Plan:

@@ -41,11 +41,11 @@ def add_warning_of_earlier_backups(plan: Plan, observed: Observed, options: Opti
     if options is None or observed.initialized or not any(step.creates_object("StatefulSet") for step in plan.steps):
         return plan
     if not options.get("location"):
-        return replace(plan, notices=(*plan.notices, f"{_NOT_CHECKED}: this run does not know their location"))
+        return plan.with_notices(f"{_NOT_CHECKED}: this run does not know their location")
     try:
         earlier = predecessors.find_newest_of_each_cluster(list_backups_of_name(options, observed.names.name))
     except TaskError as error:
-        return replace(plan, notices=(*plan.notices, f"{_NOT_CHECKED}: {error.msg}"))
+        return plan.with_notices(f"{_NOT_CHECKED}: {error.msg}")
     if not earlier:
         return plan
     warning = (

@@ -148,6 +148,8 @@ def check_effects_on_database(ctx: Context, plan: Plan) -> Plan:
     if ctx.spec.strict:
         kept_options.refuse_options_kept_from_earlier_runs(plan.kept)
     plan = plan.with_warnings(*sql_objects.warn_of_missing_objects(ctx))
+    if any(step.operation in ("create", "upgrade") for step in plan.steps):
+        plan = plan.with_notices(*upgrade_warnings.describe_untested_release(ctx))
     if any(step.operation == "upgrade" for step in plan.steps):
         plan = upgrade_warnings.add_upgrade_warnings(ctx, plan)
     if is_new_cluster(ctx.observed) and any(step.creates_object("StatefulSet") for step in plan.steps):
@@ -163,7 +165,7 @@ def _add_notices_of_earlier_data(ctx: Context, plan: Plan) -> Plan:
         return plan.with_early_warnings(warn_of_copied_claims(observed))
     volumes = None if observed.volumes_denied else list_objects_if_allowed(ctx.client, "PersistentVolume")
     if volumes is None:
-        return replace(plan, notices=("not checked for kept volumes: the account may not list PersistentVolumes",))
+        return plan.with_notices("not checked for kept volumes: the account may not list PersistentVolumes")
     return plan.with_early_warnings(released.warn_of_unused_volumes(ctx.spec, observed, volumes))
 
 

@@ -296,6 +296,8 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
                 if stopped := ", ".join(ctx.observed.journal.streams):
                     error.add_remedy(f"Streams stay stopped until a run succeeds, or playbook start: {stopped}.")
                 kept_options.add_kept_options_to_crash_error(error, plan.kept)
+                if ctx.observed.snapshot and step.operation == "upgrade":
+                    error.add_remedy(ctx.observed.snapshot.describe_ways_on(ctx.spec.name))
                 raise
             ctx.turn_back_to(earlier_spec)
             needs_new_plan = True

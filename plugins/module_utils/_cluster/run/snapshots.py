@@ -10,10 +10,12 @@ from functools import partial
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.log import suppress
 from ..._common.times import format_rounded_duration
-from ..._common.wording import join_first_few, user_option_name
+from ..._common.types import Object
+from ..._common.wording import format_playbook_command, join_first_few, user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
 from ..context.context import Context
 from ..context.gate_checks import refuse_failed_gates
+from ..context.live_snapshot import judge_snapshot
 from ..gates.gate import Gate
 from ..plan import snapshot as planned
 from ..plan.plan import Plan
@@ -36,13 +38,16 @@ def add_snapshot_to_plan(ctx: Context, plan: Plan) -> Plan:
     if step and earlier and earlier.is_upgrading:
         snapshot = earlier
     elif step and ctx.spec.upgrade_snapshot and not ctx.observed.journal.switching:
-        snapshot = _choose_snapshot(ctx, step)
+        snapshot_class = planned.choose_snapshot_class(ctx.spec, volume_snapshots.list_snapshot_classes(ctx))
+        snapshot = _choose_snapshot(ctx, step, snapshot_class)
+        if snapshot_class and snapshot.snapshot_class:
+            plan = plan.with_warnings(*planned.warn_of_snapshot_class(snapshot_class))
     elif step and ctx.spec.upgrade_snapshot and not earlier:
         plan = plan.with_early_warnings(["The interrupted upgrade has begun without a snapshot, so none is taken."])
-    return planned.add_snapshot_steps(ctx.spec, ctx.observed, plan, snapshot)
+    return planned.add_snapshot_steps(ctx.spec, ctx.observed, plan, snapshot, is_probed="probe" in ctx.handover.steps)
 
 
-def _choose_snapshot(ctx: Context, step: Step) -> Snapshot:
+def _choose_snapshot(ctx: Context, step: Step, snapshot_class: Object | None) -> Snapshot:
     observed = ctx.observed
 
     def refuse(problem: str) -> None:
@@ -57,9 +62,10 @@ def _choose_snapshot(ctx: Context, step: Step) -> Snapshot:
     if is_read_only and not (observed.snapshot and observed.snapshot.sealed):
         refuse("Somebody has made the database read-only, and the upgrade would end that.")
     stores = file_copies.measure_stores(ctx)
-    snapshot = planned.choose_method(stores, volume_snapshots.find_snapshot_class(ctx))
+    snapshot = planned.choose_method(ctx.spec, stores, snapshot_class)
     if snapshot.method is Method.COPY and (lack := planned.explain_lack_of_room(stores, observed.snapshot)):
-        refuse(f"{lack} This account can use no VolumeSnapshotClass for it either. Enlarge the volumes.")
+        no_class = "" if snapshot_class else " This account can use no VolumeSnapshotClass for it either."
+        refuse(f"{lack}{no_class} Enlarge the volumes.")
     return snapshot
 
 
@@ -69,8 +75,13 @@ def plan_rollback_if_due(ctx: Context) -> Draft | None:
     if snapshot is None or not _is_rollback_due(ctx, snapshot):
         return None
     if not snapshot.failure and not _is_image_of(snapshot, spec.image):
-        remedy = f"Complete it first: {snapshot.format_rollback_command(spec.name)}"
-        raise Refusal(f"the rollback of {spec.name} to {snapshot.image} is unfinished", Reason.INTERRUPTED, remedy)
+        return Draft(_plan_giving_up(ctx, snapshot))
+    if snapshot.stage is Stage.CHECKING and snapshot.has_newer_stores and _has_somebody_let_writers_in(ctx, snapshot):
+        remedy = f"Give it up, and then begin it anew: {format_playbook_command('upgrade', image=snapshot.target)}"
+        raise Refusal("somebody has let clients write since the rollback's last backup", Reason.INTERRUPTED, remedy)
+    if snapshot.stage is Stage.KEPT and (verdict := judge_snapshot(ctx, snapshot)).never:
+        remedy = "For the old release, restore a backup."
+        raise Refusal(f"the snapshot cannot be used: {verdict.why}", Reason.SNAPSHOT, remedy)
     has_newer_rows = not snapshot.is_rolling_back and upgrade.may_clients_have_written(ctx)
     obstacle = rollback.explain_impossible_backup(ctx) if has_newer_rows else ""
     loads = not obstacle if has_newer_rows else bool(snapshot.backup)
@@ -81,6 +92,24 @@ def plan_rollback_if_due(ctx: Context) -> Draft | None:
     if not has_newer_rows:
         return Draft(plan, preflight=(partial(_refuse_other_location, snapshot=snapshot), *USUAL_CHECKS))
     return Draft(plan, preflight=(partial(_check_losses, snapshot=snapshot, obstacle=obstacle), *USUAL_CHECKS))
+
+
+def _has_somebody_let_writers_in(ctx: Context, snapshot: Snapshot) -> bool:
+    return (
+        snapshot.sealed and bool(ctx.observed.nodes and ctx.observed.ready_pods) and not outage.read_if_read_only(ctx)
+    )
+
+
+def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Plan:
+    """Plan to return to the new release if the user names its image, and no client can have written to the old one."""
+    spec = ctx.spec
+    problem = f"the rollback of {spec.name} to {snapshot.image} is unfinished"
+    if snapshot.stage is Stage.RETURNED and _has_somebody_let_writers_in(ctx, snapshot):
+        remedy = f"Somebody has let clients write, so complete it: {snapshot.format_rollback_command(spec.name)}"
+        raise Refusal(problem, Reason.INTERRUPTED, remedy)
+    if not (snapshot.has_newer_stores and "image" in spec.requested and is_same_image(spec.image, snapshot.target)):
+        raise Refusal(problem, Reason.INTERRUPTED, snapshot.describe_ways_on(spec.name))
+    return planned.plan_giving_up(spec, snapshot)
 
 
 def _check_losses(ctx: Context, plan: Plan, snapshot: Snapshot, obstacle: str) -> Plan:
@@ -111,7 +140,7 @@ def _is_rollback_due(ctx: Context, snapshot: Snapshot) -> bool:
     """Return whether the run goes back by the snapshot. Where the old release can read the stores, it keeps them."""
     if snapshot.is_rolling_back:
         return True
-    if snapshot.stage is Stage.SPENT or not _is_image_of(snapshot, ctx.spec.image):
+    if snapshot.is_useless or not _is_image_of(snapshot, ctx.spec.image):
         return False
     if snapshot.is_upgrading:
         return ctx.spec.image != snapshot.target

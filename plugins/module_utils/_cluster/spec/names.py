@@ -155,6 +155,15 @@ class Names:
         """Return the name of a pod's local PersistentVolume. The dot after the namespace makes the name unambiguous."""
         return f"{self.namespace}.{self.name}-{ordinal}"
 
+    def probe_name(self, ordinal: int) -> str:
+        """Return the name of the temporary claim or VolumeSnapshot with which a run tries the storage."""
+        return f"{self.claim_name(ordinal)}.probe"
+
+    @property
+    def probe_instance(self) -> str:
+        """The instance label of probes. It differs from the cluster's, so that nothing takes them for stores."""
+        return f"{self.name}.probe"
+
     def volume_preparer_pod_name(self, ordinal: int) -> str:
         """Return the name of the helper pod that prepares a volume. The dot avoids collisions with database pods."""
         return f"{self.name}.volume-{ordinal}"

@@ -110,5 +110,7 @@ class OptionTypes:
         pre_pull: bool
         upgrade_offline: bool
         upgrade_snapshot: bool
+        upgrade_snapshot_method: str
+        upgrade_snapshot_class: str | None
         on_failure: str
         paused: bool | None

@@ -709,10 +709,24 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "upgrade_snapshot",
         "bool",
-        "Upgrade offline, and take a snapshot of all stores while the nodes are stopped: with VolumeSnapshots, with reflinks, or as a copy.",
+        "Upgrade offline, and take a snapshot of all stores while the nodes are stopped: with reflinks, with VolumeSnapshots, or as a copy.",
         "A failed upgrade then returns by itself. Later, an upgrade to the old image is a rollback that keeps the rows of time series. The "
         "operation V(finalize) and the next upgrade delete the snapshot.",
         default=False,
+    ),
+    _build_option(
+        "upgrade_snapshot_method",
+        "str",
+        "How O(upgrade_snapshot) keeps the stores. V(auto) takes the first of V(reflinks), V(volume_snapshots) and V(copy) that the storage offers.",
+        "V(copy) also uses reflinks where the file system has them.",
+        choices=("auto", "reflinks", "volume_snapshots", "copy"),
+        default="auto",
+    ),
+    _build_option(
+        "upgrade_snapshot_class",
+        "str",
+        "The VolumeSnapshotClass for O(upgrade_snapshot). With it, the method V(auto) means VolumeSnapshots.",
+        "Default: a class of the volumes' driver, if possible one with the deletion policy C(Delete).",
     ),
     _build_option(
         "on_failure",

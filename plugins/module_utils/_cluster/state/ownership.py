@@ -16,6 +16,7 @@ from ..spec.names import (
     CLAIM_TEMPLATE_NAME,
     CLUSTER_ID,
     COMPONENT,
+    INSTANCE,
     MADE_FOR,
     MANAGED_BY,
     MANAGER,
@@ -62,6 +63,8 @@ def is_own(names: Names, obj: Object) -> bool:
         return annotations[OPENS] == f"{names.namespace}/{names.name}"
     if obj["metadata"].get("namespace", names.namespace) != names.namespace:
         return False
+    if is_probe(names, obj):
+        return True
     has_labels = has_cluster_labels(obj, names)
     if kind == "PersistentVolumeClaim":
         # A claim that the user has made for a pod has no labels. It is annotated once the pod has joined.
@@ -74,6 +77,13 @@ def is_own(names: Names, obj: Object) -> bool:
     if has_labels and kind in _ENDINGS:
         return bool(re.fullmatch(f"{re.escape(names.name)}({_ENDINGS[kind]})", name))
     return is_piece_of_backup_program(names, obj)
+
+
+def is_probe(names: Names, obj: Object) -> bool:
+    """Return whether this is a temporary claim or VolumeSnapshot with which a run tries the storage."""
+    meta = obj["metadata"]
+    has_label = (meta.get("labels") or {}).get(INSTANCE) == names.probe_instance
+    return has_label and _matches_claim_name(names, meta["name"], r"\.probe")
 
 
 def is_piece_of_backup_program(names: Names, obj: Object) -> bool:
@@ -92,7 +102,7 @@ def is_reserved_for_cluster(names: Names, volume: Object) -> bool:
 def may_go_with_namespace(names: Names, obj: Object, namespaced_kinds: t.Collection[str]) -> bool:
     """Return whether nobody loses anything if the object is deleted with the namespace of a removed cluster."""
     kind = obj["kind"]
-    if kind in ("PersistentVolumeClaim", "VolumeSnapshot"):
+    if kind in ("PersistentVolumeClaim", "VolumeSnapshot") and not is_probe(names, obj):
         return kind == "VolumeSnapshot" and "deletionTimestamp" in obj["metadata"]
     if (kind, obj["metadata"]["name"]) in (("ConfigMap", "kube-root-ca.crt"), ("ServiceAccount", "default")):
         return True

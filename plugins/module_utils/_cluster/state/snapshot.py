@@ -14,29 +14,47 @@ from ..._common.types import StrEnum
 from ..._common.wording import format_playbook_command
 from .records import Failure
 
-_FORMAT = 1
+_FORMAT = 2  # adds the stages SEALING and GIVING_UP; records in other stages keep format 1
 _SLOWEST_COPY = 10e6  # bytes per second
 
 
 class Method(StrEnum):
     """How stores are copied, the preferred way first."""
 
-    VOLUME_SNAPSHOTS = "VolumeSnapshots"
     REFLINKS = "reflinks"
+    VOLUME_SNAPSHOTS = "VolumeSnapshots"
     COPY = "plain copy"
 
 
 class Stage(StrEnum):
     """How far a snapshot has come, in the usual order. Each is recorded before its first change."""
 
+    SEALING = "sealing"  # the database becomes read-only; after a kill, the next run begins anew
     TAKING = "taking"  # the pods stop, and the stores are copied
     TRYING = "trying"  # the new release starts, and no client can write
     KEPT = "kept"  # clients may have written to the new release
-    CHECKING = "checking"  # the pods stop, and all copies are checked; no store has changed yet
+    CHECKING = "checking"  # the pods stop, and all copies are checked; the stores are those of the new release
     RETURNING = "returning"  # the stores are replaced, so no pod may start
     RETURNED = "returned"  # the old release starts, and no client can write
+    GIVING_UP = "giving up"  # the stores of the new release come back, so no pod may start
     LOADING = "loading"  # clients write, and the newer rows come back
     SPENT = "spent"  # it only has to be deleted
+
+
+# For each stage, those that may follow it, the usual one first. `write_snapshot` allows no other change.
+TRANSITIONS: t.Mapping[Stage | None, tuple[Stage | None, ...]] = {
+    None: (Stage.SEALING,),
+    Stage.SEALING: (Stage.TAKING, Stage.SPENT),
+    Stage.TAKING: (Stage.TRYING, Stage.RETURNED),
+    Stage.TRYING: (Stage.KEPT, Stage.CHECKING),
+    Stage.KEPT: (Stage.SPENT, Stage.CHECKING),
+    Stage.CHECKING: (Stage.RETURNING, Stage.KEPT, Stage.TRYING),
+    Stage.RETURNING: (Stage.RETURNED, Stage.GIVING_UP),
+    Stage.RETURNED: (Stage.LOADING, Stage.GIVING_UP),
+    Stage.GIVING_UP: (Stage.CHECKING,),
+    Stage.LOADING: (Stage.SPENT,),
+    Stage.SPENT: (None, Stage.SEALING),
+}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -64,6 +82,8 @@ class Snapshot:
     backup: str = ""  # its folder
     survey: t.Mapping[str, object] = field(default_factory=dict)  # see `newer_tables.Survey`
     old_volumes: t.Mapping[str, str] = field(default_factory=dict)  # replaced volumes, with their reclaim policies
+    restored_volumes: t.Mapping[str, str] = field(default_factory=dict)  # likewise, until they have the pods' claims
+    kube_nodes: t.Mapping[str, str] = field(default_factory=dict)  # where each pod has last run
 
     @classmethod
     def from_journal(cls, stored: t.Mapping[str, t.Any]) -> Snapshot | None:
@@ -74,11 +94,12 @@ class Snapshot:
         return cls(stage=Stage(stored["stage"]), method=Method(stored["method"]), **fields)
 
     def to_journal(self) -> dict[str, t.Any]:
-        return {stored_format.FORMAT_KEY: _FORMAT, **{name: value for name, value in asdict(self).items() if value}}
+        number = _FORMAT if self.stage in (Stage.SEALING, Stage.GIVING_UP) else 1
+        return {stored_format.FORMAT_KEY: number, **{name: value for name, value in asdict(self).items() if value}}
 
-    def to_result(self) -> dict[str, t.Any]:
+    def to_result(self, *, is_stored: bool) -> dict[str, t.Any]:
         facts = {"image": self.image, "since": self.since, "method": self.method.value, "size": self.size}
-        return {**facts, "usable": self.stage is Stage.KEPT and not self.outdated}
+        return {**facts, "usable": is_stored and self.stage is Stage.KEPT and not self.outdated}
 
     @property
     def seconds(self) -> float:
@@ -95,7 +116,16 @@ class Snapshot:
 
     @property
     def is_rolling_back(self) -> bool:
-        return self.stage in (Stage.CHECKING, Stage.RETURNING, Stage.RETURNED, Stage.LOADING)
+        return self.stage in (Stage.CHECKING, Stage.RETURNING, Stage.RETURNED, Stage.GIVING_UP, Stage.LOADING)
+
+    @property
+    def is_useless(self) -> bool:
+        return self.stage in (Stage.SEALING, Stage.SPENT)
+
+    @property
+    def has_newer_stores(self) -> bool:
+        """Whether a rollback is under way, and the stores of the new release still exist and have every row."""
+        return self.is_rolling_back and self.stage is not Stage.LOADING and bool(self.tried_at) and not self.failure
 
     def describe_space(self) -> str:
         size = format_bytes(self.size)
@@ -108,14 +138,25 @@ class Snapshot:
     def format_rollback_command(self, cluster_name: str, **more_options: str) -> str:
         return format_playbook_command("upgrade", image=self.image, confirm=cluster_name, **more_options)
 
+    def describe_ways_on(self, cluster_name: str) -> str:
+        """Return the commands that lead from an unfinished upgrade or rollback to a serving database; else ""."""
+        back = self.format_rollback_command(cluster_name)
+        forward = format_playbook_command("upgrade", image=self.target, confirm=cluster_name)
+        if self.has_newer_stores:
+            return f"To complete the rollback: {back}   To give it up without a loss: {forward}"
+        if self.is_rolling_back:
+            return f"To complete the rollback: {back}"
+        if self.is_upgrading:
+            return f"To complete the upgrade: {forward}   To return to the old release: {back}"
+        if self.sealed and self.is_useless:
+            return f"To let clients write: {format_playbook_command('upgrade', image=self.image)}"
+        return f"To let clients write: {forward}" if self.sealed else ""
+
 
 def warn_of_unfinished_snapshot(cluster_name: str, snapshot: Snapshot | None) -> list[str]:
     """Return a warning while the database is read-only because of a snapshot, or lacks rows after a rollback."""
-    if snapshot is None or not (snapshot.sealed or snapshot.is_rolling_back):
+    if snapshot is None or not (ways := snapshot.describe_ways_on(cluster_name)):
         return []
     state = "NO CLIENT CAN WRITE" if snapshot.sealed else "rows may be missing, and streams and backups wait"
-    if snapshot.is_rolling_back:
-        work, command = "rollback", snapshot.format_rollback_command(cluster_name)
-    else:
-        work, command = "upgrade", format_playbook_command("upgrade", image=snapshot.target)
-    return [f"{cluster_name}: {state} until the {work} is complete. If no run is at work: {command}"]
+    work = "rollback" if snapshot.is_rolling_back else "upgrade"
+    return [f"{cluster_name}: {state} until the {work} is complete. Check that no run is at work. {ways}"]

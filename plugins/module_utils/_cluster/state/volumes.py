@@ -12,6 +12,12 @@ from ..._common.types import Object
 from ..spec.names import NODE, RETIRED, WIPING, annotations_of, ordinal_in_name
 from .scheduling import HOSTNAME_LABEL
 
+DRIVER = "volume.kubernetes.io/storage-provisioner"  # annotation of a claim, once a driver is asked for its volume
+
+
+def is_bound(claim: Object) -> bool:
+    return bool(claim.get("status", {}).get("phase") == "Bound")
+
 
 def is_retired(volume: Object) -> bool:
     """Return whether a volume or claim is annotated as retired: its node has left, and its data must not be used again."""

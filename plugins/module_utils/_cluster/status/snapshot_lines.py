@@ -9,21 +9,27 @@ from ..plan.snapshot import explain_outdated_snapshot
 from ..state.growth import DiskForecast
 from ..state.observed import Observed
 from ..state.series import DAY
-from ..state.snapshot import Method, Snapshot, Stage
+from ..state.snapshot import Method, Snapshot
+from ..state.verdict import DONE, Verdict
 
 _FULL_PERCENT = 80
 _SOON = 14 * DAY
 
 
-def format_snapshot_lines(observed: Observed, disks: DiskForecast | None) -> list[str]:
+def format_snapshot_lines(observed: Observed, disks: DiskForecast | None, stored: Verdict = DONE) -> list[str]:
+    """Return the lines. `stored` says whether the storage has the snapshot."""
     snapshot = observed.snapshot
-    if snapshot is None or snapshot.stage not in (Stage.KEPT, Stage.SPENT):
+    if snapshot is None or snapshot.is_upgrading or snapshot.is_rolling_back:
         return []
-    if snapshot.stage is Stage.SPENT:
+    if snapshot.is_useless:
         return ["  snapshot no longer needed. Playbook finalize deletes it"]
     age = format_rounded_duration(observed.at.timestamp() - snapshot.seconds)
     problem = explain_outdated_snapshot(observed, snapshot)
-    use = f"NO ROLLBACK: {problem}" if problem else "Playbook upgrade with this image rolls back"
+    use = "Playbook upgrade with this image rolls back"
+    if problem or stored.never:
+        use = f"NO ROLLBACK: {problem or stored.why}"
+    elif not stored.done:
+        use = f"A rollback would have to wait: {stored.why}"
     lines = [
         f"  snapshot of {snapshot.image}, {age} old, {snapshot.method}: {snapshot.describe_space()}",
         f"           {use}. Playbook finalize deletes it",

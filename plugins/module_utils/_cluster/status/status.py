@@ -19,6 +19,7 @@ from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..context import lock, stuck_pods
 from ..context.context import Context
+from ..context.live_snapshot import judge_snapshot
 from ..plan import backup_schedule, kept_options
 from ..plan.images import keep_spelling_of_image
 from ..plan.volumes import growth, placement
@@ -37,6 +38,8 @@ from ..state.not_serving import describe_kube_node_problem, describe_start_failu
 from ..state.observed import Observed
 from ..state.rebuild import omit_options_that_wait
 from ..state.series import SilenceLimits
+from ..state.snapshot import Stage
+from ..state.verdict import DONE, Verdict
 from ..state.volumes import kube_node_of
 from . import figures, memory_maps
 from .snapshot_lines import format_snapshot_lines
@@ -93,6 +96,7 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
     schedule = backups.find_schedule_cronjob(ctx.observed, ctx.spec)
     backup = backups.read_backup_state(client, ctx.names, schedule, ctx.observed.at.timestamp())
     backup, unchecked = lost_cluster.add_hidden_backups(backup, ctx.observed, backup_options)
+    snapshot = ctx.observed.snapshot
     cluster_info = build_cluster_info(
         ctx,
         health,
@@ -105,6 +109,7 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
         else figures.read_series_and_error_statistics(ctx, health, limits),
         pod_problems=_read_pod_start_problems(ctx, crash_logs),
         damaged_pods=[pod for pod, log in crash_logs.items() if has_damaged_store(ctx.observed, pod, log)],
+        stored_snapshot=judge_snapshot(ctx, snapshot) if snapshot and snapshot.stage is Stage.KEPT else DONE,
     )
     return {**cluster_info, "status": [*cluster_info["status"], *unchecked, *memory_maps.read_memory_map_warning(ctx)]}
 
@@ -168,6 +173,7 @@ def build_cluster_info(
     database_figures: figures.Figures,
     pod_problems: t.Mapping[str, str] = MappingProxyType({}),
     damaged_pods: t.Sequence[str] = (),
+    stored_snapshot: Verdict = DONE,
 ) -> Result:
     """Build the result of `kaiwudb_cluster_info` from what was last read, without any further request.
 
@@ -177,6 +183,7 @@ def build_cluster_info(
         has_active_run: whether a run is working on the operation in the journal.
         pod_problems: for each pod, why it does not start.
         damaged_pods: the pods that crash on their own files.
+        stored_snapshot: whether the storage has the snapshot of the last upgrade.
     """
     observed = ctx.observed
     journal = ctx.observed.journal
@@ -191,7 +198,7 @@ def build_cluster_info(
     shown_drift = [f"could not be compared: {comparison_error}"] if comparison_error else drift
     streams = figures.build_stream_entries(database_figures, observed)
     data_lines = [
-        *format_snapshot_lines(observed, disks),
+        *format_snapshot_lines(observed, disks, stored_snapshot),
         *figures.format_stream_lines(streams),
         *figures.format_statistics_lines(database_figures, disks, now),
     ]
@@ -235,7 +242,7 @@ def build_cluster_info(
         },
         "backup": backup.to_dict(),
         "rebuild": observed.rebuild.to_result(now) if observed.rebuild else None,
-        "snapshot": observed.snapshot.to_result() if observed.snapshot else None,
+        "snapshot": observed.snapshot.to_result(is_stored=stored_snapshot.done) if observed.snapshot else None,
         "plan": dict(plan_result),
         "drift": drift,
         "status": lines,

@@ -18,10 +18,11 @@ from ..spec.names import COMPONENT, RUN, Manifest, annotations_of
 from ..spec.pod_template import build_database_pod_template
 from ..spec.spec import Spec
 from ..state.ownership import is_own
-from ..state.pods import find_database_container, is_being_deleted
+from ..state.pods import VOLUME_CONTAINER, find_database_container, is_being_deleted
 from ..state.verdict import Verdict, check_each_pod
 
 T = t.TypeVar("T")
+CLAIM_MOUNT = "/store"
 
 
 def run_helper_pods(
@@ -49,6 +50,8 @@ def run_helper_pods(
             for name in manifests
             if name not in results and (pod := ctx.client.get("Pod", name, ctx.names.namespace))
         }
+        # A pod that the scheduler has overlooked is deleted by the wait, and no controller creates it again.
+        pending.update({name: manifests[name] for name in manifests if name not in {*results, *live_pods}})
         if pending:
             done = [name for name, pod in live_pods.items() if name not in pending and check_pod(pod, name).done]
             results.update({name: read_result(name) for name in done})
@@ -175,20 +178,42 @@ def build_helper_pod(
 ) -> Manifest:
     """Return the manifest of a pod that runs one container to completion on one Kubernetes node.
 
-    `node_name` is None if the pod's volume determines the node.
+    Without `node_name`, the scheduler chooses among the nodes that the database's pods may use.
     """
     main_container = {"image": spec.image, "imagePullPolicy": spec.image_pull_policy, **main_container}
     template = helper_pods.build_helper_pod_template(spec, main_container, volumes=volumes, as_root=as_root)
+    # The pod must run on the named node, even if that is cordoned or does not accept the database any more.
+    pinned = {"nodeName": node_name, "tolerations": [{"operator": "Exists"}]}
+    placement = pinned if node_name else helper_pods.build_node_placement_fields(spec)
     return {
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {"name": name, "namespace": spec.namespace, **template["metadata"]},
-        "spec": {
-            **template["spec"],
-            # Name the node directly instead of asking the scheduler: the pod must run there, even if the node is
-            # cordoned.
-            **({"nodeName": node_name} if node_name else {}),
-            "terminationGracePeriodSeconds": 1,
-            "tolerations": [{"operator": "Exists"}],  # also on nodes that do not accept the database any more
-        },
+        "spec": {**template["spec"], **placement, "terminationGracePeriodSeconds": 1},
     }
+
+
+def build_claim_pod(ctx: Context, ordinal: int, claim: str, image: str, script: t.Sequence[str]) -> Manifest:
+    """Return a pod that mounts a claim at `CLAIM_MOUNT`, and runs a script with its arguments as the database's user.
+
+    Unless the volume is certainly there, the database pod's Kubernetes node is only preferred. It has the image, but it
+    may have died, and some drivers make a volume only after the scheduler has chosen a node.
+    """
+    container = {
+        "name": VOLUME_CONTAINER,
+        "image": image,
+        "command": ["/bin/sh", "-c", *script],
+        "volumeMounts": [{"name": "store", "mountPath": CLAIM_MOUNT}],
+    }
+    volume = {"name": "store", "persistentVolumeClaim": {"claimName": claim}}
+    database_pod = ctx.names.pod_name(ordinal)
+    node = ctx.observed.kube_node_of(database_pod)
+    pinned = node if claim == ctx.names.claim_name(ordinal) else None
+    pod = build_helper_pod(ctx.spec, ctx.names.volume_preparer_pod_name(ordinal), pinned, container, volumes=[volume])
+    if not node and ctx.observed.snapshot:
+        node = ctx.observed.snapshot.kube_nodes.get(database_pod)
+    if node and not pinned:
+        term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+        preference = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": term}]}
+        pod["spec"]["affinity"] = {"nodeAffinity": {**pod["spec"]["affinity"].get("nodeAffinity", {}), **preference}}
+    return pod

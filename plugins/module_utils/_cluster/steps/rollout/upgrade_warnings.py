@@ -4,14 +4,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from ...._common.log import log_ignored_error
 from ...._common.wording import user_option_name
 from ...._engine import profiles
 from ...._engine.errors import EngineError
 from ...._engine.profiles import Version
-from ...._engine.release_pairs import Ability, is_proven
+from ...._engine.release_pairs import TESTED_RELEASES, Ability, is_proven
 from ...context.context import Context
 from ...plan.plan import Plan
 from ...plan.step_kinds import Kind
@@ -25,9 +23,33 @@ def add_upgrade_warnings(ctx: Context, plan: Plan) -> Plan:
     target = releases.find_release_of_image(ctx.observed, ctx.spec.image)
     has_snapshot = any(step.kind in (Kind.TRIAL, Kind.ROLLBACK) for step in plan.steps)
     before = [] if has_snapshot else _warn_of_time_series(ctx, plan, oldest, target)
+    if not has_snapshot and not before:
+        plan = plan.with_notices(*_propose_snapshot_for_unknown_pair(ctx, oldest, target))
     # After a real run it is too late for these.
-    plan = plan.with_early_warnings(before) if ctx.call.check else replace(plan, notices=(*plan.notices, *before))
+    plan = plan.with_early_warnings(before) if ctx.call.check else plan.with_notices(*before)
     return plan.with_early_warnings(_warn_of_reinterpreted_settings(ctx, oldest, target))
+
+
+def describe_untested_release(ctx: Context) -> list[str]:
+    """Return a notice if the run brings a release of KWDB on which the collection has never run."""
+    release = releases.find_release_of_image(ctx.observed, ctx.spec.image)
+    if ctx.spec.engine != "kwdb" or ctx.spec.image == ctx.observed.image or not release or _is_tested(release):
+        return []
+    tested = ", ".join(map(releases.format_version, TESTED_RELEASES))
+    return [f"KWDB {releases.format_version(release)} is untested with this collection. Tested releases: {tested}."]
+
+
+def _is_tested(release: Version | None) -> bool:
+    return release is not None and release[:3] in TESTED_RELEASES
+
+
+def _propose_snapshot_for_unknown_pair(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
+    is_upgrade = oldest and ctx.spec.image != ctx.observed.image and (target is None or target > oldest)
+    if ctx.spec.engine != "kwdb" or not is_upgrade or (_is_tested(oldest) and _is_tested(target)):
+        return []
+    pair = f"{releases.format_version(oldest)} to {releases.format_version(target) or ctx.spec.image}"
+    remedy = f"For a way back, set {user_option_name('upgrade_snapshot')} to true, which stops all nodes"
+    return [f"It is not known whether the upgrade from {pair} can be undone. {remedy}."]
 
 
 def _warn_of_time_series(ctx: Context, plan: Plan, oldest: Version | None, target: Version | None) -> list[str]:

@@ -22,7 +22,6 @@ from ...state.verdict import Verdict
 from .. import helper_pods
 from .record import get_snapshot
 
-_MOUNT = "/store"
 _MEASURING_SECONDS = 120
 
 # The scripts get the snapshot's id as $1 and the store as $2. Each can be killed and repeated. The one file `whole`,
@@ -81,6 +80,14 @@ if [ ! -e "$snapshot/returned" ]; then
 fi
 [ -z "$3" ] || rm -rf "$snapshot/newer"
 """,
+    # The old release may have opened the copies, so they get another checksum.
+    "undo": f"""{_PRELUDE}
+[ ! -e "$snapshot/returned" ] || {{ mv "$snapshot/returned" "$snapshot/emptied"; flush; }}
+if [ -e "$snapshot/emptied" ]; then
+  each move "$snapshot/files"; checksum > "$snapshot/emptied"; flush; mv "$snapshot/emptied" "$snapshot/whole"; flush
+fi
+cd "$snapshot/newer"; each move "$store"; flush
+""",
     "delete": f'{_PRELUDE}rm -rf "$home"',
 }
 
@@ -118,6 +125,10 @@ def put_back(ctx: Context, step_id: str) -> None:
     run_script(ctx, "return", step_id)
 
 
+def undo_put_back(ctx: Context, step_id: str) -> None:
+    run_script(ctx, "undo", step_id)
+
+
 def delete(ctx: Context, step_id: str) -> None:
     """Delete the copies, except on Kubernetes nodes that cannot be reached."""
     ordinals = []
@@ -150,14 +161,14 @@ def run_script(ctx: Context, action: str, step_id: str, ordinals: t.Iterable[int
 
 
 def build_pod(ctx: Context, action: str, ordinal: int) -> Manifest:
-    """Return the pod that runs a script on one store, as the database's user. The new image may be broken."""
     snapshot = get_snapshot(ctx)
-    container = {
-        "name": VOLUME_CONTAINER,
-        "image": ctx.observed.image if action == "delete" else snapshot.image,
-        "command": ["/bin/sh", "-c", SCRIPTS[action], "sh", snapshot.id, _MOUNT, "erase" if snapshot.failure else ""],
-        "volumeMounts": [{"name": "store", "mountPath": _MOUNT}],
-    }
-    volume = {"name": "store", "persistentVolumeClaim": {"claimName": ctx.names.claim_name(ordinal)}}
-    name, node = ctx.names.volume_preparer_pod_name(ordinal), ctx.observed.kube_node_of(ctx.names.pod_name(ordinal))
-    return helper_pods.build_helper_pod(ctx.spec, name, node, container, volumes=[volume])
+    script = [SCRIPTS[action], "sh", snapshot.id, helper_pods.CLAIM_MOUNT, "erase" if snapshot.failure else ""]
+    return helper_pods.build_claim_pod(ctx, ordinal, ctx.names.claim_name(ordinal), choose_image(ctx, action), script)
+
+
+def choose_image(ctx: Context, action: str) -> str:
+    """Return the image that the database needs afterwards anyway. During an upgrade, the new one may be broken."""
+    snapshot = get_snapshot(ctx)
+    if action == "delete":
+        return str(ctx.observed.image)
+    return snapshot.image if snapshot.is_upgrading or snapshot.failure else ctx.spec.image

@@ -81,6 +81,8 @@ def _list_other_gates(live: Object) -> list[Object]:
 def stop_and_hold_pods(ctx: Context, step_id: str) -> None:
     """Stop all pods, and keep new ones from being scheduled. The gate comes first, so that none can slip through."""
     if not are_pods_held(ctx):
+        places = {pod: node for pod in ctx.observed.pods if (node := ctx.observed.kube_node_of(pod))}
+        update_snapshot(ctx, kube_nodes={**get_snapshot(ctx).kube_nodes, **places})
         held = {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}
         gates = [*_list_other_gates(ctx.observed.statefulset_or_raise), _GATE]
         statefulset.patch_statefulset(ctx, {"spec": {**held, "template": {"spec": {"schedulingGates": gates}}}})

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ...._common.errors import Reason, TaskError
 from ...context.context import Context
-from ...state.snapshot import Snapshot
+from ...state.snapshot import TRANSITIONS, Snapshot
 
 
 def get_snapshot(ctx: Context) -> Snapshot:
@@ -20,6 +20,10 @@ def get_snapshot(ctx: Context) -> Snapshot:
 
 
 def write_snapshot(ctx: Context, snapshot: Snapshot | None, **journal_fields: t.Any) -> None:
+    before, after = (each.stage if each else None for each in (ctx.observed.snapshot, snapshot))
+    is_removal = any(step.operation == "remove" for step in ctx.current_steps)
+    if after not in (before, *TRANSITIONS[before]) and not is_removal:
+        raise ValueError(f"internal error: a snapshot cannot go from stage {before} to {after}")
     stored = snapshot.to_journal() if snapshot else {}
     ctx.write_journal(replace(ctx.observed.journal, snapshot=stored, **journal_fields))
 

@@ -24,7 +24,7 @@ from ..part import Part
 from ..remove import check_no_backup_runs
 from ..rollout import full_restart, restart_gates
 from ..wait_for_replicas import wait_for_replicas
-from . import outage, way_back
+from . import outage, volume_snapshots, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
 from .upgrade import may_clients_have_written
 
@@ -136,6 +136,7 @@ def _check_no_insert_runs(ctx: Context) -> Verdict:
 def load_newer_rows(ctx: Context, step: Step) -> None:
     """Bring back logins, declared objects and the rows of time series. Raise TaskError if some are not back."""
     snapshot = get_snapshot(ctx)
+    volume_snapshots.enlarge_restored_claims(ctx, step)
     durability.bring_mode_into_force(ctx, step)  # the stores have the settings of the snapshot's time
     if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
         certificates.create_app_user(ctx, step)

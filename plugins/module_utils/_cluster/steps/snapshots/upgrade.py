@@ -13,15 +13,16 @@ from ...._common.types import Object
 from ...._engine.errors import EngineError
 from ...._kube.errors import KubeError
 from ...context.context import Context
+from ...context.live_snapshot import judge_snapshot
 from ...plan.step import RestartStep, SnapshotStep, Step
 from ...plan.step_kinds import Kind
 from ...state.records import Failure
-from ...state.snapshot import Method, Stage
+from ...state.snapshot import Stage
 from .. import hardening, streams
 from ..part import Part
 from ..rollout import full_restart, statefulset
 from ..wait_for_replicas import wait_for_replicas
-from . import outage, way_back
+from . import outage, volume_snapshots, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
 
 _CREATION_SECONDS = 600  # within which the pods of the trial were created, by another machine's clock
@@ -38,11 +39,9 @@ def take_snapshot(ctx: Context, step: SnapshotStep) -> None:
     try:
         way_back.get_storage(ctx).take(ctx, step.id)
     except (TaskError, KubeError) as error:
-        if isinstance(error, KubeError) and error.status not in (400, 403, 404, 422):
-            raise
-        cause = f"the snapshot could not be taken: {error.why if isinstance(error, TaskError) else error.message}"
-        reason = error.reason if isinstance(error, TaskError) else "api_refused"
-        _undo_and_raise(ctx, step, TaskError(cause, reason), Stage.RETURNED)
+        failure = volume_snapshots.convert_refusal_of_storage(error)
+        cause = f"the snapshot could not be taken: {failure.why}."
+        _undo_and_raise(ctx, step, TaskError(cause, failure.reason), Stage.RETURNED)
     else:
         update_snapshot(ctx, stage=Stage.TRYING)
 
@@ -60,7 +59,7 @@ def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
         hardened=journal.hardened,
         sealed=True,
     )
-    write_snapshot(ctx, replace(snapshot, stage=Stage.SPENT))  # after a kill, the next run begins anew
+    write_snapshot(ctx, replace(snapshot, stage=Stage.SEALING))
     outage.shut_out_writers(ctx)
     before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
     write_snapshot(ctx, replace(snapshot, since=format_utc()), switching=before)
@@ -94,11 +93,9 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
     outage.end_outage(ctx, step.id, Stage.KEPT)
     streams.stop_streams(ctx)  # notes those that a later step starts
     wait_for_replicas(ctx, step.id)
-    if get_snapshot(ctx).method is Method.VOLUME_SNAPSHOTS and (
-        problem := way_back.get_storage(ctx).check(ctx, step.id)
-    ):
-        update_snapshot(ctx, outdated=problem)
-        ctx.warn(f"{ctx.spec.name} is upgraded, but NO ROLLBACK IS POSSIBLE: {problem}.")
+    if not (verdict := judge_snapshot(ctx, get_snapshot(ctx))).done:
+        state = "NO ROLLBACK IS POSSIBLE" if verdict.never else "a rollback would have to wait"
+        ctx.warn(f"{ctx.spec.name} is upgraded, but {state}: {verdict.why}.")
 
 
 def may_clients_have_written(ctx: Context) -> bool:
@@ -136,8 +133,10 @@ def open_database(ctx: Context, step: Step) -> None:
 
 
 PARTS = {
+    Kind.PROBE: [Part(volume_snapshots.probe_storage, changes_cluster=False)],
     Kind.SNAPSHOT: [Part(take_snapshot, gates=full_restart.gates_before_full_restart)],
     Kind.TRIAL: [Part(try_new_release, gates=full_restart.gates_before_full_restart)],
     Kind.OPEN: [Part(open_database)],
+    Kind.GIVE_UP: [Part(way_back.give_up_rollback)],
     Kind.DISCARD: [Part(way_back.delete_snapshot)],
 }

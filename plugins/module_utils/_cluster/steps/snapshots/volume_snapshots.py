@@ -1,161 +1,279 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Takes a VolumeSnapshot of each claim, and replaces the claims by new ones that are made of them.
+"""Takes a VolumeSnapshot of each claim, and gives the pods volumes that are restored from them.
 
-The replaced volumes stay until the snapshot is deleted. They have the newer rows, and with some drivers the snapshots.
+The volumes are restored and mounted as probes while the database serves. The replaced ones stay until the snapshot is
+deleted: they have the newer rows, and with some drivers the snapshots.
 """
 
 from __future__ import annotations
 
 import json
 import typing as t
+from dataclasses import replace
 
-from ...._common.errors import Reason, TaskError
+from ...._common.errors import Reason, Refusal, TaskError
 from ...._common.quantities import parse_quantity
 from ...._common.stored_format import parse_json_dict
 from ...._common.types import Object
-from ...._kube.errors import suppress_http_status
+from ...._common.wording import format_playbook_command, user_option_name
+from ...._kube.errors import KubeError, suppress_http_status
 from ...._kube.resources import KINDS
 from ...context.context import Context
-from ...context.deletion import delete_by_name
+from ...context.deletion import delete_by_name, delete_object
+from ...context.live_snapshot import judge_volume_snapshots
 from ...context.waiting import wait_until_done
 from ...plan.deletions import name_volume_snapshots
+from ...plan.snapshot import warn_of_snapshot_class
+from ...plan.step import SnapshotStep, Step
 from ...plan.step_kinds import VOLUME_SNAPSHOT_PERMISSIONS
 from ...spec import volume_manifests
 from ...spec.names import MANAGER, Manifest, annotations_of
-from ...state.ownership import is_reserved_for_cluster
 from ...state.pods import is_being_deleted
-from ...state.verdict import DONE, Verdict, worst_verdict
-from ...state.volumes import requested_size
-from ..additions import remember_additions, restore_additions
+from ...state.verdict import DONE, Verdict
+from ...state.volumes import DRIVER, actual_size, claim_template_size, is_smaller, requested_size, storage_class_of
+from ..rollout.full_restart import NO_ROLLBACK_REASONS
+from ..volumes import probes
 from ..volumes.binding import read_claim
-from ..volumes.claims import delete_claims
-from . import file_copies
+from ..volumes.resize import expand_claims_to
+from . import claim_swaps, file_copies
 from .record import get_snapshot, update_snapshot
 
 _KIND = "VolumeSnapshot"
-_DRIVER = "volume.kubernetes.io/storage-provisioner"  # on claims
-_IS_DEFAULT = "snapshot.storage.kubernetes.io/is-default-class"
-_CLAIM = f"{MANAGER}/claim"  # on a VolumeSnapshot: size and annotations of its claim
-_ERROR_PATIENCE = 60.0  # seconds; the controller reports errors that it mends itself
+_CLAIM_KIND = "PersistentVolumeClaim"
+_CLAIM = f"{MANAGER}/claim"  # on a VolumeSnapshot: size, class and annotations of its claim
+_QUICK_SECONDS = 20.0  # a snapshot that is not ready by then is being uploaded
+_LONGEST_UPLOAD = (
+    6 * 3600.0
+)  # seconds for which a failed upgrade waits, because nothing else would bring the database up
 
 
-def find_snapshot_class(ctx: Context) -> str:
-    """Return the VolumeSnapshotClass for the cluster's claims; "" if there is none, or this account lacks a right."""
-    drivers = {annotations_of(ctx.observed.claim(ordinal)).get(_DRIVER) for ordinal in range(ctx.observed.replicas)}
+def list_snapshot_classes(ctx: Context) -> list[Object]:
+    """Return the VolumeSnapshotClasses for the cluster's claims; [] if this account lacks a right to use them."""
+    drivers = {annotations_of(ctx.observed.claim(ordinal)).get(DRIVER) for ordinal in range(ctx.observed.replicas)}
     classes: list[Object] = []
     with suppress_http_status(403, 404):
         if ctx.spec.storage == "dynamic":
             classes = [item for item in ctx.client.list("VolumeSnapshotClass")[0] if {item["driver"]} == drivers]
-    if not classes or not all(
+    rights = (
         ctx.client.can_i(verb, resource, group, ctx.names.namespace if is_namespaced else None)
         for verb, resource, group, is_namespaced in VOLUME_SNAPSHOT_PERMISSIONS
-    ):
-        return ""
-    return str(max(classes, key=lambda item: annotations_of(item).get(_IS_DEFAULT) == "true")["metadata"]["name"])
+    )
+    return classes if classes and all(rights) else []
 
 
 def _list_names(ctx: Context) -> list[str]:
     return name_volume_snapshots(ctx.names, get_snapshot(ctx))
 
 
-def _read(ctx: Context, name: str) -> Object | None:
-    return ctx.client.get(_KIND, name, ctx.names.namespace)
+def _wait_for_status(ctx: Context, names: t.Sequence[str], field: str, step_id: str, may_last: float = 0) -> None:
+    def judge() -> Verdict:
+        return replace(judge_volume_snapshots(ctx, names, field), may_last=may_last)
+
+    wait_until_done(ctx, judge, step_id, poll_seconds=2.0 if may_last else 0.5)
+
+
+def _build_snapshot(ctx: Context, ordinal: int, name: str, snapshot_class: str) -> Manifest:
+    claim = read_claim(ctx, ordinal)
+    noted = {"size": requested_size(claim), "class": storage_class_of(claim), "annotations": _own_annotations(claim)}
+    source = {"persistentVolumeClaimName": ctx.names.claim_name(ordinal)}
+    body = {"volumeSnapshotClassName": snapshot_class, "source": source}
+    return ctx.names.build_manifest(_KIND, name, annotations={_CLAIM: json.dumps(noted)}, spec=body)
+
+
+def _own_annotations(claim: Object | None) -> dict[str, str]:
+    return {key: value for key, value in annotations_of(claim).items() if key.startswith(MANAGER)}
+
+
+def _build_claim(ctx: Context, ordinal: int, source: Object | None) -> Manifest:
+    """Return the claim of the StatefulSet's template, with the annotations that this VolumeSnapshot has noted."""
+    name = ctx.names.claim_name(ordinal)
+    claim = volume_manifests.build_claim_from_template(ctx.observed.statefulset_or_raise, ctx.names, name)
+    noted = parse_json_dict(annotations_of(source).get(_CLAIM))
+    claim["metadata"]["annotations"] = {**annotations_of(claim), **noted.get("annotations", {})}
+    return claim
+
+
+def _build_restored_claim(ctx: Context, ordinal: int, name: str) -> Manifest:
+    """Return a claim that is made of this VolumeSnapshot. It has the former size, because some drivers allow no other."""
+    if (source := ctx.read_object(_KIND, name)) is None:
+        raise TaskError(f"{_KIND} {name} was deleted", Reason.SNAPSHOT)
+    claim = _build_claim(ctx, ordinal, source)
+    noted = parse_json_dict(annotations_of(source).get(_CLAIM))
+    sizes = (noted.get("size") or requested_size(claim), (source.get("status") or {}).get("restoreSize"))
+    claim["spec"]["resources"] = {"requests": {"storage": max(filter(None, sizes), key=parse_quantity)}}
+    claim["spec"]["dataSource"] = {"apiGroup": KINDS[_KIND].group, "kind": _KIND, "name": name}
+    if noted.get("class"):
+        claim["spec"]["storageClassName"] = noted["class"]
+    return claim
+
+
+def _restore_as_probes(ctx: Context, names: t.Sequence[str], purpose: str, image: str) -> bool:
+    claims = {ordinal: _build_restored_claim(ctx, ordinal, name) for ordinal, name in enumerate(names)}
+    return probes.mount_probes(ctx, claims, purpose, image)
+
+
+# ---- the upgrade
+
+
+def probe_storage(ctx: Context, step: SnapshotStep) -> None:
+    """Take and restore snapshots while clients write. Raise Refusal if the storage cannot."""
+    try:
+        _take_and_restore_probes(ctx, step)
+    except (TaskError, KubeError) as error:
+        failure = convert_refusal_of_storage(error)
+        probes.delete_probes(ctx, _CLAIM_KIND)
+        probes.delete_probes(ctx, _KIND)
+        command = format_playbook_command(
+            "upgrade", image=ctx.spec.image, upgrade_snapshot="true", upgrade_snapshot_method="copy"
+        )
+        remedy = (
+            f"No pod has stopped. Mend the storage, raise {user_option_name('wait_timeout')}, or copy files instead: "
+            f"{command}"
+        )
+        raise Refusal(f"VolumeSnapshots would give no way back: {failure.why}", Reason.SNAPSHOT, remedy) from error
+
+
+def convert_refusal_of_storage(error: TaskError | KubeError) -> TaskError:
+    """Return the error as a TaskError. Raise it instead if it says nothing about the storage."""
+    if isinstance(error, KubeError) and error.status in (400, 403, 404, 422):
+        return TaskError(error.message, "api_refused")
+    if isinstance(error, KubeError) or error.reason in NO_ROLLBACK_REASONS:
+        raise error
+    return error
+
+
+def _take_and_restore_probes(ctx: Context, step: SnapshotStep) -> None:
+    names = [ctx.names.probe_name(ordinal) for ordinal in range(ctx.observed.replicas)]
+    purpose = f"upgrade to {ctx.spec.image} with {step.snapshot.snapshot_class}"
+    for ordinal, name in enumerate(names):
+        probes.create_probe(ctx, ordinal, _build_snapshot(ctx, ordinal, name, step.snapshot.snapshot_class), purpose)
+    _wait_for_status(ctx, names, "creationTime", step.id)
+
+    def check_ready_or_uploading() -> Verdict:
+        is_uploading = ctx.handover.timers.uploading.count_seconds_true(step.id) >= _QUICK_SECONDS
+        verdict = judge_volume_snapshots(ctx, names, "readyToUse")
+        return DONE if is_uploading else replace(verdict, may_last=2 * _QUICK_SECONDS)
+
+    wait_until_done(ctx, check_ready_or_uploading, step.id, poll_seconds=0.5)
+    if not judge_volume_snapshots(ctx, names, "readyToUse").done:
+        ctx.report_progress(
+            "the storage is still uploading its snapshots, so no restore was tried. If the new release fails, the "
+            "database is down until the upload has ended"
+        )
+    elif _restore_as_probes(ctx, names, purpose, str(ctx.observed.image)):
+        ctx.report_progress("the storage has taken and restored a snapshot of each volume")
+    probes.delete_probes(ctx, _CLAIM_KIND)
+    probes.delete_probes(ctx, _KIND)
 
 
 def take(ctx: Context, step_id: str) -> None:
     """Flush the file systems, and wait until the storage has cut all snapshots. It may complete them later."""
-    missing = {ordinal: name for ordinal, name in enumerate(_list_names(ctx)) if _read(ctx, name) is None}
+    names = _list_names(ctx)
+    missing = {ordinal: name for ordinal, name in enumerate(names) if ctx.read_object(_KIND, name) is None}
     if missing:
         file_copies.run_script(ctx, "flush", step_id, missing)
     for ordinal, name in missing.items():
-        claim = read_claim(ctx, ordinal) or {}
-        own = {key: value for key, value in annotations_of(claim).items() if key.startswith(MANAGER)}
-        noted = json.dumps({"size": requested_size(claim), "annotations": own})
-        body = {
-            "volumeSnapshotClassName": get_snapshot(ctx).snapshot_class,
-            "source": {"persistentVolumeClaimName": ctx.names.claim_name(ordinal)},
-        }
-        ctx.client.create(ctx.names.build_manifest(_KIND, name, annotations={_CLAIM: noted}, spec=body))
-    _wait_for_status(ctx, "creationTime", step_id)
+        ctx.client.create(_build_snapshot(ctx, ordinal, name, get_snapshot(ctx).snapshot_class))
+    _wait_for_status(ctx, names, "creationTime", step_id)
+
+
+# ---- the way back
 
 
 def check(ctx: Context, step_id: str) -> str:
-    """Wait until the storage has completed all snapshots. Return why it cannot; "" if it has."""
+    """Restore and mount all snapshots. Return why they are lost, or else "". Raise TaskError after other failures."""
+    snapshot = get_snapshot(ctx)
+    upload_seconds = max(snapshot.longest_copy_seconds, _LONGEST_UPLOAD if snapshot.failure else 0)
     try:
-        _wait_for_status(ctx, "readyToUse", step_id, get_snapshot(ctx).longest_copy_seconds)
+        _wait_for_status(ctx, _list_names(ctx), "readyToUse", step_id, upload_seconds)
+        _restore_as_probes(ctx, _list_names(ctx), snapshot.id, file_copies.choose_image(ctx, "check"))
     except TaskError as error:
-        if error.reason != Reason.SNAPSHOT:
-            raise
-        return error.why
+        if convert_refusal_of_storage(error).reason == Reason.SNAPSHOT:
+            return error.why
+        remedy = "No store was replaced. When the storage is ready or mended, run the rollback again."
+        raise Refusal(f"the storage has not restored the snapshot: {error.why}", error.reason, remedy) from error
     return ""
 
 
-def _wait_for_status(ctx: Context, field: str, step_id: str, may_last: float = 0) -> None:
-    def judge(name: str) -> Verdict:
-        live = _read(ctx, name)
-        if live is None or is_being_deleted(live):
-            return Verdict.stuck(f"{_KIND} {name} was deleted", reason=Reason.SNAPSHOT)
-        status = live.get("status") or {}
-        if status.get(field):
-            return DONE
-        if error := (status.get("error") or {}).get("message"):
-            return Verdict.stuck(
-                f"{_KIND} {name} has failed: {error}", reason=Reason.SNAPSHOT, patience=_ERROR_PATIENCE
-            )
-        return Verdict.not_yet(f"{_KIND} {name} is not ready yet", may_last=may_last)
-
-    wait_until_done(ctx, lambda: worst_verdict(map(judge, _list_names(ctx))), step_id, poll_seconds=0.5)
+def _is_made_of(claim: Object, name: str) -> bool:
+    return bool((claim["spec"].get("dataSource") or {}).get("name") == name)
 
 
-def put_back(ctx: Context, step_id: str) -> None:
+def put_back(ctx: Context, _step_id: str) -> None:
+    for ordinal, name in enumerate(_list_names(ctx)):
+        desired = _build_restored_claim(ctx, ordinal, name)
+        if probe := probes.read_mounted_probe(ctx, ordinal, get_snapshot(ctx).id):
+            claim_swaps.retain_volume(ctx, probe, "restored_volumes")
+            delete_object(ctx, probe)
+        claim = read_claim(ctx, ordinal)
+        is_restored = claim is not None and _is_made_of(claim, name)
+        if claim and not is_restored:
+            claim_swaps.retain_volume(ctx, claim, "old_volumes")
+        policies = get_snapshot(ctx).restored_volumes
+        if volume := claim_swaps.find_volume(ctx, policies, ordinal):
+            claim_swaps.bind_volume(ctx, ordinal, desired, volume, policies[volume["metadata"]["name"]])
+        elif not is_restored or is_being_deleted(claim):  # a quota had no room for probes, or release 1.4 has begun
+            claim_swaps.replace_claim(ctx, ordinal, desired)
+
+
+def undo_put_back(ctx: Context, _step_id: str) -> None:
+    """Give the pods the replaced volumes again, and delete the restored ones."""
+    policies = get_snapshot(ctx).old_volumes
     for ordinal, name in enumerate(_list_names(ctx)):
         claim = read_claim(ctx, ordinal)
-        if claim and not is_being_deleted(claim) and (claim["spec"].get("dataSource") or {}).get("name") == name:
-            continue
-        replacement = _build_claim(ctx, ordinal, name)
-        if claim:
-            _retain_volume(ctx, claim["spec"].get("volumeName"))
-            remember_additions(ctx, claim)
-            delete_claims(ctx, [ordinal], step_id)
-        ctx.client.create(replacement)
-    restore_additions(ctx)  # the step of a failed upgrade ends with an error
+        if volume := claim_swaps.find_volume(ctx, policies, ordinal):
+            if claim and _is_made_of(claim, name):
+                claim_swaps.retain_volume(ctx, claim, "restored_volumes")
+            desired = _build_claim(ctx, ordinal, ctx.read_object(_KIND, name))
+            if is_smaller(volume["spec"]["capacity"]["storage"], requested_size(desired) or "0"):
+                desired["spec"]["resources"] = {"requests": volume["spec"]["capacity"]}
+            claim_swaps.bind_volume(ctx, ordinal, desired, volume, policies[volume["metadata"]["name"]])
+        elif claim is None or _is_made_of(claim, name):
+            cause = f"the volume that {ctx.names.pod_name(ordinal)} had before the rollback is gone"
+            raise TaskError(cause, Reason.SNAPSHOT)
+    _release_volumes(ctx)
 
 
-def _retain_volume(ctx: Context, name: str | None) -> None:
-    if name and (volume := ctx.client.get("PersistentVolume", name)):
-        policy = volume["spec"]["persistentVolumeReclaimPolicy"]
-        update_snapshot(ctx, old_volumes={name: policy, **get_snapshot(ctx).old_volumes})
-        _set_reclaim_policy(ctx, name, "Retain")
-
-
-def _set_reclaim_policy(ctx: Context, name: str, policy: str) -> None:
-    ctx.client.patch("PersistentVolume", name, None, {"spec": {"persistentVolumeReclaimPolicy": policy}})
-
-
-def _build_claim(ctx: Context, ordinal: int, source: str) -> Manifest:
-    if (live := _read(ctx, source)) is None:
-        raise TaskError(f"{_KIND} {source} was deleted during the rollback", Reason.SNAPSHOT, "Run playbook rebuild.")
-    noted: t.Mapping[str, t.Any] = parse_json_dict(annotations_of(live).get(_CLAIM))
-    name = ctx.names.claim_name(ordinal)
-    claim = volume_manifests.build_claim_from_template(ctx.observed.statefulset_or_raise, ctx.names, name)
-    sizes = (requested_size(claim), noted.get("size"), (live.get("status") or {}).get("restoreSize"))
-    claim["metadata"]["annotations"] = {**annotations_of(claim), **noted.get("annotations", {})}
-    claim["spec"]["resources"] = {"requests": {"storage": max(filter(None, sizes), key=parse_quantity)}}
-    claim["spec"]["dataSource"] = {"apiGroup": KINDS[_KIND].group, "kind": _KIND, "name": source}
-    return claim
+def enlarge_restored_claims(ctx: Context, step: Step) -> None:
+    """Repeat an expansion that has followed the snapshot. If that fails, warn: the rows may still fit."""
+    size = claim_template_size(ctx.observed.statefulset)
+    if not size or not get_snapshot(ctx).old_volumes or ctx.handover.notes.get("enlarged"):
+        return
+    claims = map(ctx.observed.claim, range(ctx.observed.replicas))
+    try:
+        if any(is_smaller(actual_size(claim), size) for claim in claims):
+            expand_claims_to(ctx, size, step.id)
+    except (TaskError, KubeError) as error:
+        cause = convert_refusal_of_storage(error).why
+        ctx.warn(f"{ctx.spec.name}: the restored volumes are smaller than {size}: {cause}. Run playbook deploy.")
+    ctx.handover.notes["enlarged"] = True
 
 
 def delete(ctx: Context, _step_id: str) -> None:
     """Delete the VolumeSnapshots, and leave the replaced volumes to their own reclaim policies."""
     for name in _list_names(ctx):
         delete_by_name(ctx, _KIND, name)
-    for name, policy in get_snapshot(ctx).old_volumes.items():
-        volume = ctx.read_object("PersistentVolume", name)
-        if volume is not None and not is_reserved_for_cluster(ctx.names, volume):
+    _release_volumes(ctx)
+    for each in list_snapshot_classes(ctx):
+        if (each["metadata"]["name"], each.get("deletionPolicy")) == (get_snapshot(ctx).snapshot_class, "Retain"):
+            ctx.warn(warn_of_snapshot_class(each)[0])
+
+
+def _release_volumes(ctx: Context) -> None:
+    """Give each retained volume that no pod has its reclaim policy back. Restored ones are only copies, so they go."""
+    probes.delete_probes(ctx, _CLAIM_KIND)
+    snapshot = get_snapshot(ctx)
+    ordinals = range(snapshot.replicas)
+    in_use = {claim["spec"].get("volumeName") for ordinal in ordinals if (claim := read_claim(ctx, ordinal))}
+    for name, policy in {**snapshot.old_volumes, **dict.fromkeys(snapshot.restored_volumes, "Delete")}.items():
+        if name in in_use or (volume := ctx.read_object("PersistentVolume", name)) is None:
+            continue
+        if not any(claim_swaps.is_volume_of(ctx, volume, ordinal) for ordinal in ordinals):
             ctx.warn(f"the replaced PersistentVolume {name} stays, because somebody has given it to another claim.")
             continue
         with suppress_http_status(404):
-            _set_reclaim_policy(ctx, name, policy)
+            probes.set_reclaim_policy(ctx, name, policy)
         if policy == "Retain":
             ctx.warn(f"the replaced PersistentVolume {name} stays, because of its reclaim policy.")
+    update_snapshot(ctx, old_volumes={}, restored_volumes={})

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Puts back all stores or none, and starts the old release. Also deletes a snapshot."""
+"""Puts back all stores or none, and starts the old release, or gives that up. Also deletes a snapshot."""
 
 from __future__ import annotations
 
@@ -12,10 +12,12 @@ from ...._common.log import suppress
 from ...._common.times import format_utc
 from ...context.context import Context
 from ...plan.step import Step
+from ...spec.images import is_same_image
 from ...state.journal import Outcome
 from ...state.snapshot import Method, Stage
 from .. import streams
 from ..rollout import full_restart, statefulset
+from ..wait_for_replicas import wait_for_replicas
 from . import file_copies, outage, volume_snapshots
 from .record import get_snapshot, update_snapshot, write_snapshot
 
@@ -26,6 +28,7 @@ class Storage(t.Protocol):
     def take(self, ctx: Context, step_id: str, /) -> None: ...
     def check(self, ctx: Context, step_id: str, /) -> str: ...
     def put_back(self, ctx: Context, step_id: str, /) -> None: ...
+    def undo_put_back(self, ctx: Context, step_id: str, /) -> None: ...
     def delete(self, ctx: Context, step_id: str, /) -> None: ...
 
 
@@ -35,16 +38,17 @@ def get_storage(ctx: Context) -> Storage:
 
 def start_old_release(ctx: Context, step: Step) -> None:
     """Continue from the stage CHECKING on, until the old release serves. It is still read-only then."""
+    if get_snapshot(ctx).stage is Stage.GIVING_UP:
+        _bring_back_newer_stores(ctx, step)
     if get_snapshot(ctx).stage is Stage.CHECKING:
         outage.stop_and_hold_pods(ctx, step.id)
-        if problem := get_storage(ctx).check(ctx, step.id):
-            _keep_new_release_and_raise(ctx, step, problem)
+        _check_snapshot_or_keep_new_release(ctx, step)
         update_snapshot(ctx, stage=Stage.RETURNING)
     if (snapshot := get_snapshot(ctx)).stage is Stage.RETURNING:
         outage.stop_and_hold_pods(ctx, step.id)
         get_storage(ctx).put_back(ctx, step.id)
         stopped = {**ctx.observed.journal.streams, **snapshot.streams}
-        returned = replace(get_snapshot(ctx), stage=Stage.RETURNED, sealed=True)
+        returned = replace(get_snapshot(ctx), stage=Stage.RETURNED, sealed=True, restored_volumes={})
         write_snapshot(ctx, returned, hardened=snapshot.hardened, streams=stopped)
         ctx.report_progress(f"all stores are back as of {snapshot.since}")
         ctx.refresh_objects()
@@ -53,8 +57,45 @@ def start_old_release(ctx: Context, step: Step) -> None:
         outage.start_all_pods(ctx, step.id, build(ctx))
 
 
+def _check_snapshot_or_keep_new_release(ctx: Context, step: Step) -> None:
+    try:
+        problem = get_storage(ctx).check(ctx, step.id)
+    except TaskError as error:
+        if error.reason in full_restart.NO_ROLLBACK_REASONS:
+            raise
+        if failure := get_snapshot(ctx).failure.get("msg", ""):
+            update_snapshot(ctx, stage=Stage.TRYING, failure={})  # the user chooses between the two releases
+        cause = f"{failure} The pods stay stopped, and no store was replaced: {error.why}".lstrip()
+        raise TaskError(cause, error.reason, **error.facts) from error
+    if problem:
+        _keep_new_release_and_raise(ctx, step, problem)
+
+
+def _bring_back_newer_stores(ctx: Context, step: Step) -> None:
+    outage.stop_and_hold_pods(ctx, step.id)
+    update_snapshot(ctx, stage=Stage.GIVING_UP)
+    get_storage(ctx).undo_put_back(ctx, step.id)
+    update_snapshot(ctx, stage=Stage.CHECKING)
+    ctx.report_progress(f"all stores are as {get_snapshot(ctx).target} has left them")
+    ctx.refresh_objects()
+
+
+def give_up_rollback(ctx: Context, step: Step) -> None:
+    """Start the new release on its own stores again. The snapshot stays, so that the rollback can be repeated."""
+    if get_snapshot(ctx).stage is not Stage.CHECKING:
+        _bring_back_newer_stores(ctx, step)
+    outage.start_all_pods(ctx, step.id, statefulset.build_updated_statefulset(ctx))
+    outage.resume_scheduled_backups(ctx)
+    update_snapshot(ctx, target=ctx.spec.image)
+    outage.end_outage(ctx, step.id, Stage.KEPT)
+    wait_for_replicas(ctx, step.id)
+
+
 def _keep_new_release_and_raise(ctx: Context, step: Step, problem: str) -> t.NoReturn:
     failure = get_snapshot(ctx).failure.get("msg", "")
+    if not is_same_image(str(ctx.observed.image), get_snapshot(ctx).target) and get_snapshot(ctx).has_newer_stores:
+        # An earlier attempt has written the template of the old release, which must not start on these stores.
+        raise TaskError(f"the snapshot cannot be used: {problem}", Reason.SNAPSHOT, "Give the rollback up.")
     update_snapshot(ctx, stage=Stage.KEPT, outdated=problem, failure={}, backup="", location="")
     outage.resume_scheduled_backups(ctx)
     with suppress(TaskError):  # it may be the reason for the rollback that they do not start

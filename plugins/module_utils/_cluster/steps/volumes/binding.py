@@ -11,6 +11,7 @@ from ...._common.types import Object
 from ...._kube.errors import suppress_http_status
 from ...context.context import Context
 from ...spec import volume_manifests
+from ...state.volumes import is_bound
 
 
 def read_claim(ctx: Context, ordinal: int) -> Object | None:
@@ -23,11 +24,7 @@ def read_volume(ctx: Context, ordinal: int) -> Object | None:
 
 def list_unbound_claims(ctx: Context, ordinals: t.Iterable[int]) -> list[str]:
     """Return the names of the claims of these ordinals that are missing or not bound yet."""
-    return [
-        ctx.names.claim_name(ordinal)
-        for ordinal in ordinals
-        if (read_claim(ctx, ordinal) or {}).get("status", {}).get("phase") != "Bound"
-    ]
+    return [ctx.names.claim_name(ordinal) for ordinal in ordinals if not is_bound(read_claim(ctx, ordinal) or {})]
 
 
 def create_and_bind_claims(ctx: Context, statefulset: Object, ordinals: t.Sequence[int]) -> None:
@@ -49,9 +46,8 @@ def create_and_bind_claims(ctx: Context, statefulset: Object, ordinals: t.Sequen
         time.sleep(0.05)
 
 
-def request_larger_size(ctx: Context, ordinal: int, *, dry_run: bool = False) -> None:
-    """Let the claim of this pod request the size of the spec."""
-    patch = {"spec": {"resources": {"requests": {"storage": ctx.spec.storage_size}}}}
+def request_larger_size(ctx: Context, ordinal: int, size: str, *, dry_run: bool = False) -> None:
+    patch = {"spec": {"resources": {"requests": {"storage": size}}}}
     ctx.client.patch(
         "PersistentVolumeClaim", ctx.names.claim_name(ordinal), ctx.names.namespace, patch, dry_run=dry_run
     )

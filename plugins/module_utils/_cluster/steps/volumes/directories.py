@@ -255,4 +255,6 @@ def build_wipe_pod(spec: Spec, ordinal: int, directory: DataDirectory | None) ->
         command.append(_name_owner(spec, directory.cluster_id))
     container = {"name": VOLUME_CONTAINER, "command": command, "volumeMounts": mounts}
     name, node = spec.names.volume_preparer_pod_name(ordinal), directory.node if directory else None
-    return build_helper_pod(spec, name, node, container, volumes=volumes, as_root=bool(path))
+    pod = build_helper_pod(spec, name, node, container, volumes=volumes, as_root=bool(path))
+    pod["spec"]["tolerations"] = [{"operator": "Exists"}]  # the volume may be tied to a node that the database has left
+    return pod

@@ -26,7 +26,7 @@ from ..additions import remember_additions
 from ..objects import refuse_foreign_name
 from ..part import Part
 from ..rollout import pod_places, statefulset
-from . import claims, identity
+from . import claims, identity, probes
 from .binding import read_claim, read_volume, request_larger_size
 from .claims import gates_before_claim_replacement, give_volume_to_new_claim
 
@@ -90,16 +90,19 @@ def _is_claim_outdated(ctx: Context, claim: types.Object | None) -> bool:
 
 
 def expand_claims(ctx: Context, step: Step) -> None:
+    expand_claims_to(ctx, ctx.spec.storage_size, step.id)
+
+
+def expand_claims_to(ctx: Context, desired: str, step_id: str) -> None:
     """Request more storage for all claims at once, and wait until their storage class has enlarged the volumes."""
-    desired = ctx.spec.storage_size
     bound_claims: dict[int, types.Object | None] = {}
     for ordinal in range(min(ctx.observed.replicas, ctx.spec.replicas)):
         claim = read_claim(ctx, ordinal)
         if claim is None or not claim["spec"].get("volumeName"):
             continue  # the claim is not bound yet, so the API server would refuse this
         bound_claims[ordinal] = claim
-        if claims.is_claim_too_small(ctx, claim):
-            request_larger_size(ctx, ordinal)
+        if volumes.is_smaller(volumes.requested_size(claim), desired):
+            request_larger_size(ctx, ordinal, desired)
 
     def check_claims_expanded() -> Verdict:
         verdicts = []
@@ -110,7 +113,7 @@ def expand_claims(ctx: Context, step: Step) -> None:
         grown = sum(item.done for item in verdicts)
         return replace(worst_verdict(verdicts), progress=f"{grown} of {len(bound_claims)} claims have grown")
 
-    wait_until_done(ctx, check_claims_expanded, step.id, poll_seconds=1.0)
+    wait_until_done(ctx, check_claims_expanded, step_id, poll_seconds=1.0)
     pending = [
         ctx.names.claim_name(ordinal)
         for ordinal, claim in bound_claims.items()
@@ -199,7 +202,7 @@ def replace_volume(ctx: Context, step: Step) -> None:
 
 
 PARTS = {
-    Kind.TEMPLATE: [Part(resize_claim_template)],
+    Kind.TEMPLATE: [Part(probes.probe_other_storage_class, changes_cluster=False), Part(resize_claim_template)],
     Kind.EXPAND: [Part(expand_claims)],
     Kind.REBIND: [
         Part(delete_small_claim, gates=gates_before_claim_replacement),

@@ -57,6 +57,26 @@ def test_store_comes_back_whole_after_a_kill(tmp_path, killed_action):
     assert kill_at > 5
 
 
+@pytest.mark.parametrize("killed_action", ["return", "undo"])
+def test_newer_store_comes_back_after_a_kill_and_the_snapshot_stays(tmp_path, killed_action):
+    for kill_at in itertools.count(1):
+        store = tmp_path / str(kill_at)
+        write(store, OLD)
+        run("take", store)
+        write(store, NEW)
+        if killed_action == "undo":
+            run("return", store)
+        was_killed = run(killed_action, store, kill_at).returncode
+        assert run("undo", store).returncode == 0
+        assert read(store) == OLD | NEW
+        assert run("check", store).stdout == "whole\n"
+        run("return", store)
+        assert read(store) == OLD
+        if not was_killed:
+            break
+    assert kill_at > 5
+
+
 def test_changed_or_missing_copy_is_noticed_and_replaces_nothing(tmp_path):
     write(tmp_path, OLD)
     run("take", tmp_path)
