@@ -3,6 +3,11 @@
 release_summary: >-
   Earlier releases could delete rows, backups and Kubernetes objects without being asked to. ``docs/en/update.md`` says what to check.
 bugfixes:
+  - upgrade - storage that could not take or restore VolumeSnapshots left the database down. Both are now tried while it serves.
+  - upgrade - a successful upgrade no longer waits for the upload of its snapshots, and a passing error of the storage no longer ends the way back.
+  - upgrade - a rollback restores volumes at the size of their snapshots, and expands them afterwards. Its helper pods follow the database's placement.
+  - status, upgrade - ``status`` and ``--check`` no longer promise a rollback whose snapshot is gone.
+  - deploy - a volume may take as long as ``kaiwudb_wait_timeout`` allows. A move to another storage class tries that class before it empties a node.
   - >-
     kaiwudb_sql - in all releases up to 1.4.0, check mode and ``unless`` really ran ``INSERT``, ``UPDATE`` and ``DELETE`` on time series. If you have tried
     such a statement that way, compare the table with a backup. Now only statements that are known to read are run. Check mode parses the others, also
@@ -68,6 +73,9 @@ bugfixes:
   - size - it no longer adds cores for ``sync``. It takes the time of a sync (``kaiwudb_size_sync_time``), also for the time of a restore.
   - examples - Telegraf and ``write.py`` send several rows of a device together. Two pods of Telegraf no longer run at once.
 minor_changes:
+  - upgrade - ``kaiwudb_upgrade_snapshot_method`` and ``kaiwudb_upgrade_snapshot_class`` choose the snapshot. Reflinks now come before VolumeSnapshots.
+  - upgrade - the newer image gives up an unfinished rollback without a loss, until clients can write to the old release.
+  - deploy, upgrade - the plan names an untested release of KWDB, and proposes a snapshot for an unknown pair of releases.
   - >-
     kaiwudb_cluster - ``durability=journal`` keeps time series through power failures at nearly full speed, on ext4 with ``data=journal``. New production
     clusters have ``auto``, which chooses it where it is proven. The first ``deploy`` prints the mode and the time of a sync.
