@@ -363,7 +363,7 @@ def _insert_or_return_error(session: RetryingSession, table: RestoredItem, state
             if error.reason not in REFUSAL_REASONS:
                 raise
             error_message = error.msg
-            if error.reason != Reason.CONSTRAINT:
+            if error.reason != Reason.CONSTRAINT or table.item.series:  # which has no ON CONFLICT
                 break
     return error_message
 
