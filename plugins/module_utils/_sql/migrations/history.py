@@ -22,8 +22,10 @@ _COLUMNS = (
     "version STRING PRIMARY KEY, file STRING NOT NULL, checksum STRING NOT NULL, statements_done INT8 NOT NULL, "
     "applied_by STRING NOT NULL, session_id STRING NOT NULL, started_at TIMESTAMPTZ NOT NULL, finished_at TIMESTAMPTZ"
 )
+_BEGIN = "INSERT INTO {} VALUES (%s, %s, %s, 0, %s, %s, now(), NULL)"
 # A schema change goes on as a job after these failures of its statement.
 _MAY_GO_ON = (Reason.STATEMENT_TIMEOUT, Reason.TIMEOUT, Reason.CONNECTION, Reason.DRAINING)
+_ROLLED_BACK = "rollback"  # in place of the id of a session
 _COMMITTED_WITHOUT_SCHEMA_CHANGE = "XXA00"
 
 
@@ -61,6 +63,7 @@ class History:
                 is_finished=row["finished_at"] is not None,
                 applied_by=row["applied_by"],
                 is_running=row["finished_at"] is None and row["session_id"] not in ended,
+                is_rolled_back=_is_rolled_back(row),
             )
             for row in rows
         ]
@@ -71,6 +74,17 @@ class History:
 
     def create(self, session: WireSession) -> None:
         session.run_internal_sql(f"CREATE TABLE IF NOT EXISTS {self.table} ({_COLUMNS})")
+
+    def record_as_rolled_back(self, session: WireSession, rows: Sequence[t.Mapping[str, t.Any]]) -> list[str]:
+        """Add those rows of a newer table that this one lacks, as unfinished. Return the files of all such records."""
+        self.create(session)
+        known = {row["version"] for row in self._read_rows(session)}
+        for row in rows:
+            if row["version"] not in known:
+                self._write(
+                    session, _BEGIN, [row["version"], row["file"], row["checksum"], row["applied_by"], _ROLLED_BACK]
+                )
+        return sorted((row["file"] for row in self._read_rows(session) if _is_rolled_back(row)), key=parse_version)
 
     def apply(self, session: WireSession, migration: Migration, request: StatementRequest, who: str) -> None:
         """Run a file's statements, unless another run has begun them. Raise TaskError if one fails."""
@@ -93,11 +107,14 @@ class History:
                 remedy = f"It is half applied. {plan.explain_repair(migration.version, migration.checksum, self.table)}"
             raise TaskError(f"{migration.name}: {error}", error.reason, remedy, **failure.facts) from None
 
+    def forget_rolled_back(self, session: WireSession, migration: Migration) -> None:
+        self._write(session, "DELETE FROM {} WHERE version = %s AND session_id = %s", [migration.version, _ROLLED_BACK])
+
     def _claim(self, session: WireSession, migration: Migration, who: str) -> None:
         [own] = session.read_text_rows("SHOW session_id")
         values = [migration.version, migration.name, migration.checksum, who, own["session_id"]]
         try:
-            self._write(session, "INSERT INTO {} VALUES (%s, %s, %s, 0, %s, %s, now(), NULL)", values)
+            self._write(session, _BEGIN, values)
         except SqlError as error:
             if error.reason == Reason.CONSTRAINT:
                 raise plan.build_refusal_for_other_run(migration.name) from None
@@ -113,6 +130,10 @@ class History:
 
     def _write(self, session: WireSession, statement: str, values: Sequence[object]) -> None:
         session.run_internal_sql(statement.format(self.table.replace("%", "%%")), values)
+
+
+def _is_rolled_back(row: t.Mapping[str, t.Any]) -> bool:
+    return row["finished_at"] is None and row["session_id"] == _ROLLED_BACK
 
 
 def _has_left_nothing(error: SqlError) -> bool:

@@ -4,10 +4,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from ..._common.errors import Reason, Refusal
+from ..._common.errors import Reason, Refusal, TaskError
 from ..objects.change import quote_literal
 from .files import Migration, parse_version
 
@@ -23,6 +24,7 @@ class Record:
     is_finished: bool
     applied_by: str
     is_running: bool = False  # whether the session that has begun it still exists
+    is_rolled_back: bool = False  # whether a rollback has undone all its effects but those on time series
 
 
 def find_version(records: Sequence[Record]) -> str:
@@ -33,6 +35,8 @@ def find_version(records: Sequence[Record]) -> str:
 def list_pending(migrations: Sequence[Migration], records: Sequence[Record], table: str) -> list[Migration]:
     """Return the migrations to apply. Raise Refusal if the records do not fit them."""
     by_version = {migration.version: migration for migration in migrations}
+    rolled_back = {record.version for record in records if record.is_rolled_back}
+    records = [record for record in records if not record.is_rolled_back]
     for record in records:
         migration = by_version.get(record.version)
         if record.is_running:
@@ -48,10 +52,37 @@ def list_pending(migrations: Sequence[Migration], records: Sequence[Record], tab
             raise Refusal(cause, Reason.MIGRATION_CHANGED, remedy, resumable=False)
     recorded, version = {record.version for record in records}, find_version(records)
     pending = [migration for migration in migrations if migration.version not in recorded]
-    if pending and parse_version(pending[0].version) < parse_version(version):
-        cause = f"{pending[0].name} was never applied, but the database has the later version {version}"
+    new = [migration for migration in pending if migration.version not in rolled_back]
+    if new and parse_version(new[0].version) < parse_version(version):
+        cause = f"{new[0].name} was never applied, but the database has the later version {version}"
         raise Refusal(cause, Reason.MIGRATION_CHANGED, f"Give the file a version above {version}.", resumable=False)
     return pending
+
+
+def may_change_time_series(text: str, series_databases: Collection[str]) -> bool:
+    """Return whether SQL can reach a time series. A file begins in a relational database, so it has to name another."""
+    names = (re.escape(name.replace('"', '""')) for name in series_databases)
+    words = "|".join((r"TS\s+DATABASE", r"PRIMARY\s+(?:TAGS|ATTRIBUTES)", "CALL", *names))
+    return re.search(rf"(?<!\w)(?:{words})(?!\w)", text, re.IGNORECASE) is not None
+
+
+def count_safe_to_apply(
+    pending: Sequence[Migration], records: Sequence[Record], series_databases: Collection[str]
+) -> int:
+    """Return the number of files before the first one whose effects may have outlived a rollback."""
+    checksums = {record.version: record.checksum for record in records if record.is_rolled_back}
+    for position, migration in enumerate(pending):
+        if migration.version in checksums:
+            text = "\n".join(statement.text for statement in migration.read_statements())
+            if migration.checksum != checksums[migration.version] or may_change_time_series(text, series_databases):
+                return position
+    return len(pending)
+
+
+def build_error_after_rollback(migration: Migration, table: str) -> TaskError:
+    cause = f"{migration.name} is half applied: a rollback has kept what it did to time series, and undone the rest"
+    remedy = explain_repair(migration.version, migration.checksum, table)
+    return TaskError(cause, Reason.MIGRATION_INCOMPLETE, remedy, resumable=False)
 
 
 def warn_of_missing_files(migrations: Sequence[Migration], records: Sequence[Record]) -> list[str]:

@@ -16,7 +16,7 @@ from ..errors import SqlError
 from ..psycopg_session import WireSession
 from ..run import StatementRequest, find_syntax_error
 from . import plan
-from .files import Migration
+from .files import Migration, parse_version
 from .history import History
 
 
@@ -44,6 +44,7 @@ class MigrationRun:
     call: ModuleCall
     version: str = ""
     applied: list[str] = field(default_factory=list)
+    rolled_back: set[str] = field(default_factory=set)  # versions
 
     def migrate(self, migrations: Sequence[Migration]) -> dict[str, t.Any]:
         """Apply what is pending, and return the module's result. A failure also says which version was reached."""
@@ -52,10 +53,15 @@ class MigrationRun:
         self.version = plan.find_version(records or ())
         try:
             pending = plan.list_pending(migrations, records or (), self.history.table)
-            if pending:
+            self.rolled_back = {record.version for record in records or () if record.is_rolled_back}
+            series_databases = self._list_series_databases() if self.rolled_back else []
+            safe = pending[: plan.count_safe_to_apply(pending, records or (), series_databases)]
+            if safe:
                 self.guard.check()
-                self._check_syntax(pending)
-                self._apply_all(pending, must_create_table=records is None)
+                self._check_syntax(safe)
+                self._apply_all(safe, must_create_table=records is None)
+            if safe != pending:
+                raise plan.build_error_after_rollback(pending[len(safe)], self.history.table)
         except (TaskError, SqlError) as error:
             failure = error.to_task_error() if isinstance(error, SqlError) else error
             failure.facts.update(schema_version=self.version, applied=self.applied)
@@ -63,6 +69,11 @@ class MigrationRun:
                 failure.facts.update(changed=True, did=f"applied {pluralize(len(self.applied), 'file')}")
             raise failure from None
         return self._build_result(pending) | {"warnings": plan.warn_of_missing_files(migrations, records or ())}
+
+    def _list_series_databases(self) -> list[str]:
+        with self.open_session() as session:
+            rows = session.read_text_rows("SHOW DATABASES")
+        return [str(row["database_name"]) for row in rows if row.get("engine_type") == "TIME SERIES"]
 
     def _check_syntax(self, pending: Sequence[Migration]) -> None:
         """Let the database parse all statements before the first one runs, so that a typo leaves no half file."""
@@ -100,10 +111,12 @@ class MigrationRun:
         with self.open_session() as session:  # a file's USE and SET must not reach the next file
             if must_create_table:
                 self.history.create(session)
+            if migration.version in self.rolled_back:
+                self.history.forget_rolled_back(session, migration)
             self.history.apply(
                 session, migration, replace(request, on_commit=check_before_next_statement), self.call.who
             )
-        self.version = migration.version
+        self.version = max(self.version, migration.version, key=parse_version)
         self.applied.append(migration.name)
 
     def _build_result(self, pending: Sequence[Migration]) -> dict[str, t.Any]:

@@ -84,3 +84,16 @@ def test_failed_file_loses_its_record_only_if_it_has_written_nothing(tmp_path, t
     with fails_with("not_found", "run again" if may_run_again else "half applied"):
         History("shop").apply(session, migration, StatementRequest(migration.read_statements()), "ann")
     assert session.run_internal_sql.call_args.args[0].startswith("DELETE") is may_run_again
+
+
+@pytest.mark.parametrize(("text", "safe"), [
+    ("CREATE TABLE plants (id INT)", 1), ("DELETE FROM Plant.meters", 0), ("SET database = 'plant'; DROP TABLE t", 0),
+    ("CREATE TS DATABASE renamed_since", 0), ("CALL tidy()", 0),
+])  # fmt: skip
+def test_rolled_back_file_is_repeated_only_if_it_cannot_reach_a_time_series(tmp_path, text, safe):
+    (tmp_path / "V1.sql").write_text(text)
+    first, second = read_folder(tmp_path, "V2.sql")
+    undone = record(first, is_finished=False, is_rolled_back=True)
+    assert plan.list_pending([first, second], [undone, record(second)], "t") == [first]
+    assert plan.count_safe_to_apply([first], [undone], ["plant"]) == safe
+    assert plan.count_safe_to_apply([first], [replace(undone, checksum="edited")], ["plant"]) == 0
