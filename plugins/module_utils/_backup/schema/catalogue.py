@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from ..._common.errors import InputError, Reason, TaskError
 from ..._common.wording import join_first_few
 from ..._engine.profiles import READ_ONLY_SETTING
+from ..._sql import login_rules
 from ..._sql.objects import settings
 from ..._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from ..._sql.table_names import list_table_names
@@ -28,8 +29,8 @@ _DEFAULT = re.compile(
     r"^(\t.*? NULL DEFAULT )('.*')((?: ENCODE \w+)?(?: COMPRESS \w+(?: LEVEL \w+)?)?,?)$", re.MULTILINE
 )
 _MATERIALIZED = re.compile(rf"^(CREATE MATERIALIZED VIEW {IDENTIFIER} )\({IDENTIFIER}(?:, {IDENTIFIER})*\) AS ")
-# Increase this when the result of `_read_tables_views_and_sequences` changes, so that no backup reuses older results.
-_DEFINITIONS_FORMAT = "3"
+# Increase this when the result of `read_tables_views_and_sequences` changes, so that no backup reuses older results.
+_DEFINITIONS_FORMAT = "4"
 # Settings that belong to a single cluster or release, and are not saved.
 _SETTINGS_OF_ONE_CLUSTER = (
     "version",
@@ -68,6 +69,10 @@ class Catalogue:
     @property
     def tables(self) -> list[Item]:
         return [item for item in self.items if item.kind == "table"]
+
+    @property
+    def has_current_format(self) -> bool:
+        return self.mark.partition(" ")[0] == _DEFINITIONS_FORMAT
 
     @property
     def left_out_warnings(self) -> list[str]:
@@ -174,13 +179,13 @@ def read_catalogue(
                 if item.database == name
             ]
         else:
-            database_items = _read_tables_views_and_sequences(run_query, name, is_series)
+            database_items = read_tables_views_and_sequences(run_query, name, is_series)
         if tables:
             database_items = _select_tables_or_raise(
                 database_items, [table for table in tables if table.partition(".")[0] == name]
             )
         if is_series:
-            databases.append(SavedDatabase(name, row["comment"] or "", _read_time_series_options(run_query, name)))
+            databases.append(SavedDatabase(name, row["comment"] or "", read_time_series_options(run_query, name)))
         else:
             databases.append(SavedDatabase(name, row["comment"] or "", schemas=_read_schemas(run_query, name)))
         items += database_items
@@ -222,7 +227,7 @@ def _query_checksum_of_definitions(run_query: RunQuery) -> str:
     return " ".join((_DEFINITIONS_FORMAT, *checksums))
 
 
-def _read_time_series_options(run_query: RunQuery, database: str) -> str:
+def read_time_series_options(run_query: RunQuery, database: str) -> str:
     """Return the retention time and the partition interval of a time series database, as SQL."""
     text = run_query(f"SHOW CREATE DATABASE {quote_identifier(database)}")[0]["create_statement"]
     return " ".join(re.findall(r"(?:retentions|partition interval) \w+", text, re.IGNORECASE))
@@ -234,7 +239,7 @@ def _read_schemas(run_query: RunQuery, database: str) -> tuple[str, ...]:
     return tuple(sorted(name for name in names if not name.startswith("pg_temp")))
 
 
-def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_series: bool) -> list[Item]:
+def read_tables_views_and_sequences(run_query: RunQuery, database: str, is_series: bool) -> list[Item]:
     """Read the definitions of all tables, views and sequences in a database.
 
     Raise TaskError (schema_change) if one is being changed.
@@ -277,6 +282,7 @@ def _read_tables_views_and_sequences(run_query: RunQuery, database: str, is_seri
             columns,
             primary_keys.get(row["descriptor_id"], ()),
             is_series,
+            database_id=series.get(row["descriptor_id"], {}).get("parentId", 0),
         )
         if row["state"] != "PUBLIC":
             raise TaskError(
@@ -417,7 +423,7 @@ def _read_zone_configurations(run_query: RunQuery) -> Rows:
 def read_cluster_settings(run_query: RunQuery, *, secret: bool = False) -> Rows:
     """Read either the public or the secret cluster settings, except those that cannot be copied to another cluster."""
     return [
-        {"name": row["name"], "value": row["value"]}
+        {"name": row["name"], "value": login_rules.remove_block(row["value"])}
         for row in run_query("SELECT name, value FROM system.settings ORDER BY name")
         if row["name"] not in _SETTINGS_OF_ONE_CLUSTER and settings.is_secret_setting(row["name"]) == secret
     ]

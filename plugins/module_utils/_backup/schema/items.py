@@ -73,6 +73,7 @@ class Item:
     series: bool = False  # whether it is a time series, whose key is the timestamp
     value: int | None = None  # last value of a sequence
     called: bool = False  # whether the sequence has already returned that value
+    database_id: int = field(default=0, compare=False)  # of a time series; 0 in backups up to release 1.4
 
     @property
     def display_name(self) -> str:
