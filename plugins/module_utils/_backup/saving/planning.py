@@ -25,7 +25,7 @@ from ..schema.functions_and_triggers import read_unsaved_pipes_and_publications
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import gaps
-from .rollbacks import may_have_rolled_back_since
+from .rollbacks import may_have_rolled_back_since, omit_files_of_other_tables
 
 _DAY = 86400
 UNREADABLE = "no query can read it"  # begins the reason in `left_out`
@@ -71,13 +71,21 @@ def plan_backup(
     backups = backup_files.list_backups(destination, f"{cluster['name']}-{cluster['id'][:8]}").backups
     backups = [summary for summary in backups if summary.is_of_cluster(cluster)]
     begun = read_backup_to_continue(destination, backups, request)
-    if begun and (request.as_of or not may_have_rolled_back_since(session, begun.seconds)):
+    if begun and (request.as_of or _fits_stores(session, destination, begun)):
         return begun, True
     older = [summary for summary in backups if summary.finished]
     if request.reread:  # it goes on from the last backup only if that one has begun to read everything again
         older = [summary for summary in older[:1] if summary.reread and summary.reaches]
     backup = _plan_new_backup(session, destination, request, cluster, older)
     return backup if request.as_of else gaps.choose_rows_to_read(session, backup, choose_share_count), False
+
+
+def _fits_stores(session: RetryingSession, destination: Destination, begun: Backup) -> bool:
+    if may_have_rolled_back_since(session, begun.seconds):
+        return False
+    return begun.catalogue.has_current_format or begun == omit_files_of_other_tables(
+        session, destination, begun, opens_indexes=True
+    )
 
 
 def read_backup_to_continue(
@@ -152,6 +160,9 @@ def _plan_new_backup(
         backup, previous_catalogue = retrying_session.run_with_retries(plan_without_comments)
     if request.as_of:  # the engine tells only what works now
         return backup
+    backup = omit_files_of_other_tables(
+        retrying_session, destination, backup, opens_indexes=not previous_catalogue.has_current_format
+    )
     unreadable = find_unreadable_tables(retrying_session, backup.catalogue)
     catalogue = backup.catalogue.leave_out({table: f"{UNREADABLE}; {why}" for table, why in unreadable.items()})
     catalogue.left_out.update(find_broken_definitions(retrying_session, catalogue))
