@@ -101,6 +101,33 @@ def test_impossible_snapshot_is_refused_before_any_write(make_world, prepare, te
         run_once(world, options=UP)
 
 
+@pytest.mark.parametrize("check", [False, True])
+def test_sparse_table_is_refused_before_any_write(make_world, check):
+    world = make_world(upgraded=True)
+    world.backups.sparse = ["plant.wide"]
+    with refused("rollback_backup", "plant.wide", untouched=world):
+        run_once(world, options=BACK, check=check)
+
+
+def test_sparse_table_of_the_last_moment_leaves_the_new_release_serving(make_world):
+    world = make_world(upgraded=True)
+    world.backups.list_sparse_tables = lambda: ["plant.wide"] * world.is_read_only
+    with pytest.raises(TaskError, match="sparse"):
+        run_once(world, options=BACK)
+    assert (world.images(), world.is_read_only) == ({NEW}, False)
+
+
+def test_last_backup_is_repeated_until_no_client_writes_past_it(make_world):
+    world = make_world(upgraded=True)
+    world.backups.late_writes = ["shop.pumps"] * 5
+    with pytest.raises(TaskError, match="go on writing"):
+        run_once(world, options=BACK)
+    assert (world.images(), world.is_read_only) == ({NEW}, False)
+    run_once(world, options=BACK)
+    assert world.backups.late_writes == []
+    assert_serves_with_all_rows(world, OLD)
+
+
 def test_stores_on_one_disk_need_room_together_and_get_that_of_an_earlier_copy():
     stores = [StoreSpace(f"kw-{ordinal}", "w1 1", False, 20, 60, 100) for ordinal in range(3)]
     assert "needs 60 B" in explain_lack_of_room(stores, None)

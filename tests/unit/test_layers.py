@@ -17,7 +17,7 @@ UTILS = REPO / "plugins" / "module_utils"
 # Packages of module_utils, the lowest first. Those of _backup and _cluster are listed one by one.
 LAYERS = (
     "_common", "_kube", "_tls", "_engine", "_host_storage", "_sql",
-    "_backup.storage", "_backup.schema", "_backup.format", "_backup.restoring", "_backup.saving",
+    "_backup.storage", "_backup.schema", "_backup.format", "_backup.restoring", "_backup.saving", "_backup.rollback",
     "_cluster.spec", "_cluster.state", "_cluster.gates", "_cluster.plan", "_cluster.context", "_cluster.steps", "_cluster.run",
     "_cluster.status", "_cluster.account", "_page", "_support", "_live", "_recovery", "_modules",
 )  # fmt: skip

@@ -6,6 +6,7 @@
 2. `schema`: the definitions of a cluster's objects.
 3. `format`: the files of a backup.
 4. `restoring`, `saving`.
+5. `rollback`: carries time series over to the stores of a snapshot.
 
 `scheduled` is the program of the backup pods, and `packing` puts it into ConfigMaps.
 """

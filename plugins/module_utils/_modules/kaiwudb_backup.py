@@ -65,7 +65,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         refuse_during_scheduled_backup(client, names)
         _refuse_during_rollback(client, names)
     open_session = task.connect(names)
-    secrets = _read_identity_secrets(client, names) if options.key else {}
+    secrets = read_identity_secrets(client, names) if options.key else {}
     backup, was_continued, removed, warnings = run.make_backup(
         location,
         open_session,
@@ -94,7 +94,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     }
 
 
-def _read_identity_secrets(client: Client, names: Names) -> identity_secrets.Secrets:
+def read_identity_secrets(client: Client, names: Names) -> identity_secrets.Secrets:
     secrets = {}
     for ending in identity_secrets.ENDINGS:
         secret = client.get("Secret", f"{names.name}-{ending}", names.namespace)

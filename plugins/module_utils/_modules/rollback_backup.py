@@ -22,6 +22,7 @@ def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerR
     from .._recovery.rollback import RollbackBackup
     from .._recovery.task import BackupTask
     from .backups import build_session_opener
+    from .kaiwudb_backup import read_identity_secrets
 
     scheduled = backup_schedule.parse_backup_options(given or {}, S3_ARGS)
     options = BackupOptions(
@@ -29,6 +30,7 @@ def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerR
         namespace=ctx.names.namespace,
         location=scheduled.get("location", ""),
         s3={name: scheduled[name] for name in S3_ARGS if name in scheduled},
+        key=scheduled.get("key"),
         parallel=scheduled.get("parallel", BackupOptions.parallel),
         passwords=scheduled.get("passwords", False),
         worker_env=scheduled.get("env"),
@@ -53,4 +55,6 @@ def open_newer_rows(given: t.Mapping[str, t.Any] | None, ctx: Context) -> NewerR
 
     # Without a confirmation, playbooks may only tell that some variable for backups is set.
     location = "" if given == {} and ctx.spec.confirm != ctx.spec.name else scheduled.get("location")
-    return RollbackBackup(location, lambda: connect(ctx.names), build_task)
+    return RollbackBackup(
+        location, lambda: connect(ctx.names), build_task, partial(read_identity_secrets, ctx.client, ctx.names)
+    )

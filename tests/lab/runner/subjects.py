@@ -39,7 +39,7 @@ SUBJECTS = {
     "security": "security tls certificates cert_manager masking secrets vault full_restart",
     "series": "series streams stream durability hardening power_failure disks spread devices",
     "simulator": "lab/engine support/workload local_cluster",
-    "snapshots": "snapshot snapshots way_back newer_rows newer_tables rollback_backup _recovery/rollback",
+    "snapshots": "snapshot snapshots way_back _backup/rollback series_changes login_rules rollback_backup _recovery/rollback",
     "sql": "sql kaiwudb_db kaiwudb_user kaiwudb_privs kaiwudb_setting kaiwudb_zone engine",
     "status": "status cluster_info not_serving",
     "upgrades": "upgrade steps/rollout plan/rollout restart cluster_version finalize release_pairs images revisions sleep stop start",

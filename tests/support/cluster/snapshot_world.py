@@ -42,6 +42,8 @@ class Backups:
     location: str | None = "/backups"
     failure: str = ""
     saved: dict[str, set[int]] = field(default_factory=dict)
+    sparse: list[str] = field(default_factory=list)
+    late_writes: list[str] = field(default_factory=list)  # a table for each backup that a client writes past
 
     def list_changed_tables(self, _since: float) -> list[str]:
         return ["shop.pumps"]
@@ -54,9 +56,22 @@ class Backups:
         self.saved[folder] = set(self.world.rows)
         return folder
 
-    def survey(self, _folder: str, since: float) -> dict[str, Any]:
+    def list_sparse_tables(self) -> list[str]:
+        return self.sparse
+
+    def shut_out_clients(self, *, blocks_logins: bool) -> None:
+        assert self.world.is_read_only
+
+    def list_unsaved_tables(self, _folder: str) -> list[str]:
+        return [self.late_writes.pop()] if self.late_writes else []
+
+    def survey(self, _folder: str, since: float, _earlier: dict[str, Any]) -> dict[str, Any]:
         assert self.world.is_read_only
         return {"since": since}
+
+    def carry_back_schema(self, _folder: str, survey: dict[str, Any]) -> dict[str, Any]:
+        assert self.world.is_read_only
+        return survey
 
     def prepare_tables(self, _folder: str, survey: dict[str, Any]) -> None:
         assert survey and not self.world.is_read_only

@@ -148,7 +148,7 @@ def _open_for_clients(
     _rename_tables_to_final_names(session, [table for table in whole_tables if not table.is_loaded_under_final_name])
     for table in plan.tables:
         if table not in differing_tables:
-            left_out |= _add_indexes_partitions_and_comments(session, table)
+            left_out |= add_indexes_partitions_and_comments(session, table)
     for view in plan.targets:
         if view.item.kind == "view" and view.item.id not in leftovers.completed:
             left_out |= _create_view(session, plan, view, missing)
@@ -293,7 +293,7 @@ def _rename_tables_to_final_names(session: RetryingSession, loaded_tables: t.Seq
             )
 
 
-def _add_indexes_partitions_and_comments(session: RetryingSession, table: RestoredItem) -> dict[str, str]:
+def add_indexes_partitions_and_comments(session: RetryingSession, table: RestoredItem) -> dict[str, str]:
     """Add a table's tag indexes, partitions and comments. Return the refused statements with their errors."""
 
     def replace_with_final_name(name: TableName) -> TableName:

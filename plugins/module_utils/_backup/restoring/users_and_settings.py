@@ -67,7 +67,7 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
         if user["name"] in hashes and decode_password_hash(user.get("hash")) not in ("", hashes[user["name"]])
     }
     if "grants" in plan.include:
-        left_out |= _grant_privileges(session, plan, existing | {"public"})
+        left_out |= grant_privileges(session, plan, existing | {"public"})
     left_out |= _apply_cluster_settings(session, _list_settings_to_restore(plan))
     if "zones" in plan.include:
         for row in catalogue.zones:
@@ -174,7 +174,7 @@ def correct_zone_statement(statement: str) -> str:
     return "; ".join(statements)
 
 
-def _grant_privileges(session: RetryingSession, plan: RestorePlan, existing_users: t.Collection[str]) -> dict[str, str]:
+def grant_privileges(session: RetryingSession, plan: RestorePlan, existing_users: t.Collection[str]) -> dict[str, str]:
     """Grant the backup's privileges to those users who exist. Return the refused grants with their errors."""
     left_out: dict[str, str] = {}
     catalogue = plan.backup.catalogue

@@ -55,11 +55,22 @@ class NewerRows(t.Protocol):
     def save(self, *, is_read_only: bool) -> str:
         """Make a backup with all that was written until now, and return its folder."""
 
-    def survey(self, folder: str, since: float) -> t.Mapping[str, t.Any]:
-        """Return what the later steps must know about the old stores, before clients change them."""
+    def list_sparse_tables(self) -> list[str]: ...
+
+    def shut_out_clients(self, *, blocks_logins: bool) -> None:
+        """End the sessions of clients. `outage.let_writers_in` lifts the block of logins."""
+
+    def list_unsaved_tables(self, folder: str) -> list[str]:
+        """Return the relational tables that clients have changed since the backup, in spite of the read-only mode."""
+
+    def survey(self, folder: str, since: float, earlier: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
+        """Return what the later steps must know about the old stores, or `earlier` if they may have changed since."""
+
+    def carry_back_schema(self, folder: str, survey: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
+        """Give the old time series their saved names and columns, before clients write. Return the new survey."""
 
     def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> None:
-        """Give the cluster the time series of the backup, with their columns and devices."""
+        """Create the time series and devices that only the backup has."""
 
     def load(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
         """Load the rows that the old stores lack. Return why some are not back."""

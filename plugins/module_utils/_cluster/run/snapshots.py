@@ -116,10 +116,15 @@ def _check_losses(ctx: Context, plan: Plan, snapshot: Snapshot, obstacle: str) -
     """Raise Refusal if the rollback is not confirmed, or would lose rows without a waiver."""
     spec = ctx.spec
     losses = _describe_losses(ctx, snapshot, obstacle)
-    if obstacle:
-        waiver = f"To accept that, set {user_option_name('waive')} to {rollback.GATE}."
+    unfit = ""
+    if not obstacle:
+        with suppress(TaskError):  # each backup asks again
+            unfit = rollback.explain_unfit_tables(ctx)
+    losses = f"{losses} {unfit}".rstrip()
+    if obstacle or unfit:
+        waiver = f"To accept the loss, set {user_option_name('waive')} to {rollback.GATE}."
         step = next(step for step in plan.steps if step.kind is Kind.ROLLBACK)
-        refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, f"{losses} {waiver}")], step)
+        refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, f"{unfit or losses} {waiver}")], step)
     if spec.confirm != spec.name:
         problem = f"{user_option_name('confirm')}: this would roll back {spec.name} to {snapshot.image}. {losses}"
         remedy = f"To confirm it: {snapshot.format_rollback_command(spec.name)}"
@@ -162,9 +167,10 @@ def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
         tables = rollback.open_newer_rows(ctx).list_changed_tables(snapshot.seconds)
         changed = f"changed or new: {join_first_few(tables, _MOST_NAMED_TABLES) or 'none'}"
     return (
-        f"Time series keep their rows. Back to {moment} go: relational tables ({changed}), and the users, grants, "
-        "settings and streams that the inventory does not declare. Dropped tables and deleted rows come back. A backup "
-        "will have the newer state."
+        f"Time series keep their rows, names and columns. Back to {moment} go: relational tables ({changed}), and the "
+        "users, grants, settings and streams that the inventory does not declare. Dropped tables and deleted rows come "
+        "back, and the longer retention holds. A backup will have the newer state of all databases, also of excluded "
+        "ones; backups of a selection never delete it."
     )
 
 

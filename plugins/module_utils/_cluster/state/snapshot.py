@@ -80,7 +80,7 @@ class Snapshot:
     failure: Failure = field(default_factory=Failure)  # why the upgrade returns by itself
     location: str = ""  # of the backup of the new release
     backup: str = ""  # its folder
-    survey: t.Mapping[str, object] = field(default_factory=dict)  # see `newer_tables.Survey`
+    survey: t.Mapping[str, object] = field(default_factory=dict)  # see `rollback.survey.Survey`
     old_volumes: t.Mapping[str, str] = field(default_factory=dict)  # replaced volumes, with their reclaim policies
     restored_volumes: t.Mapping[str, str] = field(default_factory=dict)  # likewise, until they have the pods' claims
     kube_nodes: t.Mapping[str, str] = field(default_factory=dict)  # where each pod has last run

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from ...._common.types import Object
 from ...._engine.profiles import READ_ONLY_SETTING
+from ...._sql import login_rules
 from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...plan import backup_schedule
@@ -40,6 +41,8 @@ def let_writers_in(ctx: Context, step_id: str) -> None:
         _set_read_only(ctx, "false")  # not RESET: the next backup learns from the time of this row
         ctx.report_progress("clients can write again")
         wait_until_nodes_have_mode(ctx, step_id, is_read_only=False)
+        if ctx.spec.is_secure and login_rules.is_blocked(rules := ctx.engine.read_setting(login_rules.SETTING)):
+            ctx.engine.run_sql_in_pod(login_rules.format_change(login_rules.remove_block(rules)), repeatable=True)
         update_snapshot(ctx, sealed=False)
 
 

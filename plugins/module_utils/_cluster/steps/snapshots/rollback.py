@@ -11,6 +11,7 @@ from ...._common.errors import Reason, Refusal, TaskError
 from ...._common.log import log_ignored_error, suppress
 from ...._common.wording import join_first_few, user_option_name
 from ...._engine.errors import EngineError
+from ...._engine.release_pairs import parse_release_in_tag
 from ...._sql.objects import declared
 from ...context.context import Context, NewerRows
 from ...context.waiting import wait_until_done
@@ -30,6 +31,8 @@ from .upgrade import may_clients_have_written
 
 GATE = "rollback_backup"
 _INSERTS = "SELECT node_id FROM kwdb_internal.cluster_queries WHERE query ILIKE 'INSERT%' AND application_name NOT LIKE '$ internal%'"
+_FIRST_WITH_SPARSE_TABLES = (3, 2, 2)
+_LAST_BACKUPS = 3  # attempts to get one that no client writes past
 _AFTER_USERS = ("databases", "grants", "settings", "zones")
 
 
@@ -48,6 +51,18 @@ def open_newer_rows(ctx: Context) -> NewerRows:
     return ctx.open_newer_rows(ctx)
 
 
+def explain_unfit_tables(ctx: Context) -> str:
+    """Return which time series the old release cannot have, and what to do; "" if it can have all."""
+    image = get_snapshot(ctx).image
+    release = parse_release_in_tag(image)
+    if release and release < _FIRST_WITH_SPARSE_TABLES and (tables := open_newer_rows(ctx).list_sparse_tables()):
+        return (
+            f"{image} has no sparse tables, so the rows of {join_first_few(tables, 10)} would stay only in the backup. "
+            "Copy them into ordinary time series, drop the sparse ones, and run again."
+        )
+    return ""
+
+
 def check_snapshot_and_save(ctx: Context, step: Step) -> None:
     """Do the long part of the backup while clients write, so that little is left when they are shut out."""
     if problem := way_back.get_storage(ctx).check(ctx, step.id):
@@ -62,8 +77,7 @@ def _save_or_raise(ctx: Context) -> None:
     try:
         if obstacle := explain_impossible_backup(ctx):
             raise TaskError(obstacle, GATE)
-        rows = open_newer_rows(ctx)
-        update_snapshot(ctx, backup=rows.save(is_read_only=get_snapshot(ctx).sealed), location=rows.location)
+        _save(ctx)
     except TaskError as error:
         if error.reason in full_restart.NO_ROLLBACK_REASONS:
             raise
@@ -72,6 +86,23 @@ def _save_or_raise(ctx: Context) -> None:
             error.add_remedy(f"Nothing was rolled back. To lose what no backup has, run again with {waiver}.")
             raise
         ctx.report_progress(f"going on without this backup ({GATE} is waived): {error.why}")
+
+
+def _save(ctx: Context) -> None:
+    rows, is_last = open_newer_rows(ctx), get_snapshot(ctx).sealed
+    if is_last:
+        rows.shut_out_clients(blocks_logins=ctx.spec.is_secure)
+        ctx.report_progress("the database is read-only, and the sessions of clients are ended; backing up the rest")
+    if GATE not in ctx.spec.waive and (problem := explain_unfit_tables(ctx)):
+        raise TaskError(problem, GATE)
+    for _attempt in range(_LAST_BACKUPS):
+        folder = rows.save(is_read_only=is_last)
+        update_snapshot(ctx, backup=folder, location=rows.location, survey={})
+        unsaved = rows.list_unsaved_tables(folder) if is_last else []
+        if not unsaved:
+            return
+    cause = f"clients go on writing to {join_first_few(unsaved, 10)}, although the database is read-only"
+    raise TaskError(cause, GATE, "Stop these clients, and run again.")
 
 
 def gates_before_rollback(ctx: Context, step: RestartStep) -> list[Gate]:
@@ -89,7 +120,9 @@ def roll_back(ctx: Context, step: RestartStep) -> None:
         _begin(ctx, step)
     way_back.start_old_release(ctx, step)
     if (snapshot := get_snapshot(ctx)).backup and snapshot.stage is Stage.RETURNED:
-        update_snapshot(ctx, survey=open_newer_rows(ctx).survey(snapshot.backup, snapshot.seconds))
+        rows = open_newer_rows(ctx)
+        update_snapshot(ctx, survey=rows.survey(snapshot.backup, snapshot.seconds, snapshot.survey))
+        update_snapshot(ctx, survey=rows.carry_back_schema(snapshot.backup, get_snapshot(ctx).survey))
     outage.end_outage(ctx, step.id, Stage.LOADING)
 
 
@@ -120,7 +153,6 @@ def _shut_out_writers_and_save(ctx: Context, step: Step) -> None:
             outage.shut_out_writers(ctx)
             outage.wait_until_nodes_have_mode(ctx, step.id, is_read_only=True)
             wait_until_done(ctx, lambda: _check_no_insert_runs(ctx), step.id, poll_seconds=0.5)
-            ctx.report_progress("no client can write now; backing up the rest")
         except EngineError:
             if GATE not in ctx.spec.waive:
                 raise

@@ -46,6 +46,6 @@ def test_refused_index_is_listed_as_left_out_and_the_restore_continues():
     item = Item("plant", "public", "meters", "table", 54, create.format("by_kw"), series=True)
     session = SimpleNamespace(run_in_database=run_in_database)
     for _run in range(2):
-        left_out = restore._add_indexes_partitions_and_comments(session, RestoredItem(item, "copy", "old", "old 2026"))
+        left_out = restore.add_indexes_partitions_and_comments(session, RestoredItem(item, "copy", "old", "old 2026"))
         assert left_out == {'copy.old: CREATE INDEX by_text ON "old" (place)': "tag place has type varchar"}
     assert done == ['CREATE INDEX by_kw ON "old" (kw)', "COMMENT ON TABLE \"old\" IS 'x'"]
