@@ -134,14 +134,12 @@ def test_rollback_keeps_a_later_size_and_added_labels_and_allows_the_next_snapsh
     assert "probe" in run_once(world, options=UP, check=True)["steps"]
 
 
-@pytest.mark.exhaustive
 def test_killed_upgrade_leaves_no_probe(make_world, kill_at_each_write):
     for _at, world in kill_at_each_write(make_world, lambda world: run_once(world, options=UP)):
         run_once(world, options=UP)
         assert_serves_and_leaves_nothing(world, NEW)
 
 
-@pytest.mark.exhaustive
 @pytest.mark.parametrize("image", [OLD, NEW])
 @pytest.mark.parametrize("is_giving_up", [False, True])
 def test_killed_rollback_goes_on_in_either_direction(make_world, kill_at_each_write, image, is_giving_up):
