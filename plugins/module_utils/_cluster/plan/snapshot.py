@@ -205,7 +205,8 @@ def plan_rollback(
 
 
 def plan_giving_up(spec: Spec, snapshot: Snapshot) -> Plan:
-    title = f"{spec.image} starts again with its own stores; no row is lost, and the snapshot stays"
+    outlook = "but NO OTHER ROLLBACK IS POSSIBLE" if snapshot.has_changed_copies else "and the snapshot stays"
+    title = f"{spec.image} starts again with its own stores; no row is lost, {outlook}"
     step = Step(f"give_up/{spec.name}", title, "upgrade", requested=True)
     changes = {f"StatefulSet/{spec.name} image": (snapshot.image, spec.image)}
     plan = Plan(f"{spec.name}: give up the rollback to {snapshot.image}", (step,), changes=changes)
