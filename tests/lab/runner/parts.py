@@ -120,6 +120,7 @@ PARTS = (
     marked("snapshots-kills", "-rP", note=COMPILES, seconds=3600),
     marked("snapshots-product", "-rP", note=REAL, seconds=3600),
     marked("migrations", note=REAL),
+    marked("pairs", "-s", note=REAL, seconds=7200),
     marked("real-awx", "-rP", "--exitfirst", note=NEEDS_AWX, seconds=7200),
     marked("large-backups", "-rP", note=REAL, seconds=3600),
     marked("rebuild-devices", note=REAL),

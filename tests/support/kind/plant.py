@@ -45,12 +45,12 @@ class Plant:
             **options,
         }
 
-    def _list_arguments(self, playbook, options):
+    def list_arguments(self, playbook, options):
         variables = {f"kaiwudb_{name}": value for name, value in (self.options | options).items() if value is not None}
         return ["-i", self.place.inventory({NAME: variables}), f"kaiwudb.kubernetes.{playbook}"]
 
     def play(self, playbook, *words, fails=False, **options):
-        output = self.place.playbook(*self._list_arguments(playbook, options), *words, fails=fails, seconds=900)
+        output = self.place.playbook(*self.list_arguments(playbook, options), *words, fails=fails, seconds=900)
         print(output)
         for secret in (KEY, "PRIVATE KEY", *self.passwords.values()):
             assert secret not in output
@@ -60,7 +60,7 @@ class Plant:
     def playing(self, playbook, *words, **options):
         """Run a playbook in the background, and kill it at the end of the block."""
         process = Process(
-            ["ansible-playbook", *self._list_arguments(playbook, options), *words],
+            ["ansible-playbook", *self.list_arguments(playbook, options), *words],
             self.place.environment(),
             self.place.home,
         )
