@@ -84,10 +84,11 @@ class RollbackBackup:
                 return result.backup.folder
 
     def survey(self, folder: str, since: float, earlier: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
-        if earlier and Survey(**earlier).last_id:
+        known = Survey(**{**earlier, "since": since})
+        if known.backup == folder:
             return earlier
         with self._open_session() as session:
-            return asdict(survey_old_stores(session, _read_backup(self.build_task(), folder), since))
+            return asdict(survey_old_stores(session, _read_backup(self.build_task(), folder), known))
 
     def carry_back_schema(self, folder: str, survey: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
         task = self.build_task()

@@ -39,7 +39,7 @@ class Rollback:
     """The steps of a rollback, on one local node."""
 
     def __init__(self, node, place):
-        self.node, self.warnings = node, []
+        self.node, self.warnings, self.survey = node, [], {}
         options = BackupOptions(name="orders", namespace="shop", workers=0)
         task = MagicMock(
             location=place, options=options, connect=lambda _names: node.session, warn=self.warnings.append
@@ -68,10 +68,15 @@ class Rollback:
     def return_to_snapshot(self):
         self.set_read_only(True)
         self.folder = self.rows.save(is_read_only=True)
+        self.swap_stores()
+        self.survey = self.rows.survey(self.folder, self.since, self.survey)
+        return self.survey
+
+    def swap_stores(self):
         with self.stopped() as (store, copy):
-            shutil.rmtree(store)
+            aside = store.rename(store.with_name("aside"))
             copy.rename(store)
-        return self.rows.survey(self.folder, self.since, {})
+            aside.rename(copy)
 
     def open_and_load(self, survey):
         self.set_read_only(False)
@@ -116,7 +121,7 @@ def describe(node):
         **{table.display_name: (table.create, read_rows(node, table.sql_name)) for table in tables},
         "databases": [each for each in found.databases if "before_upgrade" not in each.name],
         "grants": sorted(str(row) for row in found.grants if "before_upgrade" not in str(row)),
-        "programs": found.programs,
+        "programs": str(found.programs).lower(),  # as the engine stores the options that it is given
     }
 
 
@@ -199,6 +204,21 @@ def test_changes_carry_over_in_spite_of_kills(alone, rollback, kind):
     repeat_with_kills(lambda: rollback.open_and_load(carried))
     assert describe(alone) == expected
     assert [warning.partition("_before_upgrade")[0] for warning in rollback.warnings] == set_aside
+
+
+def test_rollback_after_one_that_had_altered_the_old_store_and_was_given_up(alone, rollback):
+    alone.run(create("p.t"), insert("p.t", "1, 2, 1"))
+    rollback.take_snapshot()
+    alone.run(*alter("p.t", "ADD COLUMN x INT", "DROP COLUMN x", "ADD COLUMN y INT", "ADD TAG z INT"))
+    survey = rollback.return_to_snapshot()
+    rollback.rows.carry_back_schema(rollback.folder, survey)
+    rollback.swap_stores()
+    rollback.set_read_only(False)
+    alone.run(*alter("p.t", "RENAME COLUMN y TO w"), insert("p.t", "1, 2, 3, 4, 5"))
+    expected = describe(alone)
+    rollback.roll_back()
+    assert describe(alone) == expected
+    assert rollback.warnings == []
 
 
 def test_rollback_that_release_1_4_could_not_complete(alone, rollback):

@@ -28,6 +28,7 @@ class Survey:
     new: t.Mapping[str, int] = field(default_factory=dict)  # to create; with the id of a table that must yield, or 0
     newest: t.Mapping[str, float] = field(default_factory=dict)  # the latest time in a table, if it is after `since`
     last_id: int = 0  # of all tables and databases; 0 if release 1.4 has made the survey, which lacks the rest
+    backup: str = ""  # its folder
     altered: t.Mapping[str, int] = field(default_factory=dict)  # with the highest id of their old columns
     retentions: t.Mapping[str, float] = field(default_factory=dict)  # the old seconds, where the backup has more
     programs: t.Sequence[t.Sequence[str]] = ()  # kind and full name of the streams and procedures to drop first
@@ -54,9 +55,11 @@ def read_time_series(session: RetryingSession) -> dict[int, Item]:
     }
 
 
-def survey_old_stores(session: RetryingSession, backup: Backup, since: float) -> Survey:
-    present = read_time_series(session)
-    new, newest, altered, retentions = {}, {}, {}, {}
+def survey_old_stores(session: RetryingSession, backup: Backup, earlier: Survey) -> Survey:
+    """Return the survey for this backup. If a rollback was given up, only its survey knows the unchanged stores."""
+    present, since = read_time_series(session), earlier.since
+    new, newest = {}, {}
+    altered, retentions = dict(earlier.altered), dict(earlier.retentions)
     for table in list_time_series(backup):
         key, old = str(table.id), present.get(table.id)
         if old is None:
@@ -66,19 +69,20 @@ def survey_old_stores(session: RetryingSession, backup: Backup, since: float) ->
         query = f"SELECT max({time}) AS newest FROM {old.sql_name} WHERE {time} > {quote_literal(format_utc(since))}"
         if seconds := to_unix_time(session.query_as_text(query)[0]["newest"]):
             newest[key] = seconds
-        last_column = max(column.id for column in old.columns)
+        last_column = altered.get(key) or max(column.id for column in old.columns)
         if series_changes.plan_column_changes(old, table, series_changes.pair_columns(old, table, last_column)):
             altered[key] = last_column
         if series_changes.find_longer_retention(old.create, table.create):
-            retentions[key] = series_changes.parse_retention(old.create)
+            retentions.setdefault(key, series_changes.parse_retention(old.create))
     return Survey(
         since,
         new=new,
         newest=newest,
-        last_id=max([1, *names.read_table_names(session), *names.read_database_names(session)]),
+        backup=backup.folder,
+        last_id=earlier.last_id or max([1, *names.read_table_names(session), *names.read_database_names(session)]),
         altered=altered,
         retentions=retentions,
-        programs=list(_find_outdated_programs(session, backup, present, altered)),
+        programs=[*earlier.programs, *_find_outdated_programs(session, backup, present, altered)],
     )
 
 

@@ -42,13 +42,23 @@ def find_longer_retention(present_definition: str, saved_definition: str) -> str
 
 
 def pair_columns(present: Item, saved: Item, last_old_id: int) -> Pairs:
-    """Pair the columns of the snapshot by id. Those that were added since have other ids here, but the saved names."""
+    """Pair the columns of the snapshot by id, or by name if `last_old_id` is 0.
 
-    def identify(column: Column) -> int | str:
-        return column.id if 0 < column.id <= last_old_id else column.name
-
-    wanted = {identify(column): column for column in saved.columns}
-    return {column: wanted[identify(column)] for column in present.columns if identify(column) in wanted}
+    Those that an earlier attempt has added are empty, and have other ids. They stay if name and order are right.
+    """
+    if not last_old_id:
+        by_name = {column.name: column for column in saved.columns}
+        return {column: by_name[column.name] for column in present.columns if column.name in by_name}
+    by_id = {column.id: column for column in saved.columns if column.id <= last_old_id}
+    added = [column for column in saved.columns if column.id > last_old_id]
+    old_kinds, new_kinds = _list_kinds(present), _list_kinds(saved)
+    pairs = {}
+    for column in present.columns:
+        if column.id in by_id:
+            pairs[column] = by_id[column.id]
+        elif column.id > last_old_id and added[:1] == [column] and old_kinds[column.name] == new_kinds[column.name]:
+            pairs[column] = added.pop(0)
+    return pairs
 
 
 def pair_columns_in_use(present: Item, saved: Item) -> Pairs:

@@ -64,7 +64,7 @@ class NewerRows(t.Protocol):
         """Return the relational tables that clients have changed since the backup, in spite of the read-only mode."""
 
     def survey(self, folder: str, since: float, earlier: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
-        """Return what the later steps must know about the old stores, or `earlier` if they may have changed since."""
+        """Return what the later steps must know about the old stores. `earlier` is that of an earlier attempt."""
 
     def carry_back_schema(self, folder: str, survey: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
         """Give the old time series their saved names and columns, before clients write. Return the new survey."""

@@ -97,7 +97,7 @@ def _save(ctx: Context) -> None:
         raise TaskError(problem, GATE)
     for _attempt in range(_LAST_BACKUPS):
         folder = rows.save(is_read_only=is_last)
-        update_snapshot(ctx, backup=folder, location=rows.location, survey={})
+        update_snapshot(ctx, backup=folder, location=rows.location)
         unsaved = rows.list_unsaved_tables(folder) if is_last else []
         if not unsaved:
             return

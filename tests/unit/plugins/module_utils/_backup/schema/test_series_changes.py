@@ -28,6 +28,7 @@ def plan(present, saved, pair):
     ("before_upgrade_2:2 b:3", "b:2 a:3", "RENAME b TO _3; RENAME _2 TO b; RENAME _3 TO a"),
     ("a:2 b:3", "b:3 a:4", "RENAME a TO _2; ADD a INT4; DROP _2"),
     ("a:2 x:4 y:5", "a:2 x:5 y:6 z:7", "ADD z INT4"),  # an interrupted run has added two under other ids
+    ("a:2 x:4 y:5", "a:2 z:5 y:6", "RENAME y TO _5; ADD z INT4; ADD y INT4; DROP x; DROP _5"),  # and was given up
 ])  # fmt: skip
 def test_old_columns_are_matched_by_id(present, saved, statements):
     assert plan(present, saved, lambda *tables: series_changes.pair_columns(*tables, 3)) == statements
