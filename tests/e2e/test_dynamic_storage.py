@@ -194,6 +194,24 @@ def test_larger_storage_size_replaces_the_volumes_if_the_storage_class_cannot_ex
     assert place.good(NAME).writes == []
 
 
+@pytest.mark.thorough
+def test_move_to_a_class_that_gives_no_volumes_empties_no_node(four_nodes, place):
+    name = f"{place.namespace}-idle"
+    uids = place.uids(NAME)
+    place.create({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": name}, "provisioner": name})  # fmt: skip
+    try:
+        place.await_gates(NAME, storage_class=name)
+        result = place.refused(NAME, "timeout", storage_class=name, wait_timeout="30")
+    finally:
+        kubectl("delete", "storageclass", name)
+    assert f"external provisioner '{name}'" in result.msg  # the event of the claim
+    assert place.uids(NAME) == uids
+    assert [place.row_of(NAME, ordinal)["is_decommissioning"] for ordinal in range(4)] == ["false"] * 4
+    assert_all_rows_exist(place)
+    assert place.good(NAME).steps == []
+    until("the temporary claim is deleted", lambda: len(place.get("persistentvolumeclaims")) == 4)
+
+
 @pytest.fixture(scope="module")  # the later tests go on with this class
 def other_class(place):
     other = {key: value for key, value in default_class().items() if key != "metadata"}
