@@ -4,19 +4,33 @@
 
 import json
 import re
-from contextlib import contextmanager
+from pathlib import Path
 
 import pytest
 
 from tests.support.background import output_of
-from tests.support.devices import Devices
+from tests.support.collection import find_collections
 from tests.support.kind.kindlab import IMAGE, KWBASE, REPO, STANDIN, is_ready, on_node, temporary_place, until
 from tests.support.kind.plant import NAME, Plant
+from tests.support.kind.releases import unpack_release
+from tests.support.kind.rollbacks import (
+    NEW,
+    OLD,
+    ROLL_BACK,
+    SINGLE_NODE,
+    SNAPSHOT,
+    TABLE,
+    UPGRADE,
+    assert_no_snapshot_is_left,
+    assert_only_volumes_of_pods_are_left,
+    assert_serves_with_all_values,
+    list_capacities,
+    plant_with_devices,
+    run_printed_command,
+)
 from tests.support.kind.snapshot_storage import disks_with_snapshots, plain_disks, xfs_disks
 
-OLD, NEW, DAMAGING = (f"{IMAGE.rpartition(':')[0]}:{release}" for release in ("3.2.1", "3.2.2", "3.2.3-damaging"))
-TABLE = "(ts TIMESTAMPTZ NOT NULL, reading FLOAT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device)"
-SNAPSHOT = "kaiwudb.kubernetes.snapshot"
+DAMAGING = f"{IMAGE.rpartition(':')[0]}:3.2.3-damaging"
 # It overwrites the files in place, which would also ruin a copy of hard links.
 DAMAGE = """#!/bin/sh
 [ "$1" = start ] || exec "$0.real" "$@"
@@ -25,11 +39,7 @@ echo "F261230 panic: the new format is broken" >&2; exit 2
 """
 STORAGE = {"plain copy": plain_disks, "reflinks": xfs_disks, "VolumeSnapshots": disks_with_snapshots}
 REFLINKS = pytest.param("reflinks", marks=[pytest.mark.thorough, pytest.mark.needs("mkfs.xfs")])
-VOLUME_SNAPSHOTS = pytest.param(
-    "VolumeSnapshots",
-    marks=[pytest.mark.thorough, pytest.mark.needs("mkfs.xfs", "snapshot-driver", "snapshot-controller")],
-)
-ROLL_BACK = {"image": OLD, "confirm": NAME}
+VOLUME_SNAPSHOTS = pytest.param("VolumeSnapshots", marks=[pytest.mark.thorough, pytest.mark.needs("csi")])
 
 pytestmark = [
     pytest.mark.independent,
@@ -48,47 +58,6 @@ def damaging_image(tmp_path_factory):
     output_of("docker", "build", "--quiet", f"--tag={DAMAGING}", folder)
     output_of(REPO / "tests" / "lab" / "kind" / "load", DAMAGING, seconds=600)
     return DAMAGING
-
-
-@contextmanager
-def plant_with_devices(home, storage=plain_disks):
-    """Yield an insecure cluster of the old release, and the devices that write to it."""
-    with temporary_place(home) as place, storage(place) as options:
-        unused = dict.fromkeys(
-            ("outside", "outside_port", "outside_hosts", "databases", "users", "grants", "backup_key")
-        )
-        plant = Plant(place, **unused, **options, image=OLD, security="insecure", service_type="NodePort")
-        plant.options["waive"] = ["ranges_steady"]
-        plant.play("deploy")
-        plant.sql(
-            f"CREATE TS DATABASE plant; CREATE TABLE plant.meters {TABLE}; CREATE TABLE plant.history {TABLE};"
-            "INSERT INTO plant.history VALUES ('2026-01-01', 1, 1), ('2026-01-02', 2, 1);"
-            "CREATE DATABASE shop; CREATE TABLE shop.pumps (id INT PRIMARY KEY, state STRING);"
-            "CREATE TABLE shop.halls (id INT PRIMARY KEY); INSERT INTO shop.pumps VALUES (1, 'old')"
-        )
-        place.await_full_replication(NAME)
-        devices = Devices(place.addresses(f"{NAME}-public")[0], "plant.meters")
-        devices.start()
-        try:
-            yield plant, devices
-        finally:
-            devices.finish()
-
-
-def assert_serves_with_all_values(plant, devices, image):
-    written = len(devices.moments)
-    until("the devices write", lambda: len(devices.moments) > written + 5, 120)
-    sent, lost = devices.compare()
-    print(f"{image}: {lost} of {sent} values lost, longest pause of the devices {devices.longest_gap:.0f} s")
-    devices.longest_gap = 0.0
-    assert lost == 0
-    assert plant.place.images(NAME) == [image] * 3
-
-
-def assert_no_snapshot_is_left(place):
-    assert not place.journal(NAME)["snapshot"]
-    for pod in place.pods(NAME):
-        assert SNAPSHOT not in place.exec(pod, "ls", "/kaiwudb/deploy/kaiwudb-container")
 
 
 def read_pumps(plant, database="shop"):
@@ -128,8 +97,47 @@ def test_failed_upgrade_returns_and_a_later_rollback_keeps_every_value(method, d
         plant.play("restore", restore_databases="shop=newer", restore_backup=folder)
         assert (read_pumps(plant, "next"), read_pumps(plant, "newer")) == (["old"], ["new"])
         if method == "VolumeSnapshots":
-            assert plant.place.get("volumesnapshots") == []
-            assert len(plant.place.get("persistentvolumes", selector=f"disks={plant.place.namespace}")) == 3
+            assert_only_volumes_of_pods_are_left(plant.place)
+
+
+@pytest.mark.thorough
+@pytest.mark.needs("csi")
+@pytest.mark.part("snapshots-driver")
+def test_upgrade_expansion_and_rollback_on_a_real_driver_keep_every_value(tmp_path):
+    with plant_with_devices(tmp_path, disks_with_snapshots) as (plant, devices):
+        place = plant.place
+        plant.play("upgrade", **UPGRADE)
+        assert_serves_with_all_values(plant, devices, NEW)
+        assert place.get("volumesnapshots")
+
+        plant.options["storage_size"] = "2Gi"
+        plant.play("deploy", image=NEW)
+        assert list_capacities(place) == ["2Gi"] * 3
+        plant.sql("UPDATE shop.pumps SET state = 'new'")
+
+        plant.play("upgrade", **ROLL_BACK)
+        assert list_capacities(place) == ["2Gi"] * 3
+        assert_serves_with_all_values(plant, devices, OLD)
+        assert read_pumps(plant) == ["old"]
+        assert_only_volumes_of_pods_are_left(place)
+        assert "changed=0" in plant.play("deploy")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("method", ["plain copy", VOLUME_SNAPSHOTS])
+@pytest.mark.part("snapshots-driver")
+def test_snapshot_of_release_1_4_0_rolls_back_with_the_rights_of_that_release(method, tmp_path):
+    release = unpack_release("fba328b8", tmp_path / "released")
+    with plant_with_devices(tmp_path, STORAGE[method], release, **SINGLE_NODE) as (plant, devices):
+        assert f"taking the snapshot ({method})" in plant.play("upgrade", **UPGRADE)
+        assert_serves_with_all_values(plant, devices, NEW)
+        plant.sql("UPDATE shop.pumps SET state = 'new'")
+
+        plant.place.collections = Path(find_collections())
+        plant.play("upgrade", **ROLL_BACK)
+        assert_serves_with_all_values(plant, devices, OLD)
+        assert read_pumps(plant) == ["old"]
+        assert_no_snapshot_is_left(plant.place)
 
 
 def kill_at(plant, stage, **options):
@@ -150,13 +158,19 @@ def assert_no_pod_starts_if_scaled(place):
 @pytest.mark.thorough
 @pytest.mark.parametrize("method", ["plain copy", VOLUME_SNAPSHOTS])
 @pytest.mark.part("snapshots-kills")
-def test_run_that_is_killed_in_each_stage_continues(method, tmp_path):
+def test_run_that_is_killed_in_each_stage_continues_or_is_given_up(method, tmp_path):
     with plant_with_devices(tmp_path, STORAGE[method]) as (plant, devices):
-        upgrade = {"image": NEW, "upgrade_snapshot": True}
         for stage in ("taking", "trying", "kept"):
-            kill_at(plant, stage, **upgrade)
-        plant.play("upgrade", **upgrade)
+            kill_at(plant, stage, **UPGRADE)
+        plant.play("upgrade", **UPGRADE)
         assert_serves_with_all_values(plant, devices, NEW)
+
+        plant.sql("UPDATE shop.pumps SET state = 'new'")
+        kill_at(plant, "returned", **ROLL_BACK)
+        run_printed_command(plant.place, plant.play("deploy", image=NEW, fails=True), "give it up without a loss")
+        assert_serves_with_all_values(plant, devices, NEW)
+        assert read_pumps(plant) == ["new"]
+
         for stage in ("checking", "returning", "returned", "loading"):
             kill_at(plant, stage, **ROLL_BACK)
             if stage == "returning":

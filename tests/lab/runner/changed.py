@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from itertools import groupby
 
-from tests.lab.runner import database, needs, stages
+from tests.lab.runner import csi, database, needs, stages
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.job import FAILED, SKIPPED, Check, Job, MarkedTest
 from tests.lab.runner.subjects import measure_nearness
@@ -48,6 +48,8 @@ def explain_obstacle(test: MarkedTest) -> str:
         return "needs the simulated database"
     if {"cloud", "laptop", "real_awx"}.intersection(test.needs):
         return "needs another lab"
+    if "csi" in test.needs and csi.describe_missing_image():
+        return "needs the images of the CSI driver"
     if any(name in needs.BUILDS and not (ws.BIN / name).exists() for name in test.needs):
         return "needs a long compilation"
     return ""

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.runner import database, programs
+from tests.lab.runner import csi, database, programs
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.subjects import SUBJECTS
 
@@ -23,6 +23,7 @@ NEEDS = {
     "real": "the real database",
     "simulated": "releases or faults that only the simulated database has",
     "pair": "the tags 3.2.1 and 3.2.2 of the database's image",
+    "csi": "the images of a real CSI driver (tests/lab/runner/csi.py)",
     "real_awx": "a running AWX",
 }
 MARKERS = {
@@ -75,6 +76,8 @@ def explain_unmet_need(need: str, command: str) -> str:
         return f"needs the real database: run `KAIWUDB_IMAGE={database.PRODUCT[0]} {command}`"
     if need == "simulated" and database.is_real():
         return f"needs {NEEDS[need]}: unset KAIWUDB_IMAGE"
+    if need == "csi" and (image := csi.describe_missing_image()):
+        return f"needs the image {image}: `{command}` pulls it, or name one of your own in that variable"
     if need == "real_awx" and "KAIWUDB_AWX_URL" not in os.environ:
         return "needs a running AWX: the head of this file names the variables"
     if need not in NEEDS and not (shutil.which(need) or programs.is_installed(need)):

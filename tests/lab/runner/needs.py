@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
 
-from tests.lab.runner import database, programs
+from tests.lab.runner import csi, database, programs
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.job import PASSED, Check, Job
 
@@ -79,15 +79,12 @@ _RECEPTOR = (  # receptorctl compares the versions
     "-ldflags=-X github.com/ansible/receptor/internal/version.Version=1.4.4",
     "github.com/ansible/receptor/cmd/receptor-cl",
 )
-_SNAPSHOT_CONTROLLER = "github.com/kubernetes-csi/external-snapshotter/v8/cmd/snapshot-controller"
 # Programs that no package has. The first build of each takes up to ten minutes.
 BUILDS: dict[str, Callable[[Job, str], None]] = {
     "ansible-rulebook": _install_rulebook,
     "cert-manager": partial(_build_go_program, LAB / "cert_manager" / "controller", ["."]),
     "kustomize-controller": _build_flux_controller,
     "receptor": partial(_build_go_program, LAB / "receptor", _RECEPTOR),
-    "snapshot-controller": partial(_build_go_program, LAB / "snapshots", [_SNAPSHOT_CONTROLLER]),
-    "snapshot-driver": partial(_build_go_program, LAB / "snapshots", ["."]),
     "source-controller": _build_flux_controller,
 }
 
@@ -111,6 +108,8 @@ def provide(job: Job, needs: Iterable[str]) -> dict[str, str]:
         return {}
     if not job.has_cluster:
         create_cluster(job)
+    if "csi" in needs and not all(map(database.have, csi.list_images().values())):
+        print(f"no registry serves {csi.describe_missing_image()}; the tests that need it are skipped", flush=True)
     if "pair" in needs and database.is_real():
         load_images(job, *database.list_pair())
     return ws.cluster_env()
