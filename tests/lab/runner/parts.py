@@ -118,6 +118,7 @@ PARTS = (
     marked("damaged-stores", note=REAL),
     marked("failing-pair", note=REAL),
     marked("snapshots-kills", "-rP", seconds=3600),
+    marked("snapshots-faults", *THREE_AT_ONCE, seconds=3600),
     marked("snapshots-driver", "-rP", note=REAL, seconds=3600),
     marked("snapshots-product", "-rP", note=REAL, seconds=3600),
     marked("migrations", note=REAL),
