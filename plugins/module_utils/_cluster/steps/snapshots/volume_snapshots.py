@@ -127,11 +127,9 @@ def probe_storage(ctx: Context, step: SnapshotStep) -> None:
         command = format_playbook_command(
             "upgrade", image=ctx.spec.image, upgrade_snapshot="true", upgrade_snapshot_method="copy"
         )
-        remedy = (
-            f"No pod has stopped. Mend the storage, raise {user_option_name('wait_timeout')}, or copy files instead: "
-            f"{command}"
-        )
-        raise Refusal(f"VolumeSnapshots would give no way back: {failure.why}", Reason.SNAPSHOT, remedy) from error
+        cause = f"VolumeSnapshots would give no way back: {failure.why}"
+        remedy = f"Mend the storage, raise {user_option_name('wait_timeout')}, or copy files instead: {command}"
+        raise Refusal(cause, Reason.SNAPSHOT, remedy, untouched="No pod has stopped.") from error
 
 
 def convert_refusal_of_storage(error: TaskError | KubeError) -> TaskError:
@@ -191,8 +189,9 @@ def check(ctx: Context, step_id: str) -> str:
     except TaskError as error:
         if convert_refusal_of_storage(error).reason == Reason.SNAPSHOT:
             return error.why
-        remedy = "No store was replaced. When the storage is ready or mended, run the rollback again."
-        raise Refusal(f"the storage has not restored the snapshot: {error.why}", error.reason, remedy) from error
+        cause = f"the storage has not restored the snapshot: {error.why}"
+        remedy = "When the storage is ready or mended, run the rollback again."
+        raise Refusal(cause, error.reason, remedy, untouched="No store was replaced.") from error
     return ""
 
 

@@ -118,7 +118,7 @@ def probe_other_storage_class(ctx: Context, _step: Step) -> None:
     if name is None or ctx.observed.journal.recreate or name in map(storage_class_of, ctx.observed.claims.values()):
         return
     former = f"{user_option_name('storage_class')} back to {migration.find_class_of_new_claims(ctx.observed)}"
-    remedy = f"No node was emptied. Mend the class, raise {user_option_name('wait_timeout')}, or set {former}."
+    remedy = f"Mend the class, raise {user_option_name('wait_timeout')}, or set {former}."
     if _has_available_volume(ctx, name):  # a probe would use it up
         return
     claim = build_claim_from_template(ctx.observed.statefulset_or_raise, ctx.names, "")
@@ -127,7 +127,8 @@ def probe_other_storage_class(ctx: Context, _step: Step) -> None:
         mount_probes(ctx, {0: claim}, f"{ctx.spec.storage_size} of {name}", str(ctx.observed.image))
     except TaskError as error:
         delete_probes(ctx, _CLAIM)
-        raise Refusal(f"storage class {name} gives no volume: {error.why}", error.reason, remedy) from error
+        cause = f"storage class {name} gives no volume: {error.why}"
+        raise Refusal(cause, error.reason, remedy, untouched="No node was emptied.") from error
     delete_probes(ctx, _CLAIM)
 
 
