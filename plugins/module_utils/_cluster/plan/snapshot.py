@@ -209,8 +209,7 @@ def plan_giving_up(spec: Spec, snapshot: Snapshot) -> Plan:
     title = f"{spec.image} starts again with its own stores; no row is lost, {outlook}"
     step = Step(f"give_up/{spec.name}", title, "upgrade", requested=True)
     changes = {f"StatefulSet/{spec.name} image": (snapshot.image, spec.image)}
-    plan = Plan(f"{spec.name}: give up the rollback to {snapshot.image}", (step,), changes=changes)
-    return exclude_disallowed_steps(plan, spec)
+    return Plan(f"{spec.name}: give up the rollback to {snapshot.image}", (step,), changes=changes)
 
 
 def outdates_snapshot(step: Step) -> bool:

@@ -107,7 +107,8 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Plan:
     if snapshot.stage is Stage.RETURNED and _has_somebody_let_writers_in(ctx, snapshot):
         remedy = f"Somebody has let clients write, so complete it: {snapshot.format_rollback_command(spec.name)}"
         raise Refusal(problem, Reason.INTERRUPTED, remedy)
-    if not (snapshot.has_newer_stores and "image" in spec.requested and is_same_image(spec.image, snapshot.target)):
+    is_upgrade = "image" in spec.requested and "upgrade" in spec.operations
+    if not (snapshot.has_newer_stores and is_upgrade and is_same_image(spec.image, snapshot.target)):
         raise Refusal(problem, Reason.INTERRUPTED, snapshot.describe_ways_on(spec.name))
     return planned.plan_giving_up(spec, snapshot)
 
