@@ -250,15 +250,6 @@ def test_stores_that_somebody_has_opened_for_clients_are_not_replaced(make_world
         run_once(world, options={"image": other})
 
 
-def test_copies_whose_tables_were_altered_serve_no_second_rollback(make_world):
-    world = make_world(upgraded=True)
-    with killed(world, after=lambda: "survey" in world.journal.snapshot):
-        run_once(world, options=BACK)
-    assert "NO OTHER ROLLBACK" in str(run_once(world, options={"image": NEW})["plan_lines"])
-    with refused("version_path", "has changed its tables"):
-        run_once(world, options=BACK)
-
-
 def test_check_mode_notices_a_missing_copy(make_world):
     world = make_world(upgraded=True)
     del world.copies[1]

@@ -205,8 +205,7 @@ def plan_rollback(
 
 
 def plan_giving_up(spec: Spec, snapshot: Snapshot) -> Plan:
-    outlook = "but NO OTHER ROLLBACK IS POSSIBLE" if snapshot.has_changed_copies else "and the snapshot stays"
-    title = f"{spec.image} starts again with its own stores; no row is lost, {outlook}"
+    title = f"{spec.image} starts again with its own stores; no row is lost, and the snapshot stays"
     step = Step(f"give_up/{spec.name}", title, "upgrade", requested=True)
     changes = {f"StatefulSet/{spec.name} image": (snapshot.image, spec.image)}
     return Plan(f"{spec.name}: give up the rollback to {snapshot.image}", (step,), changes=changes)

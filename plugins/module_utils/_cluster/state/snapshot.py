@@ -127,11 +127,6 @@ class Snapshot:
         """Whether a rollback is under way, and the stores of the new release still exist and have every row."""
         return self.is_rolling_back and self.stage is not Stage.LOADING and bool(self.tried_at) and not self.failure
 
-    @property
-    def has_changed_copies(self) -> bool:
-        """Whether a rollback has begun to alter tables in the snapshot's own files, and not in restored volumes."""
-        return bool(self.survey) and self.method is not Method.VOLUME_SNAPSHOTS
-
     def describe_space(self) -> str:
         size = format_bytes(self.size)
         return {

@@ -75,16 +75,13 @@ def _bring_back_newer_stores(ctx: Context, step: Step) -> None:
     outage.stop_and_hold_pods(ctx, step.id)
     update_snapshot(ctx, stage=Stage.GIVING_UP)
     get_storage(ctx).undo_put_back(ctx, step.id)
-    if get_snapshot(ctx).has_changed_copies:
-        update_snapshot(ctx, stage=Stage.CHECKING, outdated="a rollback that was given up has changed its tables")
-    else:
-        update_snapshot(ctx, stage=Stage.CHECKING, survey={})
+    update_snapshot(ctx, stage=Stage.CHECKING)
     ctx.report_progress(f"all stores are as {get_snapshot(ctx).target} has left them")
     ctx.refresh_objects()
 
 
 def give_up_rollback(ctx: Context, step: Step) -> None:
-    """Start the new release on its own stores again."""
+    """Start the new release on its own stores again. The snapshot stays, so that the rollback can be repeated."""
     if get_snapshot(ctx).stage is not Stage.CHECKING:
         _bring_back_newer_stores(ctx, step)
     outage.start_all_pods(ctx, step.id, statefulset.build_updated_statefulset(ctx))
