@@ -196,7 +196,7 @@ class User:
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=1200, check=False,
         )  # fmt: skip
         print(run.stdout)
-        run.stdout = " ".join(run.stdout.split())
+        run.stdout = " ".join(run.stdout.split()).replace('\\"', '"')  # Ansible prints a failure as JSON
         return run
 
     def play(self, playbook, *words, **options):
