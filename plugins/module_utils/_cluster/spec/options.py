@@ -724,7 +724,7 @@ OPTIONS: tuple[Option, ...] = (
     ),
     _build_option(
         "upgrade_snapshot_class",
-        "str",
+        "dns_name",
         "The VolumeSnapshotClass for O(upgrade_snapshot). With it, the method V(auto) means VolumeSnapshots.",
         "Default: a class of the volumes' driver, if possible one with the deletion policy C(Delete).",
     ),

@@ -149,7 +149,7 @@ def test_other_event_or_that_of_an_earlier_pod_does_not_end_the_wait(ctx, event)
 
 def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(ctx):
     """Here, a file may have the name of the directory."""
-    ctx.client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}})
+    ctx.client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}, "spec": {"nodeName": "w1"}})
     for message in (GONE, "hostPath type check failed: /data/a is not a directory", "mkdir /data: not a directory"):
         ctx.client.event_list = [{"reason": "FailedMount", "message": message, "involvedObject": {"uid": "helper"}}]
         with refused("volume_mount", message):

@@ -81,10 +81,10 @@ def test_properties_of_a_step_kind_are_consistent(kind):
 KINDS_BY_PROPERTY = {
     "all_at_once": "sql login volume free",
     "harmless": "create repair delete resume certificates issuance account sql login schedule record template expand remember "
-    "spread durability prepull setting preserve extend cordon restore label adopt streams relax save open discard",
+    "spread durability prepull setting preserve extend cordon restore label adopt streams relax probe save open discard",
     "refreshes_state": "start issuance security reclaim recover template expand rebind renew initialize remember scale_out "
-    "scale_in recommission upgrade reconfigure revert full_stop decommission_lost release_volume join drained evict return adopt trial rollback",
-    "waits": "settle start security reclaim rebind renew initialize remember scale_out scale_in upgrade reconfigure full_stop trial rollback",
+    "scale_in recommission upgrade reconfigure revert full_stop decommission_lost release_volume join drained evict return adopt trial rollback give_up",
+    "waits": "settle start security reclaim rebind renew initialize remember scale_out scale_in upgrade reconfigure full_stop trial rollback give_up",
     "restarts_pods": "upgrade reconfigure",
     "volumes": "volume reuse free",
     "discards_volume": "renew release_volume",
@@ -105,7 +105,7 @@ def test_each_flag_is_set_for_exactly_the_expected_step_kinds(name, kinds):
 def test_only_waiting_step_kinds_and_parts_count_as_no_change():
     assert [name for name, kind in STEP_KINDS.items() if Trait.ONLY_WAITS in kind.traits] == ["settle", "answer"]
     waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
-    assert waiting_parts == ["issuance", "initialize"]
+    assert waiting_parts == ["issuance", "initialize", "template", "probe"]
 
 
 def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind():
