@@ -112,11 +112,11 @@ def test_upgrade_expansion_and_rollback_on_a_real_driver_keep_every_value(tmp_pa
 
         plant.options["storage_size"] = "2Gi"
         plant.play("deploy", image=NEW)
-        assert list_capacities(place) == ["2Gi"] * 3
+        until("the kubelets have expanded the volumes", lambda: list_capacities(place) == ["2Gi"] * 3, 180, 1)
         plant.sql("UPDATE shop.pumps SET state = 'new'")
 
         plant.play("upgrade", **ROLL_BACK)
-        assert list_capacities(place) == ["2Gi"] * 3
+        until("the kubelets have expanded the volumes", lambda: list_capacities(place) == ["2Gi"] * 3, 180, 1)
         assert_serves_with_all_values(plant, devices, OLD)
         assert read_pumps(plant) == ["old"]
         assert_only_volumes_of_pods_are_left(place)
