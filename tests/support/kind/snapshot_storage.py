@@ -62,7 +62,8 @@ def disks_with_snapshots(place: Place) -> Iterator[dict[str, Any]]:
         yield {"storage": "dynamic", "storage_class": name, "local_path": None}
     finally:
         # The driver must still unmount, and the controllers remove their finalizers.
-        kinds = "statefulsets,pods,volumesnapshots,persistentvolumeclaims"
+        place.kubectl("delete", "statefulsets", "--all", "--cascade=orphan", check=False)
+        kinds = "pods,volumesnapshots,persistentvolumeclaims"
         place.kubectl("delete", kinds, "--all", "--grace-period=1", "--timeout=120s", check=False, seconds=180)
         kubectl("delete", "--filename=-", "--timeout=120s", stdin=manifests, check=False, seconds=180)
         for volume in list_volumes(place):
