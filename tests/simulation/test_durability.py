@@ -18,7 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.prepa
 
 from tests.support.cluster.factories import spec
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS, NEW_ROWS, LivingWorld
-from tests.support.cluster.runs import run_once
+from tests.support.cluster.runs import killed, run_once
 from tests.support.cluster.snapshot_world import SnapshotWorld
 from tests.support.cluster.stories import NEW
 from tests.support.cluster.world import SERIES_DEFAULTS
@@ -178,6 +178,17 @@ def test_rollback_keeps_a_mode_that_was_chosen_after_the_snapshot(clock):
     run_once(world, options={"durability": "sync"})
     run_once(world, options={"image": BEFORE_NEW_ROWS, "waive": ["rollback_backup"]})
     assert mode_of(world) == "sync"
+
+
+def test_rollback_that_is_given_up_keeps_the_mode_of_the_newer_stores(clock):
+    world = SnapshotWorld(clock)
+    world.settings |= SERIES_DEFAULTS
+    for options in ({"durability": "sync"}, {"image": NEW_ROWS, "upgrade_snapshot": True}, {"durability": "fast"}):
+        run_once(world, options=options)
+    with killed(world, after=lambda: world.journal.snapshot["stage"] == "returned"):
+        run_once(world, options={"image": BEFORE_NEW_ROWS, "waive": ["rollback_backup"]})
+    run_once(world, options={"image": NEW_ROWS})
+    assert mode_of(world) == "fast"
 
 
 def test_mode_changes_in_the_run_that_brings_a_deleted_statefulset_back(clock):

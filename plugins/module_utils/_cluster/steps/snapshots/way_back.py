@@ -15,7 +15,7 @@ from ...plan.step import Step
 from ...spec.images import is_same_image
 from ...state.journal import Outcome
 from ...state.snapshot import Method, Stage
-from .. import streams
+from .. import durability, streams
 from ..rollout import full_restart, statefulset
 from ..wait_for_replicas import wait_for_replicas
 from . import file_copies, outage, volume_snapshots
@@ -88,6 +88,7 @@ def give_up_rollback(ctx: Context, step: Step) -> None:
     outage.resume_scheduled_backups(ctx)
     update_snapshot(ctx, target=ctx.spec.image)
     outage.end_outage(ctx, step.id, Stage.KEPT)
+    durability.bring_mode_into_force(ctx, step)  # the journal may have had the settings of the older stores
     wait_for_replicas(ctx, step.id)
 
 
