@@ -148,12 +148,12 @@ def check_effects_on_database(ctx: Context, plan: Plan) -> Plan:
     if ctx.spec.strict:
         kept_options.refuse_options_kept_from_earlier_runs(plan.kept)
     plan = plan.with_warnings(*sql_objects.warn_of_missing_objects(ctx))
-    if any(step.operation in ("create", "upgrade") for step in plan.steps):
-        plan = plan.with_notices(*upgrade_warnings.describe_untested_release(ctx))
     if any(step.operation == "upgrade" for step in plan.steps):
         plan = upgrade_warnings.add_upgrade_warnings(ctx, plan)
     if is_new_cluster(ctx.observed) and any(step.creates_object("StatefulSet") for step in plan.steps):
         plan = _add_notices_of_earlier_data(ctx, plan)
+    if any(step.operation in ("create", "upgrade") for step in plan.steps):
+        plan = plan.with_notices(*upgrade_warnings.describe_untested_release(ctx))
     return plan
 
 

@@ -89,8 +89,8 @@ def _is_file_system_pending(claim: Object | None) -> bool:
 def warn_of_small_file_systems(observed: Observed) -> list[str]:
     """Return a warning for each running pod whose volume has grown, but not the file system on it."""
     return [
-        f"{pod}: its file system still has {actual_size(claim)} of the volume's {requested_size(claim)}. This storage "
-        "may enlarge it only when the pod starts: run playbook restart."
+        f"{pod}: its file system still has {actual_size(claim)} of the volume's {requested_size(claim)}. If it has not "
+        "grown in two minutes, this storage enlarges it only when the pod starts: run playbook restart."
         for ordinal, pod in enumerate(observed.expected_pods())
         if pod in observed.pods and _is_file_system_pending(claim := observed.claim(ordinal))
     ]

@@ -120,7 +120,9 @@ def expand_claims_to(ctx: Context, desired: str, step_id: str) -> None:
         if volumes.is_smaller(volumes.actual_size(claim), desired)
     ]
     if pending:
-        ctx.report_progress(f"{', '.join(pending)}: the file system grows when the pod restarts (playbook restart)")
+        ctx.report_progress(
+            f"{', '.join(pending)}: the file system grows soon, or when the pod restarts (playbook restart)"
+        )
     ctx.report_progress(f"{len(bound_claims)} claims expanded to {desired}")
 
 
