@@ -100,6 +100,7 @@ def build_refusal_for_other_run(file: str, who: str = "") -> Refusal:
 
 
 def explain_repair(version: str, checksum: str, table: str) -> str:
+    table = re.sub(r'^"defaultdb"\.', "defaultdb.", table)  # Ansible's JSON output would put backslashes before quotes
     complete = f"UPDATE {table} SET finished_at = now(), checksum = '{checksum}' {_select(version)}"
     return (
         f"Either undo its statements by hand, and run: DELETE FROM {table} {_select(version)}; "

@@ -97,3 +97,7 @@ def test_rolled_back_file_is_repeated_only_if_it_cannot_reach_a_time_series(tmp_
     assert plan.list_pending([first, second], [undone, record(second)], "t") == [first]
     assert plan.count_safe_to_apply([first], [undone], ["plant"]) == safe
     assert plan.count_safe_to_apply([first], [replace(undone, checksum="edited")], ["plant"]) == 0
+
+
+def test_repair_of_the_usual_table_can_be_pasted_from_json():
+    assert '"' not in plan.explain_repair("2", "abc", '"defaultdb".public.kaiwudb_migrations')
