@@ -30,7 +30,9 @@ def plant(place, disks):
 
 
 def test_new_cluster_takes_journal(plant):
-    assert "durability is journal, because" in plant.play("deploy", settings={SYNC_FILES: False})
+    output = plant.play("deploy", settings={SYNC_FILES: False})
+    assert "durability is journal, because" in output
+    assert "overrides" in output
     plant.create_table()
 
 

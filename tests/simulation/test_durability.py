@@ -3,7 +3,10 @@
 """Option `durability` in whole runs: which mode a cluster gets, and that it stays in force."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.durability import list_setting_changes
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.durability import (
+    list_setting_changes,
+    warn_of_overriding_settings,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command
@@ -16,7 +19,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.preparation import keep_former_durability
 
-from tests.support.cluster.factories import spec
+from tests.support.cluster.factories import live, spec
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS, NEW_ROWS, LivingWorld
 from tests.support.cluster.runs import killed, run_once
 from tests.support.cluster.snapshot_world import SnapshotWorld
@@ -237,6 +240,14 @@ def test_stopped_cluster_does_not_take_journal_unchecked(clock):
 def test_declared_setting_wins():
     options = spec(durability="sync", settings={WAL_LEVEL.upper(): None})
     assert list_setting_changes(options, Journal(), SERIES_DEFAULTS) == {SYNC_FILES: ("false", "true")}
+
+
+@pytest.mark.parametrize(
+    ("mode", "settings", "count"),
+    [("sync", {WAL_LEVEL: 2}, 1), ("sync", {WAL_LEVEL: 1, SYNC_FILES: True}, 0), ("fast", {SYNC_FILES: None}, 1)],
+)
+def test_declared_setting_that_defeats_the_mode_gets_a_warning(mode, settings, count):
+    assert len(warn_of_overriding_settings(spec(durability=mode, settings=settings), live())) == count
 
 
 def test_level_of_an_adopted_cluster_stays(clock):

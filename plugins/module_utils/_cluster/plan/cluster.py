@@ -35,7 +35,7 @@ from . import (
     single_replica,
 )
 from .deferred import list_deferred_steps
-from .durability import plan_durability, plan_uncompared_change, warn_of_release
+from .durability import plan_durability, plan_uncompared_change, warn_of_overriding_settings, warn_of_release
 from .headline import format_headline
 from .interrupted import find_interrupted_step_id, plan_interrupted_step
 from .plan import Plan, add_resume_step, exclude_disallowed_steps, refuse_steps_during_pause
@@ -190,6 +190,7 @@ def _list_warnings(
     if not volumes_only:
         warnings += single_replica.warn_of_missing_backup_schedule(spec)
         warnings += warn_of_release(spec, observed)
+        warnings += warn_of_overriding_settings(spec, observed)
     return [*warnings, *describe_pods_that_lost_their_data(observed).values()]
 
 

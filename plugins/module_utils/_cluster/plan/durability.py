@@ -115,6 +115,18 @@ def warn_of_release(spec: Spec, observed: Observed) -> list[str]:
     return warn_of_lost_last_write(spec, [release]) if mode is Mode.SYNC else []
 
 
+def warn_of_overriding_settings(spec: Spec, observed: Observed) -> list[str]:
+    """Return a warning for each declared setting that keeps the mode from protecting rows."""
+    safe = SETTINGS[resolve_mode(spec.durability, observed.journal)]
+    declared = {str(name).strip().lower(): str(value).lower() for name, value in (spec.settings or {}).items()}
+    return [
+        f"{spec.name}: {name} in {user_option_name('settings')} overrides {user_option_name('durability')}, so a power "
+        "failure may lose time series. To be safe, remove it and run deploy."
+        for name, value in safe.items()
+        if declared.get(name, value) != value
+    ]
+
+
 def warn_of_lost_last_write(spec: Spec, releases: t.Iterable[tuple[int, ...]]) -> list[str]:
     return [
         f"{spec.name}: with durability sync, a node of KWDB {format_version(release)} loses its last write if it is "

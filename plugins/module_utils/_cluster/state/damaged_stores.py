@@ -20,7 +20,7 @@ from .releases import find_other_releases
 # What KWDB 3.2.1 and 3.2.2 have logged after power failures, and what its relational storage logs for a damaged file.
 _SIGNS = re.compile(
     r"open TSEngineImpl Error|PutData Error|double free or corruption|check start mode failed|signal:SIGSEGV"
-    r"|Corruption: |pebble.*(corrupt|checksum mismatch)"
+    r"|Corruption: |pebble.*(corrupt|checksum mismatch|is malformed)"
 )
 _OTHER_CAUSES = (
     NO_SPACE,
