@@ -32,6 +32,7 @@ def crashing(restarts=3):
     [
         ([crashing()], LOG, True),
         ([crashing()], "double free or corruption (!prev)", True),
+        ([crashing()], 'pebble: MANIFEST name "garbage" is malformed', True),
         ([crashing(1)], LOG, False),
         ([pod(1, restarts=3)], LOG, False),
         ([crashing()], "ERROR: unknown flag: --cash", False),
