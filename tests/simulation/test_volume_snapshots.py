@@ -158,6 +158,15 @@ def test_killed_rollback_goes_on_in_either_direction(make_world, kill_at_each_wr
             assert_serves_and_leaves_nothing(world, image)
 
 
+def test_upgrade_that_is_killed_in_its_probe_and_called_off_leaves_nothing(make_world):
+    world = make_world()
+    with killed(world, after="create Pod/kw.volume-2"):
+        run_once(world, options=UP)
+    assert world.all_of("VolumeSnapshot")
+    run_once(world)
+    assert_serves_and_leaves_nothing(world, OLD)
+
+
 def test_deleted_snapshot_is_promised_neither_by_status_nor_by_check_mode(make_world):
     world = make_world(upgraded=True)
     assert read_status(world)["snapshot"]["usable"]

@@ -219,6 +219,8 @@ def _apply_plan_with_lock(task: Task, ctx: Context, plan: Plan) -> Result:
 
 def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
     """Read the cluster, make a new plan and do its steps. Begin again after a temporary error."""
+    from ..steps.volumes.probes import delete_abandoned_probes
+
     error_times: list[float] = []  # of the errors since a step was last completed
     completed_steps = set(ctx.handover.steps)  # a set, because a repeated step is no progress
     while True:
@@ -230,6 +232,7 @@ def _replan_and_apply_with_retries(task: Task, ctx: Context) -> Result:
                     ctx.refresh_observed_state()
                 plan = _plan_again(task, ctx)
                 _mark_interrupted_step_done_if_unplanned(ctx, plan)  # another run may have ended it meanwhile
+                delete_abandoned_probes(ctx, plan.steps)
                 if ctx.call.again and ctx.call.seconds:
                     # The call's time begins now. Otherwise a slow look at the cluster would leave none for the work.
                     ctx.deadline = time.monotonic() + ctx.call.seconds

@@ -14,6 +14,7 @@ from ...context.context import Context
 from ...context.deletion import delete_object
 from ...plan.new_cluster import NO_PROVISIONER
 from ...plan.step import Step
+from ...plan.step_kinds import Kind, kind_of_step
 from ...plan.volumes import migration
 from ...spec.names import INSTANCE, MANAGER, Manifest, annotations_of
 from ...spec.volume_manifests import build_claim_from_template
@@ -99,6 +100,22 @@ def delete_probes(ctx: Context, kind: str) -> None:
             _delete_probe(ctx, live)
 
 
+def delete_abandoned_probes(ctx: Context, steps: t.Iterable[Step]) -> None:
+    """Delete what a killed run has left of its attempt, unless these steps continue it."""
+    interrupted = kind_of_step(ctx.observed.journal.operation.step)
+    if ctx.spec.storage != "dynamic" or interrupted not in (Kind.TEMPLATE, Kind.PROBE):
+        return
+    if any(step.kind is Kind.PROBE for step in steps) or _find_unproven_class(ctx):
+        return
+    with suppress_http_status(403):  # this account may have fewer rights
+        for ordinal in range(ctx.observed.replicas):
+            if read_probe(ctx, _CLAIM, ordinal):
+                delete_object(ctx, ctx.read_object("Pod", ctx.names.volume_preparer_pod_name(ordinal)), grace=0)
+        delete_probes(ctx, _CLAIM)
+        if interrupted == Kind.PROBE:
+            delete_probes(ctx, "VolumeSnapshot")
+
+
 def _delete_probe(ctx: Context, live: Object) -> None:
     """Delete a probe, and also a volume that was made for it, even if its class retains volumes."""
     volume = live["spec"].get("volumeName", "")
@@ -112,10 +129,16 @@ def set_reclaim_policy(ctx: Context, volume: str, policy: str) -> None:
     ctx.client.patch("PersistentVolume", volume, None, {"spec": {"persistentVolumeReclaimPolicy": policy}})
 
 
+def _find_unproven_class(ctx: Context) -> str | None:
+    """Return the class to which this run begins to move the cluster, unless a pod has it already."""
+    name = migration.find_requested_other_class(ctx.spec, ctx.observed)
+    is_in_use = name in map(storage_class_of, ctx.observed.claims.values())
+    return None if is_in_use or ctx.observed.journal.recreate else name
+
+
 def probe_other_storage_class(ctx: Context, _step: Step) -> None:
     """Raise Refusal if the cluster is to move to a class that gives no volume."""
-    name = migration.find_requested_other_class(ctx.spec, ctx.observed)
-    if name is None or ctx.observed.journal.recreate or name in map(storage_class_of, ctx.observed.claims.values()):
+    if (name := _find_unproven_class(ctx)) is None:
         return
     former = f"{user_option_name('storage_class')} back to {migration.find_class_of_new_claims(ctx.observed)}"
     remedy = f"Mend the class, raise {user_option_name('wait_timeout')}, or set {former}."
