@@ -7,13 +7,10 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ..._common.log import suppress
-from ..._common.parallel import run_parallel
 from ..._engine.durability import Mode
-from ..._kube.errors import KubeError
-from ..state.pods import data_mount_path
 from ..state.power_failure import Mount, resolve_mode
 from .context import Context
+from .pod_scripts import run_in_each_pod
 
 # In each script, $1 is the directory of the store.
 _READ_MOUNT = 'grep -F " $1 " /proc/self/mounts'
@@ -26,7 +23,6 @@ MEASURE_SYNC = (
 # A thread in the state D waits for the disk.
 _COUNT_WAITING_THREADS = "for i in $(seq 20); do cat /proc/1/task/*/stat | grep -c ') D '; sleep 0.05; done"
 _COUNT_MEMORY_MAPS = "cat /proc/sys/vm/max_map_count; wc -l < /proc/1/maps"
-_TIME_LIMIT = 20  # seconds
 
 
 def read_mounts(ctx: Context, pods: t.Iterable[str]) -> dict[str, Mount]:
@@ -63,14 +59,3 @@ def count_memory_maps(ctx: Context, pod: str) -> tuple[int, int] | None:
     """Return how many files the database may map into its memory, and how many it has mapped."""
     found = re.fullmatch(r"(\d+)\s+(\d+)", run_in_each_pod(ctx, [pod], _COUNT_MEMORY_MAPS).get(pod, ""))
     return (int(found[1]), int(found[2])) if found else None
-
-
-def run_in_each_pod(ctx: Context, pods: t.Iterable[str], script: str) -> dict[str, str]:
-    def run(pod: str) -> str:
-        store = data_mount_path(ctx.observed.pods.get(pod)) or ctx.profile.store
-        command = ["timeout", "-s", "KILL", str(_TIME_LIMIT), "sh", "-c", script, "sh", store]
-        with suppress(KubeError):
-            return ctx.engine.run(pod, command, _TIME_LIMIT + 5).stdout.strip()
-        return ""
-
-    return {pod: output for pod, output in run_parallel(run, pods).items() if output}

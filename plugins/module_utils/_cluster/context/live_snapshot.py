@@ -14,7 +14,7 @@ from ..state.pods import is_being_deleted
 from ..state.snapshot import Method, Snapshot
 from ..state.verdict import DONE, Verdict, worst_verdict
 from .context import Context
-from .disks import run_in_each_pod
+from .pod_scripts import run_in_each_pod
 
 FIND_COPY = f'ls "$1"/{SNAPSHOT_DIRECTORY}/*/whole || echo missing'
 _ERROR_PATIENCE = 60.0  # seconds; the controller reports errors that it mends itself

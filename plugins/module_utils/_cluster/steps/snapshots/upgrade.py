@@ -22,7 +22,7 @@ from .. import hardening, streams
 from ..part import Part
 from ..rollout import full_restart, statefulset
 from ..wait_for_replicas import wait_for_replicas
-from . import outage, volume_snapshots, way_back
+from . import outage, storage_probe, volume_snapshots, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
 
 _CREATION_SECONDS = 600  # within which the pods of the trial were created, by another machine's clock
@@ -133,7 +133,7 @@ def open_database(ctx: Context, step: Step) -> None:
 
 
 PARTS = {
-    Kind.PROBE: [Part(volume_snapshots.probe_storage, changes_cluster=False)],
+    Kind.PROBE: [Part(storage_probe.probe_storage, changes_cluster=False)],
     Kind.SNAPSHOT: [Part(take_snapshot, gates=full_restart.gates_before_full_restart)],
     Kind.TRIAL: [Part(try_new_release, gates=full_restart.gates_before_full_restart)],
     Kind.OPEN: [Part(open_database)],

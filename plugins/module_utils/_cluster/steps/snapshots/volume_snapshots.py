@@ -16,7 +16,6 @@ from ...._common.errors import Reason, Refusal, TaskError
 from ...._common.quantities import parse_quantity
 from ...._common.stored_format import parse_json_dict
 from ...._common.types import Object
-from ...._common.wording import format_playbook_command, user_option_name
 from ...._kube.errors import KubeError, suppress_http_status
 from ...._kube.resources import KINDS
 from ...context.context import Context
@@ -25,12 +24,12 @@ from ...context.live_snapshot import judge_volume_snapshots
 from ...context.waiting import wait_until_done
 from ...plan.deletions import name_volume_snapshots
 from ...plan.snapshot import warn_of_snapshot_class
-from ...plan.step import SnapshotStep, Step
+from ...plan.step import Step
 from ...plan.step_kinds import VOLUME_SNAPSHOT_PERMISSIONS
 from ...spec import volume_manifests
 from ...spec.names import MANAGER, Manifest, annotations_of
 from ...state.pods import is_being_deleted
-from ...state.verdict import DONE, Verdict
+from ...state.verdict import Verdict
 from ...state.volumes import DRIVER, actual_size, claim_template_size, is_smaller, requested_size, storage_class_of
 from ..rollout.full_restart import NO_ROLLBACK_REASONS
 from ..volumes import probes
@@ -42,10 +41,8 @@ from .record import get_snapshot, update_snapshot
 _KIND = "VolumeSnapshot"
 _CLAIM_KIND = "PersistentVolumeClaim"
 _CLAIM = f"{MANAGER}/claim"  # on a VolumeSnapshot: size, class and annotations of its claim
-_QUICK_SECONDS = 20.0  # a snapshot that is not ready by then is being uploaded
-_LONGEST_UPLOAD = (
-    6 * 3600.0
-)  # seconds for which a failed upgrade waits, because nothing else would bring the database up
+# Seconds for which a failed upgrade waits, because nothing else would bring the database up.
+_LONGEST_UPLOAD = 6 * 3600.0
 
 
 def list_snapshot_classes(ctx: Context) -> list[Object]:
@@ -66,14 +63,14 @@ def _list_names(ctx: Context) -> list[str]:
     return name_volume_snapshots(ctx.names, get_snapshot(ctx))
 
 
-def _wait_for_status(ctx: Context, names: t.Sequence[str], field: str, step_id: str, may_last: float = 0) -> None:
+def wait_for_status(ctx: Context, names: t.Sequence[str], field: str, step_id: str, may_last: float = 0) -> None:
     def judge() -> Verdict:
         return replace(judge_volume_snapshots(ctx, names, field), may_last=may_last)
 
     wait_until_done(ctx, judge, step_id, poll_seconds=2.0 if may_last else 0.5)
 
 
-def _build_snapshot(ctx: Context, ordinal: int, name: str, snapshot_class: str) -> Manifest:
+def build_snapshot(ctx: Context, ordinal: int, name: str, snapshot_class: str) -> Manifest:
     claim = read_claim(ctx, ordinal)
     noted = {"size": requested_size(claim), "class": storage_class_of(claim), "annotations": _own_annotations(claim)}
     source = {"persistentVolumeClaimName": ctx.names.claim_name(ordinal)}
@@ -108,28 +105,12 @@ def _build_restored_claim(ctx: Context, ordinal: int, name: str) -> Manifest:
     return claim
 
 
-def _restore_as_probes(ctx: Context, names: t.Sequence[str], purpose: str, image: str) -> bool:
+def restore_as_probes(ctx: Context, names: t.Sequence[str], purpose: str, image: str) -> bool:
     claims = {ordinal: _build_restored_claim(ctx, ordinal, name) for ordinal, name in enumerate(names)}
     return probes.mount_probes(ctx, claims, purpose, image)
 
 
 # ---- the upgrade
-
-
-def probe_storage(ctx: Context, step: SnapshotStep) -> None:
-    """Take and restore snapshots while clients write. Raise Refusal if the storage cannot."""
-    try:
-        _take_and_restore_probes(ctx, step)
-    except (TaskError, KubeError) as error:
-        failure = convert_refusal_of_storage(error)
-        probes.delete_probes(ctx, _CLAIM_KIND)
-        probes.delete_probes(ctx, _KIND)
-        command = format_playbook_command(
-            "upgrade", image=ctx.spec.image, upgrade_snapshot="true", upgrade_snapshot_method="copy"
-        )
-        cause = f"VolumeSnapshots would give no way back: {failure.why}"
-        remedy = f"Mend the storage, raise {user_option_name('wait_timeout')}, or copy files instead: {command}"
-        raise Refusal(cause, Reason.SNAPSHOT, remedy, untouched="No pod has stopped.") from error
 
 
 def convert_refusal_of_storage(error: TaskError | KubeError) -> TaskError:
@@ -141,30 +122,6 @@ def convert_refusal_of_storage(error: TaskError | KubeError) -> TaskError:
     return error
 
 
-def _take_and_restore_probes(ctx: Context, step: SnapshotStep) -> None:
-    names = [ctx.names.probe_name(ordinal) for ordinal in range(ctx.observed.replicas)]
-    purpose = f"upgrade to {ctx.spec.image} with {step.snapshot.snapshot_class}"
-    for ordinal, name in enumerate(names):
-        probes.create_probe(ctx, ordinal, _build_snapshot(ctx, ordinal, name, step.snapshot.snapshot_class), purpose)
-    _wait_for_status(ctx, names, "creationTime", step.id)
-
-    def check_ready_or_uploading() -> Verdict:
-        is_uploading = ctx.handover.timers.uploading.count_seconds_true(step.id) >= _QUICK_SECONDS
-        verdict = judge_volume_snapshots(ctx, names, "readyToUse")
-        return DONE if is_uploading else replace(verdict, may_last=2 * _QUICK_SECONDS)
-
-    wait_until_done(ctx, check_ready_or_uploading, step.id, poll_seconds=0.5)
-    if not judge_volume_snapshots(ctx, names, "readyToUse").done:
-        ctx.report_progress(
-            "the storage is still uploading its snapshots, so no restore was tried. If the new release fails, the "
-            "database is down until the upload has ended"
-        )
-    elif _restore_as_probes(ctx, names, purpose, str(ctx.observed.image)):
-        ctx.report_progress("the storage has taken and restored a snapshot of each volume")
-    probes.delete_probes(ctx, _CLAIM_KIND)
-    probes.delete_probes(ctx, _KIND)
-
-
 def take(ctx: Context, step_id: str) -> None:
     """Flush the file systems, and wait until the storage has cut all snapshots. It may complete them later."""
     names = _list_names(ctx)
@@ -172,8 +129,8 @@ def take(ctx: Context, step_id: str) -> None:
     if missing:
         file_copies.run_script(ctx, "flush", step_id, missing)
     for ordinal, name in missing.items():
-        ctx.client.create(_build_snapshot(ctx, ordinal, name, get_snapshot(ctx).snapshot_class))
-    _wait_for_status(ctx, names, "creationTime", step_id)
+        ctx.client.create(build_snapshot(ctx, ordinal, name, get_snapshot(ctx).snapshot_class))
+    wait_for_status(ctx, names, "creationTime", step_id)
 
 
 # ---- the way back
@@ -184,8 +141,8 @@ def check(ctx: Context, step_id: str) -> str:
     snapshot = get_snapshot(ctx)
     upload_seconds = max(snapshot.longest_copy_seconds, _LONGEST_UPLOAD if snapshot.failure else 0)
     try:
-        _wait_for_status(ctx, _list_names(ctx), "readyToUse", step_id, upload_seconds)
-        _restore_as_probes(ctx, _list_names(ctx), snapshot.id, file_copies.choose_image(ctx, "check"))
+        wait_for_status(ctx, _list_names(ctx), "readyToUse", step_id, upload_seconds)
+        restore_as_probes(ctx, _list_names(ctx), snapshot.id, file_copies.choose_image(ctx, "check"))
     except TaskError as error:
         if convert_refusal_of_storage(error).reason == Reason.SNAPSHOT:
             return error.why

@@ -1,0 +1,62 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Proves that the storage takes and restores VolumeSnapshots, before an upgrade stops a pod."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ...._common.errors import Reason, Refusal, TaskError
+from ...._common.wording import format_playbook_command, user_option_name
+from ...._kube.errors import KubeError
+from ...context.context import Context
+from ...context.live_snapshot import judge_volume_snapshots
+from ...context.waiting import wait_until_done
+from ...plan.step import SnapshotStep
+from ...state.verdict import DONE, Verdict
+from ..volumes import probes
+from .volume_snapshots import build_snapshot, convert_refusal_of_storage, restore_as_probes, wait_for_status
+
+_KIND = "VolumeSnapshot"
+_CLAIM_KIND = "PersistentVolumeClaim"
+_QUICK_SECONDS = 20.0  # a snapshot that is not ready by then is being uploaded
+
+
+def probe_storage(ctx: Context, step: SnapshotStep) -> None:
+    """Take and restore snapshots while clients write. Raise Refusal if the storage cannot."""
+    try:
+        _take_and_restore_probes(ctx, step)
+    except (TaskError, KubeError) as error:
+        failure = convert_refusal_of_storage(error)
+        probes.delete_probes(ctx, _CLAIM_KIND)
+        probes.delete_probes(ctx, _KIND)
+        command = format_playbook_command(
+            "upgrade", image=ctx.spec.image, upgrade_snapshot="true", upgrade_snapshot_method="copy"
+        )
+        cause = f"VolumeSnapshots would give no way back: {failure.why}"
+        remedy = f"Mend the storage, raise {user_option_name('wait_timeout')}, or copy files instead: {command}"
+        raise Refusal(cause, Reason.SNAPSHOT, remedy, untouched="No pod has stopped.") from error
+
+
+def _take_and_restore_probes(ctx: Context, step: SnapshotStep) -> None:
+    names = [ctx.names.probe_name(ordinal) for ordinal in range(ctx.observed.replicas)]
+    purpose = f"upgrade to {ctx.spec.image} with {step.snapshot.snapshot_class}"
+    for ordinal, name in enumerate(names):
+        probes.create_probe(ctx, ordinal, build_snapshot(ctx, ordinal, name, step.snapshot.snapshot_class), purpose)
+    wait_for_status(ctx, names, "creationTime", step.id)
+
+    def check_ready_or_uploading() -> Verdict:
+        is_uploading = ctx.handover.timers.uploading.count_seconds_true(step.id) >= _QUICK_SECONDS
+        verdict = judge_volume_snapshots(ctx, names, "readyToUse")
+        return DONE if is_uploading else replace(verdict, may_last=2 * _QUICK_SECONDS)
+
+    wait_until_done(ctx, check_ready_or_uploading, step.id, poll_seconds=0.5)
+    if not judge_volume_snapshots(ctx, names, "readyToUse").done:
+        ctx.report_progress(
+            "the storage is still uploading its snapshots, so no restore was tried. If the new release fails, the "
+            "database is down until the upload has ended"
+        )
+    elif restore_as_probes(ctx, names, purpose, str(ctx.observed.image)):
+        ctx.report_progress("the storage has taken and restored a snapshot of each volume")
+    probes.delete_probes(ctx, _CLAIM_KIND)
+    probes.delete_probes(ctx, _KIND)
