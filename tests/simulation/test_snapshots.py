@@ -22,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
 
 from tests.support.cluster.factories import JOURNAL, live
@@ -248,6 +249,16 @@ def test_stores_that_somebody_has_opened_for_clients_are_not_replaced(make_world
     world.settings[READ_ONLY_SETTING] = "false"
     with refused("interrupted", "has let clients write"):
         run_once(world, options={"image": other})
+
+
+def test_rollback_is_given_up_only_with_a_waiver_if_the_old_release_has_served_and_is_silent(make_world):
+    world = make_world(upgraded=True)
+    with killed(world, after=lambda: stage_of(world) == "returned" and world.images() == {OLD}):
+        run_once(world, options=BACK)
+    world.exec = Mock(return_value=ExecResult(1, "", "cannot dial server: connection refused"))
+    with refused("rollback_backup", "no node can confirm that it is still read-only"):
+        run_once(world, options={"image": NEW})
+    assert run_once(world, options={**WAIVED, "image": NEW}, check=True)["steps"][0] == "give_up/kw"
 
 
 def test_check_mode_notices_a_missing_copy(make_world):

@@ -124,6 +124,18 @@ def test_rollback_without_quota_for_probes_can_be_given_up_and_repeated(make_wor
     assert_serves_and_leaves_nothing(world, OLD)
 
 
+def test_rollback_brings_the_rows_back_and_fails_if_the_volumes_stay_too_small(make_world):
+    world = make_world(upgraded=True)
+    run_once(world, options={"storage_size": "40Gi"})
+    world.can_expand = False
+    assert "the restored volumes are smaller than 40Gi" in failure(run_once, world, options=BACK).msg
+    assert (world.images(), world.rows) == ({OLD}, world.acknowledged)
+    world.can_expand = True
+    world.settle()
+    run_once(world, options={**BACK, "storage_size": "40Gi"})
+    assert_serves_and_leaves_nothing(world, OLD)
+
+
 def test_rollback_keeps_a_later_size_and_added_labels_and_allows_the_next_snapshot(make_world):
     world = make_world(upgraded=True)
     run_once(world, options={"storage_size": "40Gi"})

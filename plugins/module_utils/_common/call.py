@@ -82,7 +82,7 @@ class Notes(t.TypedDict, total=False):
 
     begins: bool  # whether this run began the operation, and not an earlier one
     step_without_series: str  # the last step that found no time series
-    enlarged: bool  # whether a rollback has tried to expand its restored volumes
+    not_enlarged: tuple[str, str]  # why a rollback could not expand its restored volumes, and the reason
     failed_streams: dict[str, str]
     stream_starts: dict[str, int]
     found: t.Sequence[str]  # remarks on an adopted cluster

@@ -23,7 +23,7 @@ class CsiWorld(SnapshotWorld):
     """Restores a snapshot only at its own size. Fails if pods run on volumes of different moments."""
 
     def __init__(self, clock: Clock) -> None:
-        self.has_controller = self.can_restore = self.has_quota_for_probes = True
+        self.has_controller = self.can_restore = self.can_expand = self.has_quota_for_probes = True
         self.upload_seconds = self.volume_seconds = 0.0
         self.upload_error = ""
         self.born: dict[str, float] = {}  # by uid
@@ -101,7 +101,8 @@ class CsiWorld(SnapshotWorld):
             item = self.objects.get(("PersistentVolume", claim["spec"].get("volumeName")))
             if item and item["spec"]["claimRef"]["uid"] == claim["metadata"]["uid"]:
                 item["spec"]["claimRef"]["name"] = name
-                item["spec"]["capacity"] = dict(claim["spec"]["resources"]["requests"])
+                if self.can_expand or name.endswith(".probe"):
+                    item["spec"]["capacity"] = dict(claim["spec"]["resources"]["requests"])
                 claim["status"] = {"phase": "Bound", "capacity": item["spec"]["capacity"]}
 
     def _update_engine(self) -> None:

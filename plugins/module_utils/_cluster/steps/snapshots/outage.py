@@ -36,6 +36,13 @@ def shut_out_writers(ctx: Context) -> None:
     _set_read_only(ctx, "true")
 
 
+def block_logins(ctx: Context) -> None:
+    """Let only root log in, because COPY passes the read-only mode. An insecure cluster ignores such rules."""
+    if ctx.spec.is_secure and not read_if_read_only(ctx):  # otherwise a killed run has come further
+        rules = login_rules.add_block(ctx.engine.read_setting(login_rules.SETTING))
+        ctx.engine.run_sql_in_pod(login_rules.format_change(rules), repeatable=True)
+
+
 def let_writers_in(ctx: Context, step_id: str) -> None:
     if get_snapshot(ctx).sealed:
         _set_read_only(ctx, "false")  # not RESET: the next backup learns from the time of this row

@@ -168,14 +168,14 @@ def _check_no_insert_runs(ctx: Context) -> Verdict:
 def load_newer_rows(ctx: Context, step: Step) -> None:
     """Bring back logins, declared objects and the rows of time series. Raise TaskError if some are not back."""
     snapshot = get_snapshot(ctx)
-    volume_snapshots.enlarge_restored_claims(ctx, step)
+    volume_failure = volume_snapshots.enlarge_restored_claims(ctx, step)
     durability.bring_mode_into_force(ctx, step)  # the stores have the settings of the snapshot's time
     if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
         certificates.create_app_user(ctx, step)
     _apply_declared_objects(ctx, step, ("streams", *_AFTER_USERS))
     if snapshot.backup:
         open_newer_rows(ctx).prepare_tables(snapshot.backup, snapshot.survey)
-    failure = _apply_declared_objects(ctx, step, ("streams",))
+    failure = _apply_declared_objects(ctx, step, ("streams",)) or volume_failure
     if snapshot.backup:
         backup = f"backup {snapshot.location}/{snapshot.backup}"
         if problems := open_newer_rows(ctx).load(snapshot.backup, snapshot.survey):
@@ -188,9 +188,7 @@ def load_newer_rows(ctx: Context, step: Step) -> None:
     update_snapshot(ctx, stage=Stage.SPENT)
     if failure:
         cause = f"the rollback has brought back the rows, but not all that the inventory declares: {failure.why}"
-        raise TaskError(
-            cause, failure.reason, "Create or restore what is missing, then run playbook deploy.", **failure.facts
-        )
+        raise TaskError(cause, failure.reason, "Mend the cause, then run playbook deploy.", **failure.facts)
 
 
 def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Collection[str]) -> TaskError | None:

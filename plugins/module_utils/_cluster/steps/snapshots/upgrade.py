@@ -60,6 +60,7 @@ def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
         sealed=True,
     )
     write_snapshot(ctx, replace(snapshot, stage=Stage.SEALING))
+    outage.block_logins(ctx)
     outage.shut_out_writers(ctx)
     before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
     write_snapshot(ctx, replace(snapshot, since=format_utc()), switching=before)
@@ -116,15 +117,16 @@ def may_clients_have_written(ctx: Context) -> bool:
 
 
 def _was_never_ready_since(pod: Object, moment: float) -> bool:
+    created = to_unix_time(pod["metadata"].get("creationTimestamp")) or 0.0
+    return was_never_ready(pod) and created - moment <= _CREATION_SECONDS
+
+
+def was_never_ready(pod: Object) -> bool:
     status = pod.get("status") or {}
     ready: Object = next((item for item in status.get("conditions") or () if item["type"] == "Ready"), {})
-    created, started, changed = (
-        to_unix_time(text) or 0.0
-        for text in (pod["metadata"].get("creationTimestamp"), status.get("startTime"), ready.get("lastTransitionTime"))
-    )
-    return (
-        ready.get("status") != "True" and changed - started <= _STATUS_SECONDS and created - moment <= _CREATION_SECONDS
-    )
+    started = to_unix_time(status.get("startTime")) or 0.0
+    changed = to_unix_time(ready.get("lastTransitionTime")) or 0.0
+    return ready.get("status") != "True" and changed - started <= _STATUS_SECONDS
 
 
 def open_database(ctx: Context, step: Step) -> None:

@@ -191,19 +191,20 @@ def undo_put_back(ctx: Context, _step_id: str) -> None:
     _release_volumes(ctx)
 
 
-def enlarge_restored_claims(ctx: Context, step: Step) -> None:
-    """Repeat an expansion that has followed the snapshot. If that fails, warn: the rows may still fit."""
+def enlarge_restored_claims(ctx: Context, step: Step) -> TaskError | None:
+    """Repeat an expansion that has followed the snapshot. Return a failure, in spite of which the rows may fit."""
     size = claim_template_size(ctx.observed.statefulset)
-    if not size or not get_snapshot(ctx).old_volumes or ctx.handover.notes.get("enlarged"):
-        return
     claims = map(ctx.observed.claim, range(ctx.observed.replicas))
-    try:
-        if any(is_smaller(actual_size(claim), size) for claim in claims):
+    if not size or not get_snapshot(ctx).old_volumes or not any(is_smaller(actual_size(each), size) for each in claims):
+        return None
+    notes = ctx.handover.notes
+    if "not_enlarged" not in notes:  # the later calls of this run do not wait again
+        try:
             expand_claims_to(ctx, size, step.id)
-    except (TaskError, KubeError) as error:
-        cause = convert_refusal_of_storage(error).why
-        ctx.warn(f"{ctx.spec.name}: the restored volumes are smaller than {size}: {cause}. Run playbook deploy.")
-    ctx.handover.notes["enlarged"] = True
+        except (TaskError, KubeError) as error:
+            failure = convert_refusal_of_storage(error)
+            notes["not_enlarged"] = (f"the restored volumes are smaller than {size}: {failure.why}", failure.reason)
+    return TaskError(*notes["not_enlarged"]) if "not_enlarged" in notes else None
 
 
 def delete(ctx: Context, _step_id: str) -> None:
