@@ -5,12 +5,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..._common.errors import Reason, Refusal, TaskError
 from ..objects.change import quote_literal
 from .files import Migration, parse_version
+from .reach import Namespaces
 
 
 @dataclass(frozen=True)
@@ -59,22 +60,13 @@ def list_pending(migrations: Sequence[Migration], records: Sequence[Record], tab
     return pending
 
 
-def may_change_time_series(text: str, series_databases: Collection[str]) -> bool:
-    """Return whether SQL can reach a time series. A file begins in a relational database, so it has to name another."""
-    names = (re.escape(name.replace('"', '""')) for name in series_databases)
-    words = "|".join((r"TS\s+DATABASE", r"PRIMARY\s+(?:TAGS|ATTRIBUTES)", "CALL", *names))
-    return re.search(rf"(?<!\w)(?:{words})(?!\w)", text, re.IGNORECASE) is not None
-
-
-def count_safe_to_apply(
-    pending: Sequence[Migration], records: Sequence[Record], series_databases: Collection[str]
-) -> int:
+def count_safe_to_apply(pending: Sequence[Migration], records: Sequence[Record], namespaces: Namespaces) -> int:
     """Return the number of files before the first one whose effects may have outlived a rollback."""
     checksums = {record.version: record.checksum for record in records if record.is_rolled_back}
     for position, migration in enumerate(pending):
         if migration.version in checksums:
-            text = "\n".join(statement.text for statement in migration.read_statements())
-            if migration.checksum != checksums[migration.version] or may_change_time_series(text, series_databases):
+            is_relational = all(namespaces.admit_as_relational(item.text) for item in migration.read_statements())
+            if migration.checksum != checksums[migration.version] or not is_relational:
                 return position
     return len(pending)
 

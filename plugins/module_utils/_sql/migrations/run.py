@@ -13,11 +13,13 @@ from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import pluralize
 from ..errors import SqlError
+from ..objects.change import quote_identifier
 from ..psycopg_session import WireSession
 from ..run import StatementRequest, find_syntax_error
 from . import plan
 from .files import Migration, parse_version
 from .history import History
+from .reach import Namespaces
 
 
 class Guard(t.Protocol):
@@ -54,8 +56,9 @@ class MigrationRun:
         try:
             pending = plan.list_pending(migrations, records or (), self.history.table)
             self.rolled_back = {record.version for record in records or () if record.is_rolled_back}
-            series_databases = self._list_series_databases() if self.rolled_back else []
-            safe = pending[: plan.count_safe_to_apply(pending, records or (), series_databases)]
+            safe = pending
+            if self.rolled_back:
+                safe = pending[: plan.count_safe_to_apply(pending, records or (), self._read_namespaces())]
             if safe:
                 self.guard.check()
                 self._check_syntax(safe)
@@ -70,10 +73,17 @@ class MigrationRun:
             raise failure from None
         return self._build_result(pending) | {"warnings": plan.warn_of_missing_files(migrations, records or ())}
 
-    def _list_series_databases(self) -> list[str]:
+    def _read_namespaces(self) -> Namespaces:
+        names = Namespaces(set(), set())
         with self.open_session() as session:
-            rows = session.read_text_rows("SHOW DATABASES")
-        return [str(row["database_name"]) for row in rows if row.get("engine_type") == "TIME SERIES"]
+            for row in session.read_text_rows("SHOW DATABASES"):
+                database = str(row["database_name"])
+                if row.get("engine_type") == "TIME SERIES":
+                    names.series.add(database)
+                else:
+                    query = f"SELECT schema_name FROM {quote_identifier(database)}.information_schema.schemata"
+                    names.relational |= {database, *(str(row["schema_name"]) for row in session.read_text_rows(query))}
+        return names
 
     def _check_syntax(self, pending: Sequence[Migration]) -> None:
         """Let the database parse all statements before the first one runs, so that a typo leaves no half file."""

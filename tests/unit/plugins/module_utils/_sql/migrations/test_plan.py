@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.history import History
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.reach import Namespaces
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 
@@ -88,15 +89,21 @@ def test_failed_file_loses_its_record_only_if_it_has_written_nothing(tmp_path, t
 
 @pytest.mark.parametrize(("text", "safe"), [
     ("CREATE TABLE plants (id INT)", 1), ("DELETE FROM Plant.meters", 0), ("SET database = 'plant'; DROP TABLE t", 0),
-    ("CREATE TS DATABASE renamed_since", 0), ("CALL tidy()", 0),
+    ("CREATE TS DATABASE renamed_since", 0), ("CALL tidy()", 0), ("CREATE TS /* new */ DATABASE gone", 0),
+    ("INSERT INTO gone.meters (ts, gone) VALUES (now(), 1)", 0), ("USE gone; DELETE FROM meters", 0),
+    ("DROP TABLE IF EXISTS shop.a, gone.public.b", 0), ("DROP DATABASE IF EXISTS gone", 0), ('TRUNCATE "Shop".t', 0),
+    ("ALTER DATABASE gone RENAME TO gone_too", 0), ("SET database = 'shop' || 'floor'", 0),
+    ("SELECT set_config('database', 'plant', false)", 0), ("USE shop; SET database TO 'shop'", 1),
+    ("UPDATE shop.items AS i SET price = i.price * 1.5 WHERE kind = 'plant'", 1),
+    ("CREATE DATABASE IF NOT EXISTS a; ALTER DATABASE a RENAME TO b; CREATE TABLE b.t (k INT)", 1),
 ])  # fmt: skip
 def test_rolled_back_file_is_repeated_only_if_it_cannot_reach_a_time_series(tmp_path, text, safe):
     (tmp_path / "V1.sql").write_text(text)
     first, second = read_folder(tmp_path, "V2.sql")
     undone = record(first, is_finished=False, is_rolled_back=True)
     assert plan.list_pending([first, second], [undone, record(second)], "t") == [first]
-    assert plan.count_safe_to_apply([first], [undone], ["plant"]) == safe
-    assert plan.count_safe_to_apply([first], [replace(undone, checksum="edited")], ["plant"]) == 0
+    assert plan.count_safe_to_apply([first], [undone], Namespaces({"plant"}, {"shop"})) == safe
+    assert plan.count_safe_to_apply([first], [replace(undone, checksum="edited")], Namespaces({"plant"}, {"shop"})) == 0
 
 
 def test_repair_of_the_usual_table_can_be_pasted_from_json():
