@@ -6,6 +6,7 @@ import json
 import re
 from pathlib import Path
 
+import psycopg
 import pytest
 
 from tests.support.background import output_of
@@ -199,6 +200,29 @@ def test_damaged_snapshot_is_refused_and_a_new_node_ends_it(tmp_path):
         assert "cannot be used: scale_out/plant-3" in plant.play("upgrade", **ROLL_BACK, fails=True)
         plant.play("finalize", image=NEW)
         assert_no_snapshot_is_left(place)
+
+
+@pytest.mark.thorough
+@pytest.mark.needs("real")
+def test_no_client_logs_in_to_a_release_that_may_be_given_up(tmp_path):
+    with temporary_place(tmp_path) as place:
+        plant = Plant(place, image=OLD, waive=["ranges_steady"], **SINGLE_NODE)
+        plant.play("deploy")
+        plant.create_table()
+        plant.hand_out_logins()
+
+        def is_login_rejected():
+            with pytest.raises(psycopg.OperationalError) as refusal:
+                plant.connect()
+            return "rejected" in str(refusal.value)
+
+        for options in (UPGRADE, ROLL_BACK):
+            with plant.playing("upgrade", **options):
+                until("the other release starts", lambda image=options["image"]: place.images(NAME) == [image], 600)
+            place.release_lock(NAME)
+            until("the node rejects a login", is_login_rejected, 300, 1)
+            plant.play("upgrade", **options)
+            until("the client can write", plant.try_to_write)
 
 
 @pytest.mark.thorough
