@@ -26,7 +26,7 @@ options:
   query:
     description:
       - The statements, as one text or a list of texts. Semicolons separate the statements of a text. It can also have procedures and triggers with C(BEGIN) and
-        C(END), and lines such as C(DELIMITER \\\\).
+        C(END), and lines such as V(DELIMITER \\\\).
       - Give one of O(query), O(src) and O(migrations).
     type: raw
   src:
@@ -364,6 +364,11 @@ statement:
   description: Number of the statement that failed.
   returned: failure of a statement
   type: int
+line:
+  description: Line of the file or text with the syntax error. For other errors, the line in which the statement begins.
+  returned: failure of a statement
+  type: int
+  version_added: 1.5.0
 kept_statements:
   description: Number of statements before the failure that stay applied. V(0) if they have changed nothing.
   returned: failure of a statement

@@ -71,6 +71,7 @@ class EngineError(Exception):
     sqlstate: str | None = None
     detail: str | None = None
     hint: str | None = None
+    lines_before_error: int = 0  # of a statement with a syntax error
 
     def __str__(self) -> str:
         state = f" (SQLSTATE {self.sqlstate})" if self.sqlstate else ""
@@ -107,7 +108,14 @@ def find_command_error(result: ExecResult) -> EngineError | None:
         sqlstate=sqlstate,
         detail=_find_labelled_value(text, "DETAIL"),
         hint=_find_labelled_value(text, "HINT"),
+        lines_before_error=count_lines_before_error(result.stderr),
     )
+
+
+def count_lines_before_error(detail: str | None) -> int:
+    """Count the lines between a statement's first word and its syntax error, which the detail marks with a caret."""
+    match = re.search(r"source SQL:\n(.*)\n *\^$", detail or "", re.DOTALL | re.MULTILINE)
+    return match[1].count("\n") if match else 0
 
 
 def _find_error_or_warning(text: str) -> str:

@@ -297,6 +297,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     try:
         return _run_statements(module, params) if params["migrations"] is None else _migrate(module, params, call)
     except SqlError as error:
+        error.file = params["src"]
         hint = _explain_missing_shell_quotes(error, params)
         raise _mask_statement_arguments(error, params).to_task_error(hint) from None
 

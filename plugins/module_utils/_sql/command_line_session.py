@@ -73,7 +73,7 @@ class CommandLineSession:
                 error.text,
                 sqlstate=error.sqlstate,
                 statement=statement.number or None,
-                line=statement.line,
+                line=statement.find_line() + error.lines_before_error,
                 detail=error.detail,
                 hint=error.hint,
                 pod=error.pod or None,

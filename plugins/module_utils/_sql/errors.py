@@ -61,7 +61,8 @@ class SqlError(Exception):
     _: KW_ONLY  # pylint: disable=disallowed-name
     sqlstate: str | None = None
     statement: int | None = None  # its number, counted from 1; None if no statement failed
-    line: int | None = None
+    line: int | None = None  # of a syntax error, or else of the statement's first word
+    file: str | None = None
     detail: str | None = None
     hint: str | None = None
     pod: str | None = None
@@ -75,6 +76,8 @@ class SqlError(Exception):
 
     def __str__(self) -> str:
         line = f" (line {self.line})" if self.line and self.line > 1 else ""
+        if self.line and self.file:
+            line = f" (line {self.line} of {self.file})"
         position = f"statement {self.statement}{line}: " if self.statement else ""
         sqlstate = f" (SQLSTATE {self.sqlstate})" if self.sqlstate else ""
         warning = ". The answer was lost, so the statement may have taken effect" if self.may_have_run else ""
@@ -92,6 +95,8 @@ class SqlError(Exception):
     def to_task_error(self, message_suffix: str = "") -> TaskError:
         names = ("sqlstate", "statement", "detail", "hint", "pod", "may_have_run", "kept_statements")
         facts = {name: getattr(self, name) for name in names}
+        if self.statement:
+            facts["line"] = self.line
         if self.kept_statements or self.is_partly_applied:
             facts["changed"] = True
         return TaskError(f"{self}{message_suffix}", self.reason, error=self.message, **facts)

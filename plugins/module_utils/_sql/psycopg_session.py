@@ -20,6 +20,7 @@ from .._common.errors import Reason
 from .._common.log import LoggedRequest, suppress
 from .._common.log_subjects import describe_statement
 from .._common.wording import user_option_name
+from .._engine.errors import count_lines_before_error
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
 from .errors import SqlError, classify_sql_error
@@ -275,7 +276,8 @@ class WireSession:
             getattr(error, "diag", None),
             getattr(error, "sqlstate", None),
         )
-        facts: dict[str, Any] = {"statement": statement.number or None, "line": statement.line, "pod": self.pod}
+        line = statement.find_line() + count_lines_before_error(diag.message_detail if diag else None)
+        facts: dict[str, Any] = {"statement": statement.number or None, "line": line, "pod": self.pod}
         if self._timed_out:
             message = "no answer in time, so the connection was closed"
             return SqlError(Reason.TIMEOUT, message, may_have_run=not statement.is_read_only, **facts)

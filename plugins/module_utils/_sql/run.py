@@ -12,6 +12,7 @@ from functools import partial
 from .._common.errors import Reason
 from .._common.log import log_ignored_error, log_retry, suppress
 from .._common.wording import user_option_name
+from .._engine.errors import count_lines_before_error
 from .._kube.errors import KubeError
 from .._kube.masking import mask_sql_error_message
 from .effects import Effect
@@ -236,4 +237,5 @@ def find_syntax_error(session: Session, statement: Statement, arguments: Argumen
     sqlstate = answer.get("code")
     message = mask_sql_error_message(answer["error"], statement.text)
     reason = classify_sql_error(sqlstate)
-    return SqlError(reason, message, sqlstate=sqlstate, statement=statement.number, line=statement.line)
+    line = statement.find_line() + count_lines_before_error(answer.get("detail"))
+    return SqlError(reason, message, sqlstate=sqlstate, statement=statement.number, line=line)

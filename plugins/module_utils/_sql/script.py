@@ -57,7 +57,7 @@ def _refuse_open_transaction(statements: Sequence[Statement]) -> None:
             problem = (
                 f"the transaction of statement {statement.number} is never committed, so its changes would be lost"
             )
-            raise SplitError(f"line {statement.line}: {problem}; end it with COMMIT. Nothing was run")
+            raise SplitError(f"line {statement.find_line()}: {problem}; end it with COMMIT. Nothing was run")
         has_change |= statement.may_write
 
 

@@ -30,7 +30,15 @@ class Statement:
 
     number: int  # counted from 1 over all statements of a task; 0 for the collection's own
     text: str
-    line: int = 1  # the line of the file or option in which it starts, counted from 1
+    line: int = 1  # the line of the file or option in which its text starts, counted from 1
+
+    def find_start(self) -> int:
+        """Return the position of the first word in the text, which may begin with comments."""
+        return next((start for kind, start, _end in tokenize(self.text) if kind != "blank"), 0)
+
+    def find_line(self) -> int:
+        """Return the line of the first word."""
+        return self.line + self.text.count("\n", 0, self.find_start())
 
     @cached_property
     def words(self) -> tuple[str, ...]:
@@ -171,13 +179,13 @@ def add_limit_all(query: str) -> str:
 def refuse_client_commands_and_lookalikes(statement: Statement) -> None:
     """Raise SplitError for COPY, a psql command such as `\\d`, or a character that only looks like a space or semicolon."""
     text = statement.text
-    if text[0] == "\\":
-        command = text.split()[0]
+    if not statement.keyword and text.startswith("\\", statement.find_start()):
+        command = text[statement.find_start() :].split()[0]
         why = f"{command} is a command of a client program, not of the database; leave it out"
-        raise SplitError(f"line {statement.line}: {why}")
+        raise SplitError(f"line {statement.find_line()}: {why}")
     if statement.keyword == "COPY":
         why = "COPY is not supported; make the dump with INSERT statements (pg_dump --inserts), or IMPORT a CSV file"
-        raise SplitError(f"line {statement.line}: {why}")
+        raise SplitError(f"line {statement.find_line()}: {why}")
     if not _LOOKALIKE.search(text):
         return
     for kind, start, end in tokenize(text):

@@ -42,6 +42,7 @@ def test_options_of_the_sql_module_are_converted_to_a_statement_request(options,
     ({"query": ["BEGIN", "COMMIT", "START TRANSACTION", "DROP TABLE t", "ROLLBACK TO s"]}, "statement 3 is never"),
     ({"query": "CREATE TABLE t (a STRING);\nCOPY t FROM stdin;\nit's\n\\."}, "line 2: COPY is not supported"),
     ({"query": "BEGIN; DROP TABLE t; ROLLBACK", "transport": "exec"}, "needs wire"),
+    ({"query": "SELECT 1; -- tables\n\\dt"}, "line 2: \\dt"),
     ({"unless": "SELECT 'open"}, "unless: line 1"), ({"query": None, "src": "/dev/zero"}, "the limit is 134 MB"),
 ])  # fmt: skip
 def test_invalid_option_of_the_sql_module_is_refused(options, named, monkeypatch):
@@ -67,6 +68,8 @@ def commands(monkeypatch):
         seen.append((f"{name}/{container}", argv))
         if "SHOW SYNTAX" in argv[-1]:
             return ExecResult(0, "field,message\nsql,CANCEL JOBS VALUES (1)\n", "")
+        if "FORM" in argv[-1]:
+            return ExecResult(1, "", "ERROR: no\nSQLSTATE: 42601\nDETAIL: source SQL:\nSELECT\na\nFORM t\n     ^\n")
         if argv[-1].endswith("SELECT"):
             return ExecResult(1, "", "ERROR: syntax error\nSQLSTATE: 42601\n")
         return ExecResult(0, "a\n1\n2\n" if "SELECT" in argv[-1] else "INSERT 3\n", "")
@@ -81,7 +84,7 @@ def commands(monkeypatch):
 
 
 def run_module(query, **options):
-    given = {"name": "kw", "namespace": "db", "transport": "exec", "query": query, **options}
+    given = {"name": "kw", "namespace": "db", "transport": "exec", **options} | ({"query": query} if query else {})
     result = in_process.run_in_process(kaiwudb_sql.MODULE, given, print)
     return {key: value for key, value in result.items() if key != "invocation"}
 
@@ -162,3 +165,16 @@ def test_sql_module_masks_arguments_of_more_than_five_characters_in_errors(monke
     monkeypatch.setattr(kaiwudb_sql, "read_connection_options", Mock(side_effect=error))
     result = run_module("INSERT", transport="wire", positional_args=["s3cret", "short"])
     assert "(********, short)" in result["msg"]
+
+
+@pytest.mark.usefixtures("commands")
+@pytest.mark.parametrize(
+    ("text", "line"),
+    [("SELECT", 1), ("INSERT; -- one\n\nSELECT", 3), ("-- a\n/* b\n*/\nSELECT\na\nFORM t\nLIMIT 1", 6)],
+)
+def test_error_names_the_line_of_the_file(tmp_path, text, line):
+    file = tmp_path / "a.sql"
+    file.write_text(text)
+    result = run_module(None, src=str(file))
+    assert result["line"] == line
+    assert f"line {line} of {file}" in result["msg"]
