@@ -63,14 +63,18 @@ options:
     description:
       - Database for names without one. By default V(defaultdb).
     type: str
-  user:
+  login_user:
     description:
       - SQL user. By default V(root).
+      - Before 1.5.0, this option had only the name O(user).
     type: str
-  password:
+    aliases: [user]
+  login_password:
     description:
-      - Password of O(user). An insecure cluster has no passwords and refuses this option.
+      - Password of O(login_user). An insecure cluster has no passwords and refuses this option.
+      - Before 1.5.0, this option had only the name O(password).
     type: str
+    aliases: [password]
   tls:
     description:
       - How to connect to a secure cluster.
@@ -89,7 +93,7 @@ options:
         type: path
       client_cert:
         description:
-          - Path of the client certificate of O(user).
+          - Path of the client certificate of O(login_user).
         type: path
       client_key:
         description:

@@ -51,8 +51,8 @@ ARGUMENTS: ArgumentSpec = {
     "named_args": {"type": "dict", "no_log": True},
     "unless": {"type": "str"},
     "database": {"type": "str"},
-    "user": {"type": "str"},
-    "password": {"type": "str", "no_log": True},
+    "login_user": {"type": "str", "aliases": ["user"]},
+    "login_password": {"type": "str", "no_log": True, "aliases": ["password"]},
     "tls": {
         "type": "dict",
         "options": {
@@ -90,7 +90,7 @@ def build_statement_request(params: dict[str, Any], check_mode: bool) -> Stateme
 
 
 def _refuse_invalid_options(params: dict[str, Any]) -> None:
-    for option in ("positional_args", "named_args", "password", "tls", "single_transaction", "migrations"):
+    for option in ("positional_args", "named_args", "login_password", "tls", "single_transaction", "migrations"):
         if params[option] and params["transport"] == "exec":
             raise _build_input_error(option, "needs transport: wire; the database's command line does not support it")
     for option, minimum in (("statement_timeout", 0), ("connect_timeout", 1), ("max_rows", 0)):
@@ -115,8 +115,8 @@ def build_login(params: dict[str, Any]) -> Login:
     tls = params["tls"] or {}
     return Login(
         database=params["database"] or "defaultdb",
-        user=params["user"] or "root",
-        password=params["password"] or None,
+        user=params["login_user"] or "root",
+        password=params["login_password"] or None,
         connect_timeout=params["connect_timeout"],
         tls_mode=tls.get("mode") or ("verify-ca" if tls.get("ca_cert") else "require"),
         tls_ca=tls.get("ca_cert"),

@@ -35,7 +35,7 @@ def test_options_of_the_sql_module_are_converted_to_a_statement_request(options,
 @pytest.mark.parametrize(("options", "named"), [
     ({"query": None}, "kaiwudb_sql_file"), ({"query": "-- nothing"}, "query"), ({"query": [1]}, "int"),
     ({"query": "SELECT 1; \\dt"}, "\\dt"), ({"query": "SELECT 1; SELECT 2", "named_args": {"a": 1}}, "2"),
-    ({"transport": "exec", "password": "x"}, "password"), ({"unless": "SELECT 1; SELECT 2"}, "unless"),
+    ({"transport": "exec", "login_password": "x"}, "password"), ({"unless": "SELECT 1; SELECT 2"}, "unless"),
     ({"statement_timeout": -1}, "statement_timeout"), ({"connect_timeout": 0}, "connect_timeout"),
     ({"query": "COMMIT", "single_transaction": True}, "COMMIT"), ({"max_rows": -1}, "max_rows"),
     ({"query": "BEGIN; UPSERT INTO t VALUES (1); SELECT 1"}, "statement 1 is never committed"),
@@ -55,7 +55,7 @@ def test_invalid_option_of_the_sql_module_is_refused(options, named, monkeypatch
     ("tls", "mode"), [(None, "require"), ({"ca_cert": "ca"}, "verify-ca"), ({"mode": "verify-full"}, "verify-full")]
 )
 def test_sql_module_passes_on_the_password_and_verifies_the_server_if_a_ca_is_given(tls, mode):
-    login = kaiwudb_sql.build_login(DEFAULTS | {"password": "pw", "tls": tls})
+    login = kaiwudb_sql.build_login(DEFAULTS | {"login_password": "pw", "tls": tls})
     assert (login.password, login.tls_mode) == ("pw", mode)
 
 
@@ -178,3 +178,10 @@ def test_error_names_the_line_of_the_file(tmp_path, text, line):
     result = run_module(None, src=str(file))
     assert result["line"] == line
     assert f"line {line} of {file}" in result["msg"]
+
+
+@pytest.mark.parametrize("prefix", ["", "login_"])
+def test_user_and_password_have_two_names(commands, prefix):
+    run_module("INSERT", **{f"{prefix}user": "ann"})
+    assert "--user=ann" in commands[0][1]
+    assert "login_password: needs transport" in run_module("INSERT", **{f"{prefix}password": "s3cret"})["msg"]
