@@ -273,6 +273,7 @@ truncated:
 results:
   description:
     - One entry for each statement that ran. A procedure has one for each of its results.
+    - Of more than 100,000 entries, only the first 1,000 stay, the last one, and the last one with rows.
     - RV(results[].rows) is only there if more than one statement returned rows.
   returned: success
   type: list
@@ -296,12 +297,17 @@ results:
       description: The rows, at most O(max_rows).
       type: list
       elements: dict
+omitted_results:
+  description: Number of entries that RV(results) leaves out.
+  returned: if there are more than 100,000
+  type: int
+  version_added: 1.5.0
 skipped_by_unless:
   description: Whether the statements did not run, because O(unless) returned a row.
   returned: success
   type: bool
 unjudged:
-  description: Numbers of the statements that check mode has only parsed. They may write, or need an earlier statement that may.
+  description: Numbers of the statements that check mode has only parsed, at most 100,000. They may write, or need an earlier statement that may.
   returned: in check mode
   type: list
   elements: int

@@ -38,6 +38,8 @@ def format_sql_result(result: Result) -> list[str]:
             lines += ["", f"{answer[0]}, {count:,} times"]
         else:
             lines += ["", *answer] * count
+    if result.get("omitted_results"):
+        lines += ["", f"{result['omitted_results']:,} more results are not shown"]
     if result.get("unjudged") or (result.get("changed") and "unjudged" in result):  # check mode
         lines += ["", str(result["msg"])]
     if result.get("result_file"):

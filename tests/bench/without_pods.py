@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import os
 from statistics import median
 from unittest import mock
 
@@ -143,5 +144,23 @@ def export(bench: Bench) -> list[Figure]:
     ]
 
 
+def large_file(bench: Bench) -> list[Figure]:
+    """Measure the memory of playbook sql for a file of 100 MB of short statements."""
+    megabytes = float(os.environ.get("BENCH_MEGABYTES", "100"))
+    line = "UPSERT INTO notes VALUES ({:7}, '表');\n"
+    count = int(megabytes * 10**6 / len(line.format(0).encode()))
+    path = bench.home / "large.sql"
+    with path.open("w", encoding="utf-8") as file:
+        file.write("CREATE TABLE notes (id INT PRIMARY KEY, note STRING);\n")
+        file.writelines(map(line.format, range(count)))
+        file.write("SELECT count(*) AS stored FROM notes; DROP TABLE notes;\n")
+    bench.fleet.grow(1)
+    command = ["ansible-playbook", "-i", bench.fleet.inventory(1), "kaiwudb.kubernetes.sql"]
+    cost = measure([*command, "-e", f"kaiwudb_sql_file={path}"], bench.fleet.env, bench.home / "large.log")
+    assert str(count) in cost.output.partition("stored")[2], cost.output[-1500:]
+    what = f"playbook sql, memory for a file of {megabytes:g} MB with {count:,} statements"
+    return [Figure("large-file", what, cost.memory, "≤", 400, "MB", raw={"cpu": cost.cpu, "wall": cost.wall})]
+
+
 QUICK = {"requests": requests, "settled": settled, "objects": objects, "memory": memory, "sql": sql, "fleet": fleet}
-ROWS = {**QUICK, "objects-fleet": objects_fleet, "export": export}
+ROWS = {**QUICK, "objects-fleet": objects_fleet, "export": export, "large-file": large_file}

@@ -7,6 +7,7 @@ from __future__ import annotations
 import codecs
 import os
 import re
+from collections.abc import Iterator
 
 from .log import log_ignored_error
 
@@ -18,6 +19,11 @@ _BYTE_ORDER_MARKS = (
     (codecs.BOM_UTF16_LE, "utf-16-le"),
     (codecs.BOM_UTF16_BE, "utf-16-be"),
 )
+_PIECE_BYTES = 1 << 20
+
+
+def _find_mark_and_encoding(data: bytes) -> tuple[bytes, str]:
+    return next(((mark, name) for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), (b"", "utf-8"))
 
 
 def decode_text(data: bytes) -> str:
@@ -27,7 +33,7 @@ def decode_text(data: bytes) -> str:
 
     Raise ValueError if the content is something else. The message says where, and what it probably is.
     """
-    mark, encoding = next(((mark, name) for mark, name in _BYTE_ORDER_MARKS if data.startswith(mark)), (b"", "utf-8"))
+    mark, encoding = _find_mark_and_encoding(data)
     try:
         text = data[len(mark) :].decode(encoding)
     except UnicodeDecodeError as error:
@@ -37,6 +43,25 @@ def decode_text(data: bytes) -> str:
     if not mark and "\0" in text[:200]:
         raise ValueError(f"is not a text in UTF-8, but {_guess_format_with_advice(data)}")
     return text if "\n" in text else text.replace("\r", "\n")
+
+
+def decode_in_pieces(data: bytes) -> Iterator[str]:
+    """Yield the result of `decode_text` in pieces. As one string, it can take four times the memory of the data."""
+    mark, encoding = _find_mark_and_encoding(data)
+
+    def decode() -> Iterator[str]:
+        starts = range(len(mark), len(data), _PIECE_BYTES)
+        return codecs.iterdecode((data[start : start + _PIECE_BYTES] for start in starts), encoding)
+
+    try:
+        line_feeds = sum(piece.count("\n") for piece in decode())
+        is_text = "\0" not in next(decode(), "")[:200]
+    except UnicodeDecodeError:
+        log_ignored_error()
+        is_text = False
+    if not is_text:
+        return iter([decode_text(data)])  # it explains what is wrong
+    return (piece if line_feeds else piece.replace("\r", "\n") for piece in decode())
 
 
 def _guess_format_with_advice(data: bytes) -> str:
@@ -63,9 +88,14 @@ def read_text_file(path: str, max_bytes: int) -> str:
 
     If that fails, raise OSError or ValueError. The message of a ValueError has no subject: put the file's name in front.
     """
+    return decode_text(read_limited_file(path, max_bytes))
+
+
+def read_limited_file(path: str, max_bytes: int) -> bytes:
+    """Read a file like `read_text_file`, without decoding it."""
     with open(path, "rb") as file:
         size = os.fstat(file.fileno()).st_size  # 0 for a pipe or a device
         if size <= max_bytes and len(data := file.read(max_bytes + 1)) <= max_bytes:
-            return decode_text(data)
-    found = f"{size // 10**6} MB" if size else "more"
-    raise ValueError(f"has {found}, but the limit is {max_bytes // 10**6} MB; divide it into several files")
+            return data
+    found = f"has {size // 10**6} MB, but" if size else "is too long:"
+    raise ValueError(f"{found} the limit is {max_bytes // 10**6} MB; divide it into several files")

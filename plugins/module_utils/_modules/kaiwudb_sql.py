@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import replace
 from functools import partial
@@ -35,9 +35,8 @@ from .._sql.pods import DatabasePod, list_database_pods
 from .._sql.psycopg_session import import_psycopg
 from .._sql.result_rows import RowCollector
 from .._sql.run import StatementReport, StatementRequest, run_statements
-from .._sql.script import parse_script, read_statements
+from .._sql.script import Statements, parse_script, read_statements
 from .._sql.session import Login, Outcome, Session
-from .._sql.statements import Statement
 from .discreet_module import iterate_nested_texts
 from .module import CLUSTER_ARGUMENTS, ArgumentSpec, Module, Result
 
@@ -98,7 +97,9 @@ def _refuse_invalid_options(params: dict[str, Any]) -> None:
             raise _build_input_error(option, f"{params[option]} is too small; use {minimum} or more")
 
 
-def _refuse_impossible_transactions(params: dict[str, Any], statements: Sequence[Statement], file: str = "") -> None:
+def _refuse_impossible_transactions(params: dict[str, Any], statements: Statements, file: str = "") -> None:
+    if params["transport"] == "wire" and not params["single_transaction"]:
+        return
     for statement in statements:
         name = f"statement {statement.number} ({statement.keyword}){file and f' of {file}'}"
         if params["single_transaction"] and (statement.is_transaction_control or statement.sets_cluster_setting):
@@ -194,6 +195,7 @@ def build_module_result(report: StatementReport, check_mode: bool) -> Result:
         "columns": outcome_to_dict(last)["columns"] if last else [],
         "truncated": bool(last and last.count > len(rows)),
         "results": results,
+        **({"omitted_results": report.omitted_outcomes} if report.omitted_outcomes else {}),
         "skipped_by_unless": report.skipped,
         **({"unjudged": report.unjudged} if check_mode else {}),
     }
@@ -206,11 +208,13 @@ def summarize_outcomes(report: StatementReport, check_mode: bool) -> str:
     first_five = report.outcomes[:5]
     parts = [(item.tag or "done") if item.rows is None else pluralize(item.count, "row") for item in first_five]
     if len(report.outcomes) > 5:
-        parts.append(f"and {len(report.outcomes) - 5} more")
+        parts.append(f"and {len(report.outcomes) + report.omitted_outcomes - 5} more")
     if check_mode:
         parts.append("would change something" if report.changed else "would change nothing")
     if report.unjudged:
-        parts.append(f"{pluralize(len(report.unjudged), 'statement')} only parsed, from number {report.unjudged[0]} on")
+        parts.append(
+            f"{pluralize(report.unjudged_count, 'statement')} only parsed, from number {report.unjudged[0]} on"
+        )
     return ", ".join(parts) or "done"
 
 

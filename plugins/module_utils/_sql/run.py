@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import islice
 
 from .._common.errors import Reason
 from .._common.log import log_ignored_error, log_retry, suppress
@@ -19,12 +20,15 @@ from .effects import Effect
 from .errors import POD_UNAVAILABLE, SqlError, classify_sql_error
 from .pods import DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
+from .script import Statements
 from .session import Arguments, Outcome, Session
 from .statements import Statement
 from .table_names import list_table_names
 
 SERIALIZATION_RETRIES = 3
 PODS_TO_TRY = 3
+MAX_OUTCOMES = 100_000  # Ansible needs kilobytes for each
+FIRST_OUTCOMES = 1000  # so many stay if there are more
 _SERIES_QUERY = """SELECT table_name FROM "".information_schema.tables WHERE table_type = 'TIME SERIES TABLE'"""
 
 
@@ -32,7 +36,7 @@ _SERIES_QUERY = """SELECT table_name FROM "".information_schema.tables WHERE tab
 class StatementRequest:
     """The statements of a task, and how to run them."""
 
-    statements: Sequence[Statement]
+    statements: Statements
     arguments: Arguments = None  # only with a single statement
     unless: Statement | None = None  # a query; if it returns a row, no statement runs
     single_transaction: bool = False
@@ -51,6 +55,17 @@ class StatementReport:
     outcomes: list[Outcome] = field(default_factory=list)
     # Numbers of statements that check mode has only parsed: they may write, or depend on one that may.
     unjudged: list[int] = field(default_factory=list)
+    unjudged_count: int = 0  # also those beyond MAX_OUTCOMES, which are not listed
+    omitted_outcomes: int = 0
+
+    def record(self, outcome: Outcome) -> None:
+        """Add a statement's outcomes. Of too many, keep the first ones, the last one, and the last one with rows."""
+        self.outcomes += [outcome, *outcome.further]
+        if len(self.outcomes) + self.omitted_outcomes > MAX_OUTCOMES:
+            *between, last = self.outcomes[FIRST_OUTCOMES:]
+            kept = [item for item in between if item.rows is not None][-1:] if last.rows is None else []
+            self.outcomes[FIRST_OUTCOMES:] = [*kept, last]
+            self.omitted_outcomes += len(between) - len(kept)
 
     @property
     def last_result_with_rows(self) -> Outcome | None:
@@ -155,13 +170,14 @@ def _run_and_record_statement(
     session: Session, statement: Statement, request: StatementRequest, report: StatementReport
 ) -> None:
     outcome = session.run(statement, request.arguments, request.collector)
-    report.outcomes += [outcome, *outcome.further]
+    report.record(outcome)
     report.changed |= statement.has_changed(outcome.tag)
 
 
 def _run_in_transaction(session: Session, request: StatementRequest, report: StatementReport) -> None:
     """Run all statements in one transaction. If one fails, roll back and remove all outcomes from the report."""
     report.outcomes.clear()
+    report.omitted_outcomes = 0
     report.changed = False
     session.begin()
     try:
@@ -186,7 +202,7 @@ def _raise_if_rollback_was_incomplete(session: Session, request: StatementReques
     if not request.single_transaction:
         return
     series = {row["table_name"] for row in session.run(Statement(0, _SERIES_QUERY), None).text_rows}
-    writes = (statement for statement in request.statements[: error.statement] if statement.may_write)
+    writes = (statement for statement in islice(request.statements, error.statement) if statement.may_write)
     if series and any(name[-1] in series for write in writes for name in list_table_names(write.text)):
         error.is_rolled_back = error.is_partly_applied = True
         raise error
@@ -215,7 +231,7 @@ def _try_statement_for_check_mode(
         return
     if statement.effect in (Effect.READ, Effect.SESSION):
         try:
-            report.outcomes.append(session.run_read_only(statement, request.arguments, request.collector))
+            report.record(session.run_read_only(statement, request.arguments, request.collector))
             return
         except SqlError as error:
             # An earlier statement may create the missing object: CREATE TABLE t, then SELECT * FROM t.
@@ -226,7 +242,9 @@ def _try_statement_for_check_mode(
     elif syntax_error := find_syntax_error(session, statement, request.arguments):
         raise syntax_error
     report.changed = True
-    report.unjudged.append(statement.number)
+    report.unjudged_count += 1
+    if report.unjudged_count <= MAX_OUTCOMES:
+        report.unjudged.append(statement.number)
 
 
 def find_syntax_error(session: Session, statement: Statement, arguments: Arguments = None) -> SqlError | None:

@@ -12,10 +12,13 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from .effects import Effect, find_effect, has_result_rows, has_written_no_row
-from .tokens import BLANKS, SplitError, tokenize
+from .tokens import BLANKS, SplitError, UnclosedError, tokenize
 
 # A line such as DELIMITER \\ is for the engine's command line, not for the database. After it, \\ ends a statement.
 _DELIMITER = re.compile(r"delimiter[ \t]+(\S+)[ \t\r]*(?:\n|$)", re.IGNORECASE)
+# Most statements of a dump are short and have no comment or escape, so their end is found without tokens.
+_PLAIN = r"""[^;'"$/-]*"""
+_PLAIN_INSERT = re.compile(rf"\s*(?i:INSERT|UPSERT) {_PLAIN}(?:(?:'[^'\\]*'|-(?!-)){_PLAIN}){{0,200}};")
 # The engine reads these characters as letters or signs, but they look like blanks or are invisible. They come from web pages and word processors.
 _CONTROLS = [*range(9), 0xB, *range(0xE, 0x20), *range(0x7F, 0xA1), 0xAD]
 _SPACES = [0x1680, 0x180E, *range(0x2000, 0x200C), 0x200E, 0x200F, *range(0x2028, 0x2030), *range(0x205F, 0x2070)]
@@ -113,24 +116,48 @@ def split_statements(text: str) -> list[Statement]:
     return list(iterate_statements(text))
 
 
-def iterate_statements(text: str, first_number: int = 1) -> t.Iterator[Statement]:
-    """Yield each statement of a text before the next one is read.
+def iterate_statements(source: str | t.Iterator[str], first_number: int = 1) -> t.Iterator[Statement]:
+    """Yield each statement of a text before the next one is read. The text may come in pieces, cut anywhere.
 
     As in the engine (KWDB 3.2.1, scanOneStmt in kwbase/pkg/sql/parser/parse.go), a semicolon between BEGIN and END of a procedure or trigger does not
     end the statement.
     """
     numbers = itertools.count(first_number)
-    line, counted = 1, 0  # the number of the line at the position `counted`
-    start: int | None = 0
-    delimiter = ""
-    while start is not None:
-        end, next_start, next_delimiter = _find_statement_end(text, start, delimiter)
-        statement = text[start:end].strip(BLANKS + _INVISIBLE)
-        if statement:
-            begin = text.index(statement[0], start)
-            line, counted = line + text.count("\n", counted, begin), begin
-            yield Statement(next(numbers), statement, line)
+    pieces = iter([source]) if isinstance(source, str) else source
+    text = delimiter = ""
+    start = 0
+    line = 1  # at `start`
+    while True:
+        try:
+            end, next_start, next_delimiter = _find_statement_end(text, start, delimiter)
+            unclosed = None
+        except UnclosedError as error:
+            unclosed = UnclosedError(error.line + line - 1 - text.count("\n", 0, start), error.description)
+            next_start = None
+        may_go_on = next_start is None or next_start + len(delimiter) >= len(text)
+        # The text at least doubles, so that a long statement is not scanned again for each piece.
+        if may_go_on and (more := _join_pieces(pieces, len(text) - start)):
+            text = text[start:] + more
+            start = 0
+            continue
+        if unclosed:
+            raise unclosed
+        if statement := text[start:end].strip(BLANKS + _INVISIBLE):
+            yield Statement(next(numbers), statement, line + text.count("\n", start, text.index(statement[0], start)))
+        if next_start is None:
+            return
+        line += text.count("\n", start, next_start)
         start, delimiter = next_start, next_delimiter
+
+
+def _join_pieces(pieces: t.Iterator[str], length: int) -> str:
+    """Take pieces until they are longer than `length`, or none is left."""
+    text = ""
+    for piece in pieces:
+        text += piece
+        if len(text) > length:
+            break
+    return text
 
 
 def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int | None, str]:
@@ -138,6 +165,8 @@ def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int
 
     Return its end, the start of the next statement (None if there is none), and the delimiter in force there.
     """
+    if not delimiter and (plain := _PLAIN_INSERT.match(text, start)):
+        return plain.end() - 1, plain.end(), delimiter
     has_content = False  # whether there is more than blanks and comments
     previous_word, is_routine, depth = "", False, 0
     for kind, begin, end in tokenize(text, start, delimiter):

@@ -35,6 +35,15 @@ class SplitError(ValueError):
     """Raised for text that is not SQL. The message begins with the number of the line."""
 
 
+class UnclosedError(SplitError):
+    """Raised for a quote or comment without an end."""
+
+    def __init__(self, line: int, description: str) -> None:
+        super().__init__(f"line {line}: this {description} is not closed")
+        self.line = line
+        self.description = description
+
+
 class Token(t.NamedTuple):
     """A token of SQL text: the characters from `start` up to, but without, `end`."""
 
@@ -76,8 +85,7 @@ def _scan_quoted_token(text: str, start: int, opening: str) -> tuple[str, int]:
         quotes = _QUOTES["\\" if len(opening) == 2 else opening]
         end = next((match.end() for match in quotes.finditer(text, inside) if match[0] == opening[-1]), None)
     if end is None:
-        line = text.count("\n", 0, start) + 1
-        raise SplitError(f"line {line}: this {description} is not closed")
+        raise UnclosedError(text.count("\n", 0, start) + 1, description)
     return kind, end
 
 

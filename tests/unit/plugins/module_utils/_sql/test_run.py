@@ -255,3 +255,13 @@ def test_statement_in_a_transaction_of_the_script_is_not_repeated_alone():
     server = Server(COMMIT=[SqlError("serialization", "restart transaction"), "COMMIT"])
     with fails_with("serialization", kept_statements=0):
         run_script(server, f"BEGIN; {INSERT}; COMMIT")
+
+
+def test_report_of_a_long_script_keeps_the_first_outcomes_the_last_rows_and_the_end(monkeypatch):
+    monkeypatch.setattr(f"{run_statements.__module__}.MAX_OUTCOMES", 6)
+    monkeypatch.setattr(f"{run_statements.__module__}.FIRST_OUTCOMES", 2)
+    assert len(run_script(Server(), "INSERT;" * 6).outcomes) == 6
+    report = run_script(Server(SELECT=[[{"a": 1}]]), "SELECT 1;" * 8 + "INSERT;" * 4)
+    assert ([outcome.number for outcome in report.outcomes], report.omitted_outcomes) == ([1, 2, 8, 12], 8)
+    report = run_script(Server(), "INSERT;" * 9, check=True)
+    assert (len(report.unjudged), report.unjudged_count) == (6, 9)
