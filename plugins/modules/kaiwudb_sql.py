@@ -134,7 +134,8 @@ options:
     default: 1000
   result_file:
     description:
-      - Path of a file on the machine that runs the module. It gets all rows of the last statement that returned rows. O(max_rows) does not limit it.
+      - Path of a file on the machine that runs the module. It gets all rows of the last statement that returned rows. Neither O(max_rows)
+        nor the cluster setting C(sql.auto_limit.quantity) limits it.
       - Only its owner can read the file. Check mode does not write it.
     type: path
   result_format:

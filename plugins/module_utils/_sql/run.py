@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import islice
 
@@ -22,7 +22,7 @@ from .pods import DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
 from .script import Statements
 from .session import Arguments, Outcome, Session
-from .statements import Statement
+from .statements import Statement, add_limit_all
 from .table_names import list_table_names
 
 SERIALIZATION_RETRIES = 3
@@ -169,6 +169,8 @@ def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:
 def _run_and_record_statement(
     session: Session, statement: Statement, request: StatementRequest, report: StatementReport
 ) -> None:
+    if request.collector.file:  # it gets all rows
+        statement = replace(statement, text=add_limit_all(statement.text))
     outcome = session.run(statement, request.arguments, request.collector)
     report.record(outcome)
     report.changed |= statement.has_changed(outcome.tag)

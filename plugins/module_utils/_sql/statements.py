@@ -16,6 +16,7 @@ from .tokens import BLANKS, SplitError, UnclosedError, tokenize
 
 # A line such as DELIMITER \\ is for the engine's command line, not for the database. After it, \\ ends a statement.
 _DELIMITER = re.compile(r"delimiter[ \t]+(\S+)[ \t\r]*(?:\n|$)", re.IGNORECASE)
+_QUERY_WORDS = ("SELECT", "TABLE", "VALUES", "UNION", "INTERSECT", "EXCEPT")
 # Most statements of a dump are short and have no comment or escape, so their end is found without tokens.
 _PLAIN = r"""[^;'"$/-]*"""
 _PLAIN_INSERT = re.compile(rf"\s*(?i:INSERT|UPSERT) {_PLAIN}(?:(?:'[^'\\]*'|-(?!-)){_PLAIN}){{0,200}};")
@@ -195,14 +196,26 @@ def add_limit_all(query: str) -> str:
     Otherwise the engine limits the result to the cluster setting `sql.auto_limit.quantity` (KWDB 3.2.1, addAutoLimit in
     kwbase/pkg/sql/parser/parse.go).
     """
-    if Statement(0, query).keyword not in ("SELECT", "WITH"):
+    if Statement(0, query).keyword not in ("WITH", "PREPARE", *_QUERY_WORDS):
         return query
-    depth = 0
-    for text in (query[start:end] for _kind, start, end in tokenize(query)):
-        depth += (text == "(") - (text == ")")
-        if depth == 0 and text.upper() == "LIMIT":
-            return query
-    return f"{query} LIMIT ALL"
+    depths: dict[str, int] = {}  # the least of each keyword
+    depth = last_end = 0
+    previous = ""
+    for kind, start, end in tokenize(query):
+        if kind == "blank":
+            continue
+        word = query[start:end].upper()
+        depth += (word in ("(", "[")) - (word in (")", "]"))
+        if previous == "AS" and not depth and "PREPARE" in depths:
+            return query[:start] + add_limit_all(query[start:])
+        if kind == "word" and previous not in (".", "AS"):  # there it would be a name
+            depths[word] = min(depth, depths.get(word, depth))
+        previous, last_end = word, end
+    outermost = min((depths[word] for word in _QUERY_WORDS if word in depths), default=0)
+    has_limit = any(depths[word] <= outermost for word in ("LIMIT", "FETCH") if word in depths)
+    if has_limit or depths.get("RETURNING") == 0 or not has_result_rows(query):
+        return query
+    return f"{query[:last_end]} LIMIT ALL"
 
 
 def refuse_client_commands_and_lookalikes(statement: Statement) -> None:

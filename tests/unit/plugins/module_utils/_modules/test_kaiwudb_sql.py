@@ -185,3 +185,9 @@ def test_user_and_password_have_two_names(commands, prefix):
     run_module("INSERT", **{f"{prefix}user": "ann"})
     assert "--user=ann" in commands[0][1]
     assert "login_password: needs transport" in run_module("INSERT", **{f"{prefix}password": "s3cret"})["msg"]
+
+
+def test_row_limit_of_the_cluster_is_lifted_only_for_an_export(commands, tmp_path):
+    run_module("SELECT a")
+    run_module("SELECT a", result_file=str(tmp_path / "rows"))
+    assert [argv[-1] for _pod, argv in commands] == ["--execute=SELECT a", "--execute=SELECT a LIMIT ALL"]
