@@ -48,6 +48,8 @@ options:
       - Values for each C(%s) in the statement, in order. This works with one statement only. Write a percent sign of the statement itself as C(%%).
       - A list becomes an array, a dictionary becomes JSON, and V(null) becomes NULL. If the server cannot find out the type of a value, write it, such as
         C(%s::INT).
+      - In an C(INSERT), a time can be a number of at least 12 digits. As in the statement itself, it counts milliseconds since 1970, but in a time series
+        with C(TIMESTAMPTZ) of precision 6 or 9 microseconds or nanoseconds.
     type: list
     elements: raw
   named_args:
@@ -58,6 +60,7 @@ options:
     description:
       - A query that runs first. If it returns a row, the module runs nothing else and reports no change.
       - A statement that may write is refused here.
+      - It can use O(named_args). Only then write its own percent signs as C(%%).
     type: str
   database:
     description:
@@ -213,7 +216,7 @@ EXAMPLES = r"""
     named_args:
       id: 2
       balance: "250.00"
-    unless: SELECT 1 FROM bank.accounts WHERE id = 2
+    unless: SELECT 1 FROM bank.accounts WHERE id = %(id)s
 
 - name: Run a file in one transaction
   kaiwudb.kubernetes.kaiwudb_sql:

@@ -11,7 +11,7 @@ import selectors
 import socket
 import sys
 import threading
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from typing import Any
@@ -23,8 +23,9 @@ from .._common.wording import user_option_name
 from .._engine.errors import count_lines_before_error
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
+from .arguments import map_arguments, may_be_epoch_time, number_placeholders
 from .errors import SqlError, classify_sql_error
-from .json_values import format_argument, make_names_unique, to_iso_time
+from .json_values import make_names_unique, to_iso_time
 from .objects.change import Change, Row, parse_in_engine
 from .pods import DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
@@ -94,10 +95,12 @@ class WireSession:
         self._stack.close()
 
     def run(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
+        if statement.number:
+            self._blank_placeholders(statement, arguments)
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
             if collector.max_rows is not None and statement.is_query:
                 return self._stream_result(statement, arguments, cursor, collector)
-            cursor.execute(_lift_row_limit_if_internal(statement), _map_arguments(arguments, format_argument))
+            cursor.execute(_lift_row_limit_if_internal(statement), self._format_arguments(statement, arguments))
             results = [self._read_current_result(statement, cursor, collector)]
             while cursor.nextset():
                 results.append(self._read_current_result(statement, cursor, collector))
@@ -128,9 +131,7 @@ class WireSession:
         # libpq before version 17 cannot fetch chunks, only single rows, which is slower.
         capabilities = getattr(self._psycopg, "capabilities", None)
         options = {"size": _CHUNK_SIZE} if capabilities and capabilities.has_stream_chunked() else {}
-        return cursor.stream(
-            _lift_row_limit_if_internal(statement), _map_arguments(arguments, format_argument), **options
-        )
+        return cursor.stream(_lift_row_limit_if_internal(statement), map_arguments(arguments), **options)
 
     def _stream_result(
         self, statement: Statement, arguments: Arguments, cursor: Any, collector: RowCollector
@@ -150,13 +151,50 @@ class WireSession:
             rows.close()
         return Outcome(statement.number, f"SELECT {count}", count, columns, kept)
 
+    def _format_arguments(self, statement: Statement, arguments: Arguments) -> Any:
+        """Return the arguments as texts. A time that a user inserts as a number is accepted only as an integer."""
+        values = map_arguments(arguments)
+        if not (values and statement.number and statement.keyword == "INSERT"):
+            return values
+        text, keys = number_placeholders(statement.text)
+        numbers = {index: key for index, key in enumerate(keys) if may_be_epoch_time(values[key])}
+        if numbers:
+            self._connection.pgconn.send_prepare(b"", text.encode(self._connection.info.encoding))
+            prepared = self._wait_for_result()
+            if prepared.error_message:
+                raise self._psycopg.errors.error_from_result(prepared)
+            described = self._describe_last_query()
+            for index, key in numbers.items():
+                if _find_type_name(self._connection, described.param_type(index)) in ("timestamp", "timestamptz"):
+                    values[key] = int(values[key])
+        return values
+
+    def _blank_placeholders(self, statement: Statement, arguments: Arguments) -> str:
+        """Return the statement with an empty string for each argument. Raise SqlError if they do not fit it."""
+        if arguments is None:
+            return statement.text
+        try:
+            with self._psycopg.ClientCursor(self._connection) as cursor:
+                return str(cursor.mogrify(statement.text, map_arguments(arguments, lambda _secret: "")))
+        except (self._psycopg.Error, TypeError, ValueError) as error:
+            problem = f"the placeholders do not fit the arguments ({_format_error_in_one_line(error)})"
+            advice = "Beside arguments, even an empty list of them, write each other percent sign as %%"
+            line = statement.find_line()
+            raise SqlError(Reason.SQL, f"{problem}. {advice}", statement=statement.number, line=line) from None
+
     def _describe_last_query(self) -> Any:
-        """Return libpq's description. Its blocking call would keep Python's lock, and so stop the port-forward."""
+        self._connection.pgconn.send_describe_prepared(b"")
+        return self._wait_for_result()
+
+    def _wait_for_result(self) -> Any:
+        """Return libpq's result. Its blocking calls would keep Python's lock, and so stop the port-forward."""
         connection = self._connection.pgconn
         results: list[Any] = []
-        connection.send_describe_prepared(b"")
         with selectors.DefaultSelector() as selector:
-            selector.register(connection.socket, selectors.EVENT_READ)
+            selector.register(connection.socket, selectors.EVENT_WRITE)
+            while connection.flush():
+                selector.select()
+            selector.modify(connection.socket, selectors.EVENT_READ)
             while True:
                 if connection.is_busy():
                     selector.select()
@@ -190,6 +228,7 @@ class WireSession:
             watchdog.cancel()
 
     def run_read_only(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
+        self._blank_placeholders(statement, arguments)
         self.run_internal_sql("BEGIN READ ONLY")
         try:
             return self.run(statement, arguments, collector)
@@ -197,12 +236,7 @@ class WireSession:
             self.rollback()
 
     def read_syntax(self, statement: Statement, arguments: Arguments) -> Row:
-        try:
-            with self._psycopg.ClientCursor(self._connection) as cursor:
-                text = cursor.mogrify(statement.text, _map_arguments(arguments, lambda _secret: ""))
-        except self._psycopg.Error as error:
-            raise self._build_statement_error(error, statement) from None
-        return parse_in_engine(text, self.read_text_rows)
+        return parse_in_engine(self._blank_placeholders(statement, arguments), self.read_text_rows)
 
     def begin(self) -> None:
         self.run_internal_sql("BEGIN")
@@ -338,12 +372,6 @@ def _unset_libpq_environment_variables() -> None:
     for name in list(os.environ):
         if name.startswith("PG"):
             os.environ.pop(name, None)
-
-
-def _map_arguments(arguments: Arguments, convert: Callable[[Any], Any]) -> Any:
-    if isinstance(arguments, Mapping):
-        return {key: convert(value) for key, value in arguments.items()}
-    return None if arguments is None else [convert(value) for value in arguments]
 
 
 def _build_text_loader_class(psycopg: Any, convert: Any) -> Any:

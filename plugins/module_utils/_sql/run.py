@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -16,6 +16,7 @@ from .._common.wording import user_option_name
 from .._engine.errors import count_lines_before_error
 from .._kube.errors import KubeError
 from .._kube.masking import mask_sql_error_message
+from .arguments import has_named_placeholder
 from .effects import Effect
 from .errors import POD_UNAVAILABLE, SqlError, classify_sql_error
 from .pods import DatabasePod
@@ -109,7 +110,7 @@ def run_statements(
 
 def run_request_in_session(session: Session, request: StatementRequest, report: StatementReport) -> None:
     """Run the statements and record their outcomes in the report. Skip them if the query `unless` returns a row."""
-    if request.unless is not None and _unless_query_returns_rows(session, request.unless):
+    if request.unless is not None and _unless_query_returns_rows(session, request.unless, request.arguments):
         report.skipped = True
         return
     if request.check:
@@ -150,12 +151,14 @@ def _may_have_begun(error: SqlError) -> bool:
     return error.reason != Reason.SYNTAX and not is_unknown_procedure
 
 
-def _unless_query_returns_rows(session: Session, unless: Statement) -> bool:
+def _unless_query_returns_rows(session: Session, unless: Statement, arguments: Arguments) -> bool:
     if not unless.is_read_only:
         problem = "must be a query that only reads, such as SELECT 1 FROM shop.items. Nothing was run"
         raise SqlError(Reason.UNLESS, f"{user_option_name('unless')}: {problem}")
+    if not (isinstance(arguments, Mapping) and has_named_placeholder(unless.text, arguments)):
+        arguments = None  # so its percent signs are no placeholders
     try:
-        return bool(session.run_read_only(unless, None, RowCollector(max_rows=1)).rows)
+        return bool(session.run_read_only(unless, arguments, RowCollector(max_rows=1)).rows)
     except SqlError as error:
         if error.reason == Reason.READ_ONLY:
             raise SqlError(
