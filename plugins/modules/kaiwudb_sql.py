@@ -107,8 +107,10 @@ options:
       - V(wire) connects with psycopg, which must be installed on the machine that runs the module. It needs the right to C(get) C(pods/portforward).
       - V(exec) runs the database's own command line in the pod and needs no psycopg. It needs the right to C(get) C(pods/exec). Since Kubernetes 1.35 both also
         need the right to C(create).
-      - With V(exec) each statement has its own session, and all values are text, so you cannot tell the text V(NULL) from NULL. It does not return rows of
-        procedures, and does not support O(positional_args), O(named_args), O(password) and O(single_transaction).
+      - With V(exec) all values are text, so you cannot tell the text V(NULL) from NULL. It does not return rows of procedures, and does not support
+        O(positional_args), O(named_args), O(login_password) and O(single_transaction).
+      - With V(exec) each statement has its own session. C(USE) and C(SET) hold for the next statements, but variables such as C(@a), prepared statements
+        and temporary tables do not.
     type: str
     choices: [wire, exec]
     default: wire
@@ -157,6 +159,7 @@ notes:
   - Integers, floats, booleans, JSON and arrays keep their type. C(DECIMAL), C(INTERVAL), C(UUID), C(INET) and C(TIME) are returned as text, so that no digit is
     lost, C(DATE), C(TIMESTAMP) and C(TIMESTAMPTZ) as ISO 8601, and C(BYTES) as Base64 (use C(b64decode) in Jinja). NULL is V(null). If two columns have the
     same name, the second becomes C(name_2).
+  - Notices of the database become warnings, for example about rows that a time series has rejected.
   - The result of a query is streamed, and only O(max_rows) rows stay in memory. With O(transport=exec), all do.
   - Ansible prints the statements, but not the values of O(positional_args) and O(named_args). So give secrets there. To set passwords of users, use
     M(kaiwudb.kubernetes.kaiwudb_user).

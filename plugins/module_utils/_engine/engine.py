@@ -133,23 +133,22 @@ class Engine:
 
     def run_sql_in_pod(
         self,
-        statement: str,
-        *,
+        *statements: str,
         database: str | None = None,
         user: str | None = None,
         timeout: float | None = None,
         repeatable: bool = False,
-    ) -> str:
-        """Run a statement by the command line and return the output: CSV with a header, or the command tag.
+    ) -> ExecResult:
+        """Run statements in one session of the command line. Each prints CSV with a header, or its command tag.
 
-        The statement must not contain secrets, because other processes in the pod can read its arguments. If the
-        outcome is unknown, it is retried only if it is ``repeatable``.
+        They must not contain secrets, because other processes in the pod can read the arguments. If the outcome is
+        unknown, they are retried only if they are ``repeatable``.
         """
         arguments = ["sql", "--format=csv"]
         arguments += [f"--database={database}"] if database else []
         arguments += [f"--user={user}"] if user else []
-        arguments.append(f"--execute={statement}")
-        return self._run_in_any_pod(arguments, None, timeout=timeout, repeatable=repeatable).stdout
+        arguments += [f"--execute={statement}" for statement in statements]
+        return self._run_in_any_pod(arguments, None, timeout=timeout, repeatable=repeatable)
 
     def read_cluster_id(self, pod: str | None = None) -> str:
         """Return the cluster's UUID. If `pod` is given, only this pod is asked."""

@@ -11,7 +11,7 @@ from __future__ import annotations
 import csv
 import io
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -32,8 +32,15 @@ class OutputError(ValueError):
 
 def parse_csv_rows(text: str) -> list[Row]:
     """Parse CSV with a header as one dictionary per row. Raise OutputError if a row has too few or too many values."""
-    lines = list(csv.reader(io.StringIO(text)))
-    return _build_rows(lines[0], [line for line in lines[1:] if line]) if lines else []
+    return parse_csv_table(text)[1]
+
+
+def parse_csv_table(text: str, rename: Callable[[list[str]], list[str]] = list) -> tuple[list[str], list[Row]]:
+    """Return the names of the columns, which `rename` makes of the header, and the rows."""
+    csv.field_size_limit(max(csv.field_size_limit(), len(text)))
+    lines = csv.reader(io.StringIO(text))
+    names = rename(next(lines, []))
+    return names, _build_rows(names, filter(None, lines))
 
 
 # Separates the results if one command runs several statements. No other query has a column with this name.
@@ -53,10 +60,6 @@ def parse_csv_results(text: str, count: int) -> list[list[Row]]:
     if len(results) != count or not all(results):
         raise OutputError(f"the output has the results of {len(results)} of {count} statements")
     return [_build_rows(result[0], result[1:]) for result in results]
-
-
-def parse_csv_header(text: str) -> list[str]:
-    return next(csv.reader(io.StringIO(text)), [])
 
 
 def _build_rows(header: list[str], lines: Iterable[list[str]]) -> list[Row]:

@@ -262,6 +262,8 @@ def _run_statements(module: AnsibleModule, params: dict[str, Any]) -> Result:
     with _open_collector(params, module.check_mode) as collector:
         report = run_statements_in_cluster(client, params, replace(request, collector=collector))
         result = build_module_result(report, module.check_mode) | {"server": client.server}
+        for notice in report.notices:
+            module.warn(notice)
         if collector.file and not report.last_result_with_rows:
             module.warn(f"no statement has returned rows, so {params['result_file']} was not written")
             raise _NoRows

@@ -72,6 +72,7 @@ class WireSession:
         self._stack = ExitStack()
         self._psycopg = import_psycopg()
         self._timed_out = False
+        self._notices: list[str] = []  # of the current statement
         self._statement_timeout = statement_timeout
 
     def __enter__(self) -> WireSession:
@@ -83,6 +84,7 @@ class WireSession:
             with LoggedRequest(f"sql {self._namespace}/{self.pod} login"):
                 self._connection = self._connect(*stack.enter_context(self._relay))
             stack.callback(self._close_connection)
+            self._connection.add_notice_handler(lambda notice: self._notices.append(notice.message_primary or ""))
             for convert, type_names in ((str, _TEXT_TYPES), (to_iso_time, _TIME_TYPES)):
                 for name in type_names:
                     self._connection.adapters.register_loader(name, _build_text_loader_class(self._psycopg, convert))
@@ -95,6 +97,7 @@ class WireSession:
         self._stack.close()
 
     def run(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
+        self._notices.clear()
         if statement.number:
             self._blank_placeholders(statement, arguments)
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
@@ -106,7 +109,7 @@ class WireSession:
                 results.append(self._read_current_result(statement, cursor, collector))
         # A procedure's first result is empty and has no command tag.
         first, *others = [result for result in results if result.tag] or results[:1]
-        return replace(first, further=tuple(others))
+        return replace(first, further=tuple(others), notices=tuple(self._notices))
 
     def run_internal_sql(self, text: str, arguments: Arguments = None) -> Outcome:
         """Run a statement that the collection has written, not a user. The cluster's row limit does not apply."""
@@ -298,7 +301,7 @@ class WireSession:
 
     def _read_current_result(self, statement: Statement, cursor: Any, collector: RowCollector) -> Outcome:
         tag = cursor.statusmessage
-        if cursor.description is None:
+        if cursor.rownumber is None:  # `description` fails on names of columns after SET client_encoding
             return Outcome(statement.number, tag, max(cursor.rowcount, 0))
         columns = self._list_columns(cursor.pgresult)
         kept, count = collector.collect([name for name, _kind in columns], cursor)

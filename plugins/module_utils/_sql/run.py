@@ -30,6 +30,7 @@ SERIALIZATION_RETRIES = 3
 PODS_TO_TRY = 3
 MAX_OUTCOMES = 100_000  # Ansible needs kilobytes for each
 FIRST_OUTCOMES = 1000  # so many stay if there are more
+_MAX_NOTICES = 20
 _SERIES_QUERY = """SELECT table_name FROM "".information_schema.tables WHERE table_type = 'TIME SERIES TABLE'"""
 
 
@@ -58,9 +59,16 @@ class StatementReport:
     unjudged: list[int] = field(default_factory=list)
     unjudged_count: int = 0  # also those beyond MAX_OUTCOMES, which are not listed
     omitted_outcomes: int = 0
+    notices: list[str] = field(default_factory=list)
 
     def record(self, outcome: Outcome) -> None:
         """Add a statement's outcomes. Of too many, keep the first ones, the last one, and the last one with rows."""
+        for notice in outcome.notices:
+            if len(self.notices) < _MAX_NOTICES:
+                first_line = notice.strip().partition("\n")[0]
+                self.notices.append(f"statement {outcome.number}: {first_line}")
+            elif len(self.notices) == _MAX_NOTICES:
+                self.notices.append("the database has sent more notices, which are not shown")
         self.outcomes += [outcome, *outcome.further]
         if len(self.outcomes) + self.omitted_outcomes > MAX_OUTCOMES:
             *between, last = self.outcomes[FIRST_OUTCOMES:]

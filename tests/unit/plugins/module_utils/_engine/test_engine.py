@@ -138,7 +138,7 @@ def test_engine_command_with_a_write_that_may_have_run_is_not_repeated(failure, 
     with fails_with(reason):
         build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)")
     assert pods.called_pods == ["kw-0"]
-    assert build_engine(pods).run_sql_in_pod("SET CLUSTER SETTING a = 1", repeatable=True) == "INSERT 1\n"
+    assert build_engine(pods).run_sql_in_pod("SET CLUSTER SETTING a = 1", repeatable=True).stdout == "INSERT 1\n"
 
 
 @pytest.mark.parametrize(("failure", "rounds"), [(CUT, 2), (UNREACHABLE, 1), (KILLED, 1)])
@@ -178,7 +178,7 @@ def test_engine_command_init_fails_if_exec_is_forbidden_or_the_binary_is_missing
 
 def test_engine_command_that_writes_goes_to_the_next_pod_if_the_first_refused_the_connection():
     pods = FakePods(UNREACHABLE, "INSERT 1\n")
-    assert build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)") == "INSERT 1\n"
+    assert build_engine(pods).run_sql_in_pod("INSERT INTO t VALUES (1)").stdout == "INSERT 1\n"
     assert pods.commands[1][-1] == "--execute=INSERT INTO t VALUES (1)"
 
 

@@ -95,8 +95,8 @@ def test_csv_output_of_the_engine_is_parsed_with_nulls_commas_quotes_and_line_br
 
 
 def test_header_is_parsed_from_csv_without_rows():
-    assert parse.parse_csv_rows("a,b\n") == [] and parse.parse_csv_header("a,b\n") == ["a", "b"]
-    assert parse.parse_csv_rows("") == [] and parse.parse_csv_header("") == []
+    assert parse.parse_csv_rows("a,b\n") == [] and parse.parse_csv_table("a,b\n")[0] == ["a", "b"]
+    assert parse.parse_csv_rows("") == [] and parse.parse_csv_table("")[0] == []
 
 
 @pytest.mark.parametrize(
