@@ -129,6 +129,7 @@ PARTS = (
     marked("devices", "-s", note=REAL, seconds=3600),
     marked("roles"),
     marked("conformance"),
+    marked("sql-client", note=REAL),
 )
 
 
