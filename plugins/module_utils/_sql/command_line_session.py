@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field, replace
-from itertools import islice
 
 from .._common.errors import Reason
 from .._common.wording import user_option_name
@@ -113,8 +112,9 @@ class CommandLineSession:
 def _is_setting(statement: Statement) -> bool:
     if statement.effect is not Effect.SESSION or statement.keyword not in ("SET", "RESET"):
         return False
-    name = next(islice((token for token in tokenize(statement.text) if token.kind != "blank"), 1, None))
-    return statement.text[name.start : name.end].upper() not in ("@", "TRANSACTION")
+    words = {statement.text[start:end].upper() for _kind, start, end in tokenize(statement.text)}
+    # With another encoding, the command line loses its connection at the first letter beyond ASCII.
+    return statement.words[1:2] != ("TRANSACTION",) and not words & {"@", "CLIENT_ENCODING", "NAMES"}
 
 
 def _split_output(output: str) -> tuple[str, str]:

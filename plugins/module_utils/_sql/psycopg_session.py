@@ -14,6 +14,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
+from functools import cache
 from typing import Any
 
 from .._common.errors import Reason
@@ -39,6 +40,7 @@ _WATCHDOG_MARGIN = 15  # seconds that the client waits beyond the server's state
 _CHUNK_SIZE = 1000  # rows
 # Options of libpq for files. Their defaults are files in the user's home directory.
 _FILE_OPTIONS = ("passfile", "sslrootcert", "sslcert", "sslkey", "sslcrl", "sslcrldir")
+_STRING_TYPES = ("text", "varchar", "bpchar", 0)  # 0 stands for all types that psycopg does not know
 _TIME_TYPES = ("date", "timestamp", "timestamptz")
 
 
@@ -101,6 +103,9 @@ class WireSession:
         if statement.number:
             self._blank_placeholders(statement, arguments)
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
+            if statement.number:
+                for name in _STRING_TYPES:
+                    cursor.adapters.register_loader(name, _build_escaping_loader_class(self._psycopg))
             if collector.max_rows is not None and statement.is_query:
                 return self._stream_result(statement, arguments, cursor, collector)
             cursor.execute(_lift_row_limit_if_internal(statement), self._format_arguments(statement, arguments))
@@ -301,7 +306,7 @@ class WireSession:
 
     def _read_current_result(self, statement: Statement, cursor: Any, collector: RowCollector) -> Outcome:
         tag = cursor.statusmessage
-        if cursor.rownumber is None:  # `description` fails on names of columns after SET client_encoding
+        if cursor.rownumber is None:  # no rows; `description` can fail after SET client_encoding
             return Outcome(statement.number, tag, max(cursor.rowcount, 0))
         columns = self._list_columns(cursor.pgresult)
         kept, count = collector.collect([name for name, _kind in columns], cursor)
@@ -385,6 +390,21 @@ def _build_text_loader_class(psycopg: Any, convert: Any) -> Any:
             return convert(bytes(data).decode())
 
     return TextLoader
+
+
+@cache
+def _build_escaping_loader_class(psycopg: Any) -> Any:
+    """Return a loader class for strings, which may hold any bytes. Like the command line, it escapes invalid ones."""
+
+    class EscapingLoader(psycopg.adapt.Loader):  # type: ignore[misc]
+        def __init__(self, oid: int, context: Any = None) -> None:
+            super().__init__(oid, context)
+            self._encoding = self.connection.info.encoding
+
+        def load(self, data: Any) -> str:
+            return str(data, self._encoding, "backslashreplace")
+
+    return EscapingLoader
 
 
 def _find_type_name(connection: Any, oid: int) -> str:

@@ -122,6 +122,13 @@ def test_syntax_error_has_its_own_line(node, transport, check):
     assert node.run_module(query=query, transport=transport, _ansible_check_mode=check)["line"] == 6
 
 
+@both_transports
+def test_texts_arrive_despite_invalid_bytes_or_another_encoding(node, transport):
+    query = [r"SELECT b'a\xff'::STRING AS a", "SET client_encoding = 'GBK'", "SELECT '表' AS 表"]
+    results = node.run_module(query=query, transport=transport)["results"]
+    assert (results[0]["rows"], results[2]["rows"]) == ([{"a": r"a\xff"}], [{"表": "表"}])
+
+
 def test_milliseconds_as_an_argument_are_the_same_time_as_in_the_statement(node):
     time = 1767312000123
     node.run_module(query=[*SERIES, f"INSERT INTO plant.m VALUES ({time}, {time}, 1)"])

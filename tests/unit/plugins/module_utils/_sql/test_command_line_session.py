@@ -82,20 +82,21 @@ def test_database_and_settings_hold_until_they_are_discarded():
         outputs = {
             "-- first\nuse Shop": f"SET\n{mark}database\nshop\n",
             "SET @a = now()": "SET\n",
+            "SET client_encoding = GBK": "SET\n",
             zone: "SET\n",
             "TABLE t": f"SET\n{mark}a\n1\n",
             "DISCARD ALL": f"SET\n{mark}DISCARD\n{mark}database\nbank\n",
             "TABLE u": "a\n",
         }
         session = build_session(*outputs.values())
-        assert [method(session, Statement(1, text), None).count for text in outputs] == [0, 0, 0, 1, 0, 0]
-        queries = session.engine.run_sql_in_pod.call_args_list[3::2]
+        assert [method(session, Statement(1, text), None).count for text in outputs] == [0, 0, 0, 0, 1, 0, 0]
+        queries = session.engine.run_sql_in_pod.call_args_list[4::2]
         assert [(call.args[:-1], call.kwargs["database"]) for call in queries] == [((zone, NEXT), "shop"), ((), "bank")]
 
 
 def test_notices_and_dropped_rows_of_a_procedure_are_reported():
-    session = build_session(ExecResult(0, "INSERT 0\n", "NOTICE: 1 rows rejected\n"), "a\nROOM 5\n")
-    assert session.run(INSERT, None).notices == ("1 rows rejected",)
+    session = build_session(ExecResult(0, "INSERT 1\n", "NOTICE: slow\n"), "a\nROOM 5\n")
+    assert session.run(INSERT, None).notices == ("slow",)
     outcome = session.run(Statement(2, "CALL p()"), None)
     assert (outcome.tag, outcome.count, len(outcome.notices)) == (None, 0, 1)
 
