@@ -55,12 +55,12 @@ options:
   named_args:
     description:
       - Values for each "%(name)s" in the statement. Otherwise like O(positional_args).
+      - O(unless) can use them too. Only then write its own percent signs as C(%%).
     type: dict
   unless:
     description:
       - A query that runs first. If it returns a row, the module runs nothing else and reports no change.
       - A statement that may write is refused here.
-      - It can use O(named_args). Only then write its own percent signs as C(%%).
     type: str
   database:
     description:
@@ -159,7 +159,7 @@ notes:
   - Integers, floats, booleans, JSON and arrays keep their type. C(DECIMAL), C(INTERVAL), C(UUID), C(INET) and C(TIME) are returned as text, so that no digit is
     lost, C(DATE), C(TIMESTAMP) and C(TIMESTAMPTZ) as ISO 8601, and C(BYTES) as Base64 (use C(b64decode) in Jinja). NULL is V(null). If two columns have the
     same name, the second becomes C(name_2).
-  - Notices of the database become warnings, for example about rows that a time series has rejected.
+  - Notices of the database become warnings.
   - The result of a query is streamed, and only O(max_rows) rows stay in memory. With O(transport=exec), all do.
   - Ansible prints the statements, but not the values of O(positional_args) and O(named_args). So give secrets there. To set passwords of users, use
     M(kaiwudb.kubernetes.kaiwudb_user).

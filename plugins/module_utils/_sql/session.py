@@ -41,7 +41,7 @@ class Outcome:
     columns: list[tuple[str, str]] = field(default_factory=list)  # (name, type)
     rows: list[dict[str, Any]] | None = None  # those that the collector has kept
     further: tuple[Outcome, ...] = ()  # the other results of a procedure
-    notices: tuple[str, ...] = ()  # such as the number of rows that a time series has rejected
+    notices: tuple[str, ...] = ()
 
     @property
     def text_rows(self) -> list[dict[str, str | None]]:

@@ -107,12 +107,10 @@ def test_export_has_all_rows_despite_the_row_limit(node, tmp_path, transport):
 
 
 @both_transports
-def test_rejected_rows_of_a_time_series_get_a_warning(node, transport):
-    insert = "INSERT INTO plant.m VALUES (1700000000000, 1, 1), (1700000000000, 2, 1)"
-    node.run_module(query=[*SERIES, "SET CLUSTER SETTING ts.dedup.rule = 'discard'"])
-    result = node.run_module(query=[insert, insert], transport=transport)
-    node.run_module(query="RESET CLUSTER SETTING ts.dedup.rule")
-    assert "rows discarded" in str(result["warnings"])
+def test_notice_of_the_database_becomes_a_warning(node, transport):
+    result = node.run_module(query=f"CREATE TABLE t {TABLE}; CREATE INDEX CONCURRENTLY ON t (s)", transport=transport)
+    [warning] = result["warnings"]
+    assert warning.startswith("statement 2: CONCURRENTLY is not required")
 
 
 @both_transports
@@ -140,7 +138,7 @@ def test_milliseconds_as_an_argument_are_the_same_time_as_in_the_statement(node)
     assert node.run_module(query="INSERT INTO gone VALUES (%s)", positional_args=[time])["reason"] == "not_found"
 
 
-def test_cast_of_the_manual_gives_local_times_without_a_zone(node, tmp_path):
+def test_query_of_the_manual_gives_local_times_without_a_zone(node, tmp_path):
     node.run_module(query=[*SERIES, "INSERT INTO plant.m VALUES (1767312000123, 1, 1)"])
     query = "SELECT experimental_strftime(at AT TIME ZONE 'Asia/Shanghai', '%Y-%m-%d %H:%M:%S') AS at FROM plant.m"
     result = node.run_module(query=query, result_file=str(tmp_path / "rows"), result_format="csv")
