@@ -145,6 +145,13 @@ def test_sql_error_says_which_statement_of_the_script_failed(sql, transport):
     assert sql("selec 1", transport=transport)["reason"] == "syntax"
 
 
+@both_transports
+def test_use_holds_for_the_next_statements_and_columns_of_one_name_all_arrive(sql, transport, key):
+    script = f"USE bank; INSERT INTO t VALUES ({key}, 7); SELECT max(id), max(v) FROM t WHERE id = {key}"
+    [row] = sql(script, transport=transport)["rows"]
+    assert (str(row["max"]), row["max_2"]) == (str(key), "7")
+
+
 def test_single_transaction_is_all_or_nothing(sql, key):
     insert = f"INSERT INTO bank.t VALUES ({key}, 1)"
     failed = sql(insert, insert, single_transaction=True)
