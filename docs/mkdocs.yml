@@ -55,6 +55,7 @@ nav:
       - Operations:
           - docs/en/day-to-day.md
           - docs/en/sql.md
+          - docs/en/migrations.md
           - docs/en/scale.md
           - docs/en/upgrade.md
           - docs/en/disks.md
@@ -96,6 +97,7 @@ nav:
       - 运维:
           - docs/zh/day-to-day.md
           - docs/zh/sql.md
+          - docs/zh/migrations.md
           - docs/zh/scale.md
           - docs/zh/upgrade.md
           - docs/zh/disks.md

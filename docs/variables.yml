@@ -489,8 +489,9 @@ sections:
         option: kaiwudb_sql.unless
         zh: 先执行这条只读查询，有结果则不执行语句。
       kaiwudb_database:
-        option: kaiwudb_sql.database
-        zh: 当前数据库，默认为 `defaultdb`。
+        en: Current database of `sql`. `migrate` uses `kaiwudb_migrations_database` instead.
+        zh: '`sql` 的当前数据库。`migrate` 使用的是 `kaiwudb_migrations_database`。'
+        default: defaultdb
       kaiwudb_sql_single_transaction:
         option: kaiwudb_sql.single_transaction
         zh: 在一个事务中执行全部语句；迁移时每个文件一个事务。
@@ -502,12 +503,18 @@ sections:
         en: File that gets the last result as [CSV](sql.md#csv-export-and-import).
         zh: 把最后一个结果集写入这个 [CSV](sql.md#csv-导出与导入) 文件。
       kaiwudb_migrations:
-        en: Folder with the [migrations](sql.md#schema-migrations) for `migrate`.
-        zh: '`migrate` 使用的[迁移文件](sql.md#表结构迁移)目录。'
+        en: Folder with the [migrations](migrations.md) for `migrate`.
+        zh: '`migrate` 使用的[迁移文件](migrations.md)目录。'
       kaiwudb_migrations_database:
         en: Relational database in which the files begin, and which records them.
         zh: 迁移文件开始时的当前库，迁移记录也保存在其中；必须是关系库。
         default: defaultdb
+      kaiwudb_migrations_baseline:
+        en: Version that an [existing database](migrations.md#existing-databases) without a history has. Only later files run.
+        zh: 没有迁移记录的[已有数据库](migrations.md#已有数据库)当前所处的版本；只执行更高版本的文件。
+      kaiwudb_migrations_placeholders:
+        en: Values of the [placeholders](migrations.md#placeholders) in the files, by name.
+        zh: 迁移文件中各[占位符](migrations.md#占位符)的值。
       kaiwudb_sql_transport:
         option: kaiwudb_sql.transport
         zh: '`wire` 使用 psycopg；`exec` 使用 Pod 中的命令行，不需要 psycopg，但每条语句各用一个会话，所有值都是文本。'

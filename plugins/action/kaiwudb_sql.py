@@ -27,4 +27,16 @@ class ActionModule(ModuleAction):
                     self._task.args[option] = self._loader.path_dwim_relative_stack(
                         self._task.get_search_path(), "files", path
                     )
+        if self._variable_names.get("database") == "kaiwudb_migrations_database":
+            self._warn_of_other_database()
         return super()._run_module()
+
+    def _warn_of_other_database(self) -> None:
+        """Say that playbook migrate does not follow the variable of playbook sql, which would move its history."""
+        used = self._task.args.get("database") or "defaultdb"
+        other = self._reader.read("kaiwudb_database").get("kaiwudb_database")
+        if other and other != used:
+            self._display.warning(
+                f"kaiwudb_database is {other}, but migrate runs and records its files in {used}. "
+                "Only kaiwudb_migrations_database chooses that database."
+            )

@@ -40,9 +40,23 @@ options:
       - Path of a folder with files named as Flyway names them, such as C(V2__add_index.sql). The module applies each once, in the order of their versions.
       - It records versions and checksums in the table C(kaiwudb_migrations) of O(database), which must be relational. It refuses a changed or
         half-applied file, a file that another run is applying, and a paused cluster.
+      - It takes over what C(flyway_schema_history) records. A database without a history begins with the newest file like C(B5__schema.sql), and a file
+        like C(R__views.sql) runs after each change of it.
       - O(single_transaction) then holds for each file. Check mode lists the pending files, and lets the database check their syntax.
     type: path
     version_added: 1.4.0
+  baseline:
+    description:
+      - The version that a database with tables but without a history has already. Only later files of O(migrations) run. With V(0), all files run.
+      - A first run needs it if a file would drop or empty an existing table. Write a version with a dot in quotes.
+    type: raw
+    version_added: 1.5.0
+  placeholders:
+    description:
+      - Values for each C(${name}) in the files of O(migrations). They may be secrets. Between quotes a value stays text, and elsewhere it is SQL.
+      - A placeholder without a value stays as it is, with a warning. As a password it is refused.
+    type: dict
+    version_added: 1.5.0
   positional_args:
     description:
       - Values for each C(%s) in the statement, in order. This works with one statement only. Write a percent sign of the statement itself as C(%%).
@@ -318,6 +332,11 @@ unjudged:
   returned: in check mode
   type: list
   elements: int
+database:
+  description: The database that has the history, and in which each file begins.
+  returned: with O(migrations)
+  type: str
+  version_added: 1.5.0
 schema_version:
   description: The highest version that is wholly applied. Empty if there is none.
   returned: with O(migrations), also if a file fails or is refused
@@ -360,7 +379,7 @@ reason:
     - "Errors of the database: V(syntax), V(not_found), V(exists), V(constraint), V(forbidden), V(value), V(serialization), V(outcome_unknown),
       V(statement_timeout), V(resources), V(unsupported), V(read_only), V(not_in_transaction), V(sql)."
     - "Other errors: V(connection), V(draining), V(login), V(security), V(timeout), V(no_pod), V(library_missing),
-      V(input), V(unless), V(output), V(migration_changed), V(migration_incomplete), V(locked), V(paused),
+      V(input), V(unless), V(output), V(baseline_needed), V(migration_changed), V(migration_incomplete), V(locked), V(paused),
       or C(api_) and a reason of the API server, such as V(api_forbidden)."
   returned: failure
   type: str

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.support.kind.kindlab import SQL, until
+from tests.support.sql.migrations import list_statements_of_flyway, write_files
 
 pytestmark = [
     pytest.mark.thorough,
@@ -68,6 +69,21 @@ def test_files_are_applied_once_and_check_mode_only_lists_them(fleet):
     assert fleet.count("eu", "[SHOW TABLES FROM defaultdb]") == 0
     assert len(re.findall(r"migrate +applied 2 files +1\.1", fleet.play("migrate"))) == 3
     assert len(re.findall(r"migrate +nothing to do +1\.1", fleet.play("migrate"))) == 3
+
+
+def test_database_of_flyway_is_taken_over_and_a_secret_is_not_shown(fleet):
+    dump = "DROP TABLE IF EXISTS app.orders; CREATE TABLE app.orders (note STRING)"
+    row = "INSERT INTO app.orders VALUES ('${api_token}')"
+    fleet.place.good("us", module=SQL, query=["CREATE DATABASE app", *list_statements_of_flyway("app", 1, dump), row])
+    write_files(fleet.place.home / "app", V1=dump, V2=row, afterMigrate="SELECT 1")
+    secret = fleet.place.home / "secret.yml"
+    secret.write_text("kaiwudb_migrations_placeholders: {api_token: it's-hunter2}")
+    variables = "kaiwudb_migrations=app kaiwudb_migrations_database=app kaiwudb_database=shop"
+    output = fleet.play("migrate", "--limit", "us", "-vvv", "-e", variables, "-e", f"@{secret}")
+    assert re.search(r"(?s)afterMigrate.sql.*applying V2.sql.*took over 1 record of Flyway, applied 1 file +2", output)
+    assert "kaiwudb_database is shop" in output
+    assert "hunter2" not in output
+    assert fleet.count("us", "app.orders WHERE note IN ('${api_token}', 'it''s-hunter2')") == 2
 
 
 def test_failure_stops_the_fleet_and_its_advice_leads_on(fleet):

@@ -83,7 +83,8 @@ MODULES = {
     "sql": [
         *({"query": query, "transport": way} for query in (WRITES, OTHER_WRITES) for way in ("wire", "exec")),
         {"query": "DELETE FROM plant.meters WHERE d = %(d)s", "named_args": {"d": 1}, "result_file": "HOME/rows"},
-        {"migrations": "HOME/migrations"},
+        {"migrations": "HOME/migrations", "baseline": 0},
+        {"migrations": "HOME/migrations", "baseline": 1},
     ],
     "stream": [
         {"stream": "hourly", "table": "plant.hourly", "query": STREAM.replace("avg", "max")},
@@ -103,7 +104,7 @@ PLAYBOOKS = {
     "drift": [{"cache": "300MiB"}],
     "finalize": [{"name": "upgraded", "image": UPGRADE_IMAGE, "confirm": "upgraded"}],
     "maintain_node": [{"kubernetes_node": "WORKER", "maintenance_state": "drained"}],
-    "migrate": [{"migrations": "HOME/migrations"}],
+    "migrate": [{"migrations": "HOME/migrations", "migrations_baseline": 0}],
     "pause": [{}],
     "prepare_nodes": [{"nodes": "kw", "nodes_connection": "local", "local_path": "/srv/NAMESPACE"}],
     "rebuild": [{"name": "lost", **SINGLE}],

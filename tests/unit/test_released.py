@@ -39,7 +39,7 @@ def test_every_breaking_change_since_an_earlier_release_is_declared(release, now
 # Options whose values Ansible must never print. Those of HARMLESS only have a name that Ansible would warn about.
 SECRET = {
     "api_key", "backup_options", "ca_key", "connection", "env", "kubeconfig", "login_password", "named_args", "password",
-    "positional_args", "s3_secret_key", "s3_session_token", "settings", "users",
+    "placeholders", "positional_args", "s3_secret_key", "s3_session_token", "settings", "users",
 }  # fmt: skip
 HARMLESS = {"certificates_secret", "client_key", "image_pull_secrets", "login_secrets", "s3_access_key", "s3_kms_key"}
 

@@ -22,6 +22,7 @@ class Reason(StrEnum):
     API_REFUSED = "api_refused"
     BACKUP_RUNNING = "backup_running"
     BACKUP_TOO_OLD = "backup_too_old"
+    BASELINE_NEEDED = "baseline_needed"
     BUILD = "build"
     CA_KEY_MISSING = "ca_key_missing"
     CA_NOT_SPREAD = "ca_not_spread"

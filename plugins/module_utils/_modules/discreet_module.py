@@ -35,6 +35,7 @@ _IS_PUBLIC: dict[str, t.Callable[[str, t.Any], bool]] = {
     "settings": lambda name, _value: not is_secret_setting(name),
     "backup_options": lambda name, _value: name not in ("key", "s3_secret_key", "s3_session_token"),
     "env": is_harmless_variable,
+    "placeholders": is_harmless_variable,
 }
 
 

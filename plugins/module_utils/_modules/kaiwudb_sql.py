@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import replace
@@ -28,8 +29,10 @@ from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._sql.command_line_session import CommandLineSession
 from .._sql.errors import SqlError
 from .._sql.login import open_admin_session, open_logged_in_session
-from .._sql.migrations.files import Migration, read_migrations
-from .._sql.migrations.history import History
+from .._sql.migrations.files import Migration, read_folder
+from .._sql.migrations.first_run import parse_baseline
+from .._sql.migrations.history import TABLE, History
+from .._sql.migrations.placeholders import Placeholders
 from .._sql.migrations.run import MigrationRun
 from .._sql.pods import DatabasePod, list_database_pods
 from .._sql.psycopg_session import import_psycopg
@@ -46,6 +49,8 @@ ARGUMENTS: ArgumentSpec = {
     "query": {"type": "raw"},
     "src": {"type": "path", "aliases": ["file"]},
     "migrations": {"type": "path"},
+    "baseline": {"type": "raw"},
+    "placeholders": {"type": "dict", "no_log": True},
     "positional_args": {"type": "list", "elements": "raw", "no_log": True},
     "named_args": {"type": "dict", "no_log": True},
     "unless": {"type": "str"},
@@ -279,9 +284,14 @@ def _run_statements(module: AnsibleModule, params: dict[str, Any]) -> Result:
 
 def _migrate(module: AnsibleModule, params: dict[str, Any], call: ModuleCall) -> Result:
     _refuse_invalid_options(params)
-    files = read_migrations(params["migrations"])
+    login = build_login(params)
+    baseline = parse_baseline(params["baseline"])
+    placeholders = Placeholders.parse(params["placeholders"] or {}).add_built_in(
+        database=login.database, defaultschema="public", table=TABLE, user=login.user, timestamp=time.strftime("%F %T")
+    )
+    folder = read_folder(params["migrations"], placeholders)
     import_psycopg()
-    client, login = Client(read_connection_options(module)), build_login(params)
+    client = Client(read_connection_options(module))
     names = Names(params["name"], params["namespace"])
     pods = list_running_pods_or_fail(client, names, params["pod"], login.password)
 
@@ -291,8 +301,8 @@ def _migrate(module: AnsibleModule, params: dict[str, Any], call: ModuleCall) ->
         return StatementRequest(statements, None, None, params["single_transaction"], collector=RowCollector(0))
 
     open_session = partial(open_admin_session, client, names, pods, login, params["statement_timeout"])
-    run = MigrationRun(History(login.database), open_session, build_request, Guard(client, names, call), call)
-    return run.migrate(files) | {"server": client.server}
+    run = MigrationRun(History(login.database), open_session, build_request, Guard(client, names, call), call, baseline)
+    return run.migrate(folder) | {"server": client.server}
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
@@ -313,5 +323,6 @@ _EXCLUSIVE = [
     ("query", "src"),
     ("positional_args", "named_args"),
     *(("migrations", name) for name in _NOT_WITH_MIGRATIONS),
+    *((name, other) for name in ("baseline", "placeholders") for other in ("query", "src")),
 ]
 MODULE = Module({**AUTH_ARGS, **ARGUMENTS}, run_module, rules={"mutually_exclusive": _EXCLUSIVE})

@@ -94,7 +94,7 @@ class User:
         """Add a file. Afterwards each statement of each file must have taken effect exactly once."""
         lacking = {version: self.enter_lacking_changes(changes) for version, changes in self.files.items()}
         self.enter_lacking_changes(self.write_migration())
-        while (run := self.try_to_play("migrate", migrations=str(self.migrations))).returncode:
+        while (run := self.try_to_play("migrate", migrations=str(self.migrations), migrations_baseline="0")).returncode:
             repair = re.search(r"UPDATE \S+ SET finished_at = .*? WHERE version = '(\d+)'", run.stdout)
             if "migration_incomplete" not in run.stdout or not repair or int(repair[1]) not in lacking:
                 self.report(f"migrate has failed: {run.stdout}")

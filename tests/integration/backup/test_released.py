@@ -83,7 +83,7 @@ def test_migrations_that_an_earlier_release_has_applied_are_not_pending(other, t
     (tmp_path / "migrations" / "V2__new.sql").write_text("SELECT 1")
     with other.session(0) as session:
         records = history.History(name).read(session)
-    pending = plan.list_pending(files.read_migrations(str(tmp_path / "migrations")), records, history.TABLE)
+    pending = plan.list_pending(files.read_folder(str(tmp_path / "migrations")).migrations, records, history.TABLE)
     assert [migration.name for migration in pending] == ["V2__new.sql"]
 
 

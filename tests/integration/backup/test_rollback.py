@@ -15,12 +15,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.rollback import RollbackBackup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.files import read_migrations
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.history import History
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.run import MigrationRun
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest
 
 from tests.support.failures import fails_with
+from tests.support.sql.migrations import list_statements_of_flyway, migrate, write_files
 
 pytestmark = [pytest.mark.subjects("snapshots"), pytest.mark.part("backups-restores")]
 
@@ -259,29 +256,55 @@ def test_backup_reuses_no_file_of_a_table_that_had_the_same_id(alone, rollback, 
 
 
 def test_migrate_repeats_only_files_without_time_series(alone, rollback, tmp_path):
-    def build_request(migration):
-        return StatementRequest(migration.read_statements())
-
-    def migrate():
-        call = MagicMock(check=False, who="ann")
-        run = MigrationRun(History("defaultdb"), lambda: alone.session(0), build_request, MagicMock(), call)
-        return run.migrate(read_migrations(str(folder)))["applied"]
-
     (folder := tmp_path / "migrations").mkdir()
     (folder / "V1.sql").write_text("CREATE TABLE defaultdb.notes (k INT PRIMARY KEY)")
     (folder / "V2.sql").write_text(f"INSERT INTO defaultdb.notes VALUES (2); DROP TABLE p.t; {create('p.t')}")
     (folder / "V3.sql").write_text("INSERT INTO defaultdb.notes VALUES (3)")
     alone.run(create("p.t"))
     rollback.take_snapshot()
-    migrate()
+    migrate(alone, folder, baseline="0")
     alone.run(insert("p.t", "1, 2, 1"))
     rollback.roll_back()
     assert "V1.sql, V2.sql" in rollback.warnings[0]
     with fails_with("migration_incomplete", "V2.sql"):
-        migrate()
+        migrate(alone, folder)
     alone.run("UPDATE defaultdb.kaiwudb_migrations SET finished_at = now() WHERE version = '2'")
-    assert migrate() == ["V3.sql"]
+    assert migrate(alone, folder)["applied"] == ["V3.sql"]
     assert alone.value("SELECT b FROM p.t") == 2
+
+
+def test_no_kind_of_history_repeats_a_write_to_time_series(alone, rollback, tmp_path):
+    def run(database, **options):
+        return migrate(alone, tmp_path / database, database, **options)["applied"]
+
+    write = insert("p.t", "1, 2, 1")
+    alone.run(create("p.t"), "CREATE TS DATABASE q", create("q.t"))
+    for database in ("taken", "flyway", "repeated", "based", "squashed", "renamed"):
+        alone.run(f"CREATE DATABASE {database}")
+    for database in ("taken", "flyway"):
+        write_files(tmp_path / database, V1="SELECT 1", V2="SELECT 2", V3=write)
+        alone.run(*list_statements_of_flyway(database, 1, "SELECT 1"))
+    write_files(tmp_path / "repeated", R__a="SELECT 1", R__b="SELECT 1", R__c="SELECT 1")
+    run("repeated")
+    rollback.take_snapshot()
+    alone.run(*list_statements_of_flyway("flyway", 2, "SELECT 2"), *list_statements_of_flyway("flyway", 3, write))
+    write_files(tmp_path / "repeated", R__b="SELECT 2", R__c=insert("${table}", "1, 2, 1"))
+    write_files(tmp_path / "based", V1=write, V2="SELECT 2")
+    write_files(tmp_path / "squashed", V1=write)
+    write_files(tmp_path / "renamed", V1=insert("q.t", "1, 2, 1"))
+    for database in ("taken", "repeated", "squashed", "renamed"):
+        run(database, placeholders={"table": "p.t"})
+    run("based", baseline="1")
+    write_files(tmp_path / "squashed", B2=write)
+    alone.run("ALTER DATABASE q RENAME TO r")
+    rollback.roll_back()
+    repeated = {"taken": ["V2.sql"], "flyway": ["V2.sql"], "repeated": ["R__b.sql"], "squashed": [], "renamed": []}
+    for database, applied in repeated.items():
+        with fails_with("migration_incomplete", applied=applied):
+            run(database, placeholders={"table": "p.t"})
+    with fails_with("baseline_needed"):
+        run("based")
+    assert run("based", baseline="1") == ["V2.sql"]
 
 
 def test_writes_in_spite_of_the_read_only_mode_are_ended_or_found(alone, rollback):

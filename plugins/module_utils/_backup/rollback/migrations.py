@@ -7,7 +7,8 @@ from __future__ import annotations
 import typing as t
 from functools import partial
 
-from ..._sql.migrations.history import TABLE, History
+from ..._sql.migrations import flyway
+from ..._sql.migrations.history import TABLE, History, convert_row
 from ..._sql.objects.change import quote_identifier
 from ..format import saved_rows
 from ..format.backup_files import Backup
@@ -22,21 +23,30 @@ def record_newer_migrations(
     session: RetryingSession, destination: Destination, backup: Backup, survey: Survey
 ) -> list[str]:
     """Add the records that only the backup has. Return the names of all files that are recorded as rolled back."""
-    tables = [table for table in backup.catalogue.tables if (table.schema, table.name) == ("public", TABLE)]
+    tables = [
+        table
+        for table in backup.catalogue.tables
+        if (table.schema, table.name) == ("public", TABLE) or table.name == flyway.TABLE
+    ]
     present = names.read_table_names(session)
-    files: list[str] = []
+    files: dict[str, list[str]] = {}
     seen = set[str | None]()
     for table in sorted(tables, key=lambda table: table.id):
         rows = list(_read_records(destination, backup, table))
         is_old = survey.is_old_id(table.id) and table.id in present
         history = History(present[table.id][0] if is_old else table.database)
-        starts = {row["started_at"] for row in rows}
-        is_copy = starts <= seen and (history.database, TABLE) not in present.values()  # as a restore makes it
+        starts = {row.get("started_at") or row.get("installed_on") for row in rows}
+        is_copy = starts <= seen and (history.database, table.name) not in present.values()  # as a restore makes it
         seen |= starts
-        if not is_copy and history.database not in names.list_series_databases(session):
-            session.run_sql(f"CREATE DATABASE IF NOT EXISTS {quote_identifier(history.database)}")
-            files += session.run_with_retries(partial(history.record_as_rolled_back, rows=rows))
-    return files
+        if is_copy or history.database in names.list_series_databases(session):
+            continue
+        session.run_sql(f"CREATE DATABASE IF NOT EXISTS {quote_identifier(history.database)}")
+        records = [convert_row(row) for row in rows] if table.name == TABLE else flyway.convert_rows(rows)
+        of_flyway = session.run_with_retries(history.read_flyway).values()
+        kept = {(record.version, record.checksum) for older in of_flyway for record in older}
+        if newer := [record for record in records if (record.version, record.checksum) not in kept]:
+            files[history.database] = session.run_with_retries(partial(history.record_as_rolled_back, newer=newer))
+    return [file for of_database in files.values() for file in of_database]
 
 
 def _read_records(destination: Destination, backup: Backup, table: Item) -> t.Iterator[dict[str, str | None]]:

@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Schema migrations: a folder of SQL files, each of which a database gets once.
 
-1. `files` reads the folder.
-2. `plan` compares it with the records in the database.
-3. `history` inserts a file's record, runs its statements, and completes the record. The record's primary key lets only
+1. `files` reads the folder, and `placeholders` fills in their values.
+2. `history` reads the records of the database. `flyway` adds those of Flyway's table, and `first_run` a baseline.
+3. `plan` compares files and records. `reach` tells what a file may destroy, or may have left after a rollback.
+4. `history` inserts a file's record, runs its statements, and completes the record. The record's primary key lets only
    one run have the file, and a record that is not complete stops all later runs.
 
 `run` does these steps.

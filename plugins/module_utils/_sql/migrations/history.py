@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import time
 import typing as t
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -14,8 +15,9 @@ from ..errors import SqlError
 from ..objects.change import quote_identifier
 from ..psycopg_session import WireSession
 from ..run import StatementReport, StatementRequest, run_request_in_session
-from . import plan
-from .files import Migration, parse_version
+from . import flyway, plan
+from .files import REPEATABLE, Migration, rank_version
+from .reach import Namespaces, Table
 
 TABLE = "kaiwudb_migrations"
 _COLUMNS = (
@@ -23,9 +25,15 @@ _COLUMNS = (
     "applied_by STRING NOT NULL, session_id STRING NOT NULL, started_at TIMESTAMPTZ NOT NULL, finished_at TIMESTAMPTZ"
 )
 _BEGIN = "INSERT INTO {} VALUES (%s, %s, %s, 0, %s, %s, now(), NULL)"
+_PROGRESS = "UPDATE {} SET statements_done = %s WHERE version = %s"
+_FINISH = "UPDATE {} SET statements_done = %s, finished_at = now() WHERE version = %s"
+_TABLES = (
+    "SELECT table_catalog, table_schema, table_name FROM {}.information_schema.tables "
+    "WHERE table_type LIKE '%TABLE' AND table_catalog <> 'system'"
+)
+_PROGRESS_SHARE = 0.2  # of a file's time, at most
 # A schema change goes on as a job after these failures of its statement.
 _MAY_GO_ON = (Reason.STATEMENT_TIMEOUT, Reason.TIMEOUT, Reason.CONNECTION, Reason.DRAINING)
-_ROLLED_BACK = "rollback"  # in place of the id of a session
 _COMMITTED_WITHOUT_SCHEMA_CHANGE = "XXA00"
 
 
@@ -54,86 +62,130 @@ class History:
             query = "SELECT session_id FROM kwdb_internal.cluster_sessions"
             ended -= {row["session_id"] for row in session.read_text_rows(query)}
             rows = self._read_rows(session)  # a session may just have ended with success
-        records = [
-            plan.Record(
-                version=row["version"],
-                file=row["file"],
-                checksum=row["checksum"],
-                statements_done=row["statements_done"],
-                is_finished=row["finished_at"] is not None,
-                applied_by=row["applied_by"],
-                is_running=row["finished_at"] is None and row["session_id"] not in ended,
-                is_rolled_back=_is_rolled_back(row),
-            )
-            for row in rows
-        ]
-        return sorted(records, key=lambda record: parse_version(record.version))
+        records = [convert_row(row) for row in rows]
+        records = [replace(item, is_running=not item.is_finished and item.session_id not in ended) for item in records]
+        return sorted(records, key=lambda record: rank_version(record.version))
 
     def _read_rows(self, session: WireSession) -> list[dict[str, t.Any]]:
         return session.run_internal_sql(f"SELECT * FROM {self.table}").rows or []
 
+    def read_flyway(self, session: WireSession) -> dict[str, list[plan.Record]]:
+        """Return Flyway's records by the name of their table. Each schema may have one."""
+        tables = [
+            quote_identifier(*table) for table in list_tables(session, self.database) if table.name == flyway.TABLE
+        ]
+        return {table: flyway.convert_rows(session.read_text_rows(f"SELECT * FROM {table}")) for table in tables}
+
     def create(self, session: WireSession) -> None:
         session.run_internal_sql(f"CREATE TABLE IF NOT EXISTS {self.table} ({_COLUMNS})")
 
-    def record_as_rolled_back(self, session: WireSession, rows: Sequence[t.Mapping[str, t.Any]]) -> list[str]:
-        """Add those rows of a newer table that this one lacks, as unfinished. Return the files of all such records."""
-        self.create(session)
-        known = {row["version"] for row in self._read_rows(session)}
-        for row in rows:
-            if row["version"] not in known:
-                self._write(
-                    session, _BEGIN, [row["version"], row["file"], row["checksum"], row["applied_by"], _ROLLED_BACK]
-                )
-        return sorted((row["file"] for row in self._read_rows(session) if _is_rolled_back(row)), key=parse_version)
+    def exchange(self, session: WireSession, *, old: Sequence[plan.Record], new: Sequence[plan.Record]) -> None:
+        """Delete and add records, all or none. Raise Refusal if another run has written one since `old` was read."""
+        session.begin()
+        try:
+            for record in old:
+                delete = "DELETE FROM {} WHERE version = %s AND session_id = %s"
+                self._write(session, delete, [record.version, record.session_id])
+            for record in new:
+                values = [record.version, record.file, record.checksum, record.applied_by, record.session_id]
+                self._write(session, _BEGIN, values)
+                if record.is_finished:
+                    self._write(session, _FINISH, [record.statements_done, record.version])
+            session.commit()
+        except SqlError as error:
+            with suppress(SqlError):
+                session.rollback()
+            if error.reason == Reason.CONSTRAINT:
+                raise plan.build_refusal_for_other_run(new[0].file) from None
+            raise
 
-    def apply(self, session: WireSession, migration: Migration, request: StatementRequest, who: str) -> None:
-        """Run a file's statements, unless another run has begun them. Raise TaskError if one fails."""
+    def record_as_rolled_back(self, session: WireSession, newer: Sequence[plan.Record]) -> list[str]:
+        """Add those records of a newer table that this one lacks, as unfinished. Return the files of all such records."""
+        self.create(session)
+        known = {row["version"]: convert_row(row) for row in self._read_rows(session)}
+        for record in newer:
+            old = known.get(record.version)
+            if not old or (record.version.startswith(REPEATABLE) and old.checksum != record.checksum):
+                known[record.version] = replace(record, is_finished=False, session_id=plan.ROLLED_BACK)
+                self.exchange(session, old=[old] if old else [], new=[known[record.version]])
+        return [known[version].file for version in sorted(known, key=rank_version) if known[version].is_rolled_back]
+
+    def apply(
+        self,
+        session: WireSession,
+        migration: Migration,
+        request: StatementRequest,
+        who: str,
+        earlier: Sequence[plan.Record] = (),
+    ) -> None:
+        """Run a file's statements, unless another run has begun them. Raise TaskError if one fails.
+
+        `earlier` has the file's record if it runs again.
+        """
+        [own] = session.read_text_rows("SHOW session_id")
+        claim = plan.Record(
+            migration.version, migration.name, migration.checksum, 0, False, who, session_id=str(own["session_id"])
+        )
+        progress_due = time.monotonic()
 
         def record_progress(count: int) -> None:
-            self._write(session, "UPDATE {} SET statements_done = %s WHERE version = %s", [count, migration.version])
+            """Note the count now and then. It only guides a repair; the unfinished record prevents a repetition."""
+            nonlocal progress_due
+            if (began := time.monotonic()) >= progress_due:
+                self._write(session, _PROGRESS, [count, migration.version])
+                progress_due = began + (time.monotonic() - began) / _PROGRESS_SHARE
             if request.on_commit:
                 request.on_commit(count)
 
-        self._claim(session, migration, who)
+        self.exchange(session, old=earlier, new=[claim])
         try:
             run_request_in_session(session, replace(request, on_commit=record_progress), StatementReport())
-            finish = "UPDATE {} SET statements_done = %s, finished_at = now() WHERE version = %s"
-            self._write(session, finish, [len(request.statements), migration.version])
+            self._write(session, _FINISH, [len(request.statements), migration.version])
         except SqlError as error:
-            failure = error.to_task_error()
-            is_released = _has_left_nothing(error) and self._release(session, migration)
-            remedy = "It is not recorded as applied. Correct it, and run again."
-            if not is_released:
-                remedy = f"It is half applied. {plan.explain_repair(migration.version, migration.checksum, self.table)}"
-            raise TaskError(f"{migration.name}: {error}", error.reason, remedy, **failure.facts) from None
-
-    def forget_rolled_back(self, session: WireSession, migration: Migration) -> None:
-        self._write(session, "DELETE FROM {} WHERE version = %s AND session_id = %s", [migration.version, _ROLLED_BACK])
-
-    def _claim(self, session: WireSession, migration: Migration, who: str) -> None:
-        [own] = session.read_text_rows("SHOW session_id")
-        values = [migration.version, migration.name, migration.checksum, who, own["session_id"]]
-        try:
-            self._write(session, _BEGIN, values)
-        except SqlError as error:
-            if error.reason == Reason.CONSTRAINT:
-                raise plan.build_refusal_for_other_run(migration.name) from None
-            raise
-
-    def _release(self, session: WireSession, migration: Migration) -> bool:
-        """Delete a file's record, and return whether that was possible."""
-        with suppress(SqlError):
-            session.rollback()
-            self._write(session, "DELETE FROM {} WHERE version = %s", [migration.version])
-            return True
-        return False
+            repair = plan.explain_repair(migration.version, migration.checksum, self.table)
+            remedy = f"The file is half applied. {repair}"
+            with suppress(SqlError):
+                session.rollback()
+                if _has_left_nothing(error):
+                    self.exchange(session, old=[claim], new=[record for record in earlier if record.is_finished])
+                    remedy = "It is not recorded as applied. Correct it, and run again."
+                elif error.kept_statements:
+                    self._write(session, _PROGRESS, [error.kept_statements, migration.version])
+            failure = migration.placeholders.mask(error).to_task_error()
+            raise TaskError(f"{migration.name}: {failure.why}", error.reason, remedy, **failure.facts) from None
 
     def _write(self, session: WireSession, statement: str, values: Sequence[object]) -> None:
         session.run_internal_sql(statement.format(self.table.replace("%", "%%")), values)
 
 
-def _is_rolled_back(row: t.Mapping[str, t.Any]) -> bool:
-    return row["finished_at"] is None and row["session_id"] == _ROLLED_BACK
+def convert_row(row: t.Mapping[str, t.Any]) -> plan.Record:
+    return plan.Record(
+        version=row["version"],
+        file=row["file"],
+        checksum=row["checksum"],
+        statements_done=int(row["statements_done"]),
+        is_finished=row["finished_at"] is not None,
+        applied_by=row["applied_by"],
+        session_id=row["session_id"],
+    )
+
+
+def list_tables(session: WireSession, database: str = "") -> list[Table]:
+    """Return the users' tables in one database, or in all."""
+    rows = session.read_text_rows(_TABLES.format(quote_identifier(database)))
+    return sorted(Table(*map(str, row.values())) for row in rows)
+
+
+def read_namespaces(session: WireSession) -> Namespaces:
+    names = Namespaces(set(), set())
+    for row in session.read_text_rows("SHOW DATABASES"):
+        database = str(row["database_name"])
+        if row.get("engine_type") == "TIME SERIES":
+            names.series.add(database)
+        else:
+            query = f"SELECT schema_name FROM {quote_identifier(database)}.information_schema.schemata"
+            names.relational |= {database, *(str(row["schema_name"]) for row in session.read_text_rows(query))}
+    return names
 
 
 def _has_left_nothing(error: SqlError) -> bool:

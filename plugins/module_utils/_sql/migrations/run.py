@@ -5,21 +5,23 @@
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field, replace
 
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
-from ..._common.wording import pluralize
+from ..._common.wording import pluralize, user_option_name
 from ..errors import SqlError
-from ..objects.change import quote_identifier
 from ..psycopg_session import WireSession
 from ..run import StatementRequest, find_syntax_error
-from . import plan
-from .files import Migration, parse_version
-from .history import History
-from .reach import Namespaces
+from ..statements import Statement
+from . import first_run, flyway, plan
+from .files import Folder, Migration, parse_version
+from .history import History, list_tables, read_namespaces
+from .reach import Table
+
+_BATCH_LENGTH = 50_000  # characters that the database parses at once
 
 
 class Guard(t.Protocol):
@@ -44,68 +46,132 @@ class MigrationRun:
     build_request: Callable[[Migration], StatementRequest]
     guard: Guard
     call: ModuleCall
+    baseline: str = ""
     version: str = ""
     applied: list[str] = field(default_factory=list)
-    rolled_back: set[str] = field(default_factory=set)  # versions
+    warnings: list[str] = field(default_factory=list)
+    stored: list[plan.Record] | None = None  # the rows of the table before the run; None without a table
+    records: list[plan.Record] = field(default_factory=list)  # these, with Flyway's or the baseline
+    has_adopted: bool = False  # whether the table has got the difference
 
-    def migrate(self, migrations: Sequence[Migration]) -> dict[str, t.Any]:
+    @property
+    def adopted(self) -> list[plan.Record]:
+        stored = set(self.stored or ())
+        return [record for record in self.records if record not in stored]
+
+    def migrate(self, folder: Folder) -> dict[str, t.Any]:
         """Apply what is pending, and return the module's result. A failure also says which version was reached."""
         with self.open_session() as session:
-            records = self.history.read(session)
-        self.version = plan.find_version(records or ())
+            self.stored = self.history.read(session)
+        self.records = list(self.stored or ())
+        self.version = plan.find_version(self.records)
+        self.warnings += folder.warnings
         try:
-            pending = plan.list_pending(migrations, records or (), self.history.table)
-            self.rolled_back = {record.version for record in records or () if record.is_rolled_back}
-            safe = pending
-            if self.rolled_back:
-                safe = pending[: plan.count_safe_to_apply(pending, records or (), self._read_namespaces())]
-            if safe:
+            with self.open_session() as session:
+                safe = pending = self._plan(session, folder.migrations)
+                if any(record.is_rolled_back for record in self.records):
+                    safe = pending[: plan.count_safe_to_apply(pending, self.records, read_namespaces(session))]
+                self.warnings += plan.check_placeholders(safe)
+                for migration in safe:
+                    self._check_syntax(session, migration)
+            if safe or self.adopted:
                 self.guard.check()
-                self._check_syntax(safe)
-                self._apply_all(safe, must_create_table=records is None)
+                self._apply_all(safe)
             if safe != pending:
                 raise plan.build_error_after_rollback(pending[len(safe)], self.history.table)
         except (TaskError, SqlError) as error:
             failure = error.to_task_error() if isinstance(error, SqlError) else error
-            failure.facts.update(schema_version=self.version, applied=self.applied)
-            if self.applied:
-                failure.facts.update(changed=True, did=f"applied {pluralize(len(self.applied), 'file')}")
+            failure.facts.update(self._build_facts())
+            if self.applied or self.has_adopted:
+                failure.facts.update(changed=True, did=self._describe_work(len(self.applied)))
             raise failure from None
-        return self._build_result(pending) | {"warnings": plan.warn_of_missing_files(migrations, records or ())}
+        did = self._describe_work(len(pending))
+        return self._build_facts() | {
+            "changed": bool(did),
+            "msg": f"{did or 'nothing to do'}; the version is {self.version or 'none'} in {self.history.database}",
+            "did": did,
+            "pending": [migration.name for migration in pending[len(self.applied) :]],
+        }
 
-    def _read_namespaces(self) -> Namespaces:
-        names = Namespaces(set(), set())
-        with self.open_session() as session:
-            for row in session.read_text_rows("SHOW DATABASES"):
-                database = str(row["database_name"])
-                if row.get("engine_type") == "TIME SERIES":
-                    names.series.add(database)
-                else:
-                    query = f"SELECT schema_name FROM {quote_identifier(database)}.information_schema.schemata"
-                    names.relational |= {database, *(str(row["schema_name"]) for row in session.read_text_rows(query))}
-        return names
+    def _plan(self, session: WireSession, migrations: Sequence[Migration]) -> list[Migration]:
+        """Complete the records, and return the pending files. Raise Refusal if they must not run."""
+        database = self.history.database
+        self._add_records_of_flyway(session, migrations)
+        existing: list[Table] = []
+        if not self.records:
+            tables = list_tables(session)
+            self.warnings += first_run.warn_of_other_histories(tables, database)
+            existing = first_run.select_tables_in_reach(tables, migrations, database)
+        if self.baseline:
+            self._add_baseline(has_tables=bool(existing))
+        self.version = plan.find_version(self.records)
+        self.call.show(f"database {database} has {f'version {self.version}' if self.version else 'no version yet'}")
+        self.warnings += plan.warn_of_missing_files(migrations, self.records)
+        pending = plan.list_pending(migrations, self.records, self.history.table)
+        if existing and not self.baseline:
+            first_run.refuse_loss(pending, existing, database)
+            self.warnings.append(first_run.warn_of_tables(existing, database))
+        return pending
 
-    def _check_syntax(self, pending: Sequence[Migration]) -> None:
+    def _add_records_of_flyway(self, session: WireSession, migrations: Sequence[Migration]) -> None:
+        histories = self.history.read_flyway(session)
+        if not (table := flyway.choose_table(histories, migrations)):
+            if any(histories.values()) and not self.records:
+                self.warnings.append(f"{flyway.TABLE} has none of this folder's files, so it is not taken over.")
+            return
+        new = {
+            record.version: record for record in flyway.select_new(histories[table], self.records, migrations, table)
+        }
+        self.records = list(({record.version: record for record in self.records} | new).values())
+
+    def _add_baseline(self, *, has_tables: bool) -> None:
+        """Begin with the baseline if there are tables without a history, or if a rollback has undone an earlier one."""
+        undone = [record for record in self.records if record.file == plan.BASELINE and record.is_rolled_back]
+        if self.baseline == first_run.NOTHING_APPLIED:
+            self.records = [record for record in self.records if record not in undone]
+        elif has_tables or undone:
+            others = [record for record in self.records if record not in undone and record.version != self.baseline]
+            self.records = [plan.Record(self.baseline, plan.BASELINE, "", 0, True, self.call.who), *others]
+        elif parse_version(self.baseline) > parse_version(plan.find_version(self.records)):
+            why = "a history already" if self.records else "no tables yet"
+            self.warnings.append(f"{user_option_name('baseline')} is not used: {self.history.database} has {why}.")
+
+    def _check_syntax(self, session: WireSession, migration: Migration) -> None:
         """Let the database parse all statements before the first one runs, so that a typo leaves no half file."""
-        with self.open_session() as session:
-            for migration in pending:
-                for statement in self.build_request(migration).statements:
-                    if error := find_syntax_error(session, statement):
-                        cause = f"{migration.name}, line {statement.line}: {error.message}"
-                        raise Refusal(cause, Reason.SYNTAX, "Correct it, and run again.", resumable=False)
+        for batch in _iterate_batches(self.build_request(migration).statements):
+            if not find_syntax_error(session, Statement(0, "\n;".join(statement.text for statement in batch))):
+                continue
+            for statement in batch:
+                if error := find_syntax_error(session, statement):
+                    cause = f"{migration.name}, line {error.line}: {migration.placeholders.mask(error).message}"
+                    raise Refusal(cause, Reason.SYNTAX, "Correct it, and run again.", resumable=False)
 
-    def _apply_all(self, pending: Sequence[Migration], *, must_create_table: bool) -> None:
+    def _apply_all(self, pending: Sequence[Migration]) -> None:
         if self.call.check:
             for migration in pending:
                 self.call.show(f"pending: {migration.name}")
             return
+        for warning in self.warnings:  # Ansible prints them only when the task has ended
+            self.call.show(f"warning: {warning}")
         with self.guard.hold():
+            if self.records != self.stored:
+                self.guard.check()
+                self._store_records()
             for migration in pending:
                 self.guard.check()
                 self.call.show(f"applying {migration.name}")
-                self._apply(migration, must_create_table=must_create_table and not self.applied)
+                self._apply(migration)
 
-    def _apply(self, migration: Migration, *, must_create_table: bool) -> None:
+    def _store_records(self) -> None:
+        with self.open_session() as session:
+            if self.stored is None:
+                self.history.create(session)
+            if (self.history.read(session) or []) != (self.stored or []):
+                raise plan.build_refusal_for_other_run("the history")
+            self.history.exchange(session, old=list(set(self.stored or ()) - set(self.records)), new=self.adopted)
+        self.has_adopted = bool(self.adopted)
+
+    def _apply(self, migration: Migration) -> None:
         request = self.build_request(migration)
 
         def check_before_next_statement(done: int) -> None:
@@ -118,25 +184,41 @@ class MigrationRun:
                 remedy = f"{migration.name} is applied up to statement {done}. {repair}"
                 raise TaskError(error.why, error.reason, remedy, changed=True, resumable=False) from None
 
+        earlier = [record for record in self.records if record.version == migration.version]
+        watched = replace(request, on_commit=check_before_next_statement)
         with self.open_session() as session:  # a file's USE and SET must not reach the next file
-            if must_create_table:
-                self.history.create(session)
-            if migration.version in self.rolled_back:
-                self.history.forget_rolled_back(session, migration)
-            self.history.apply(
-                session, migration, replace(request, on_commit=check_before_next_statement), self.call.who
-            )
+            self.history.apply(session, migration, watched, self.call.who, earlier)
         self.version = max(self.version, migration.version, key=parse_version)
         self.applied.append(migration.name)
 
-    def _build_result(self, pending: Sequence[Migration]) -> dict[str, t.Any]:
-        verb = "would apply" if self.call.check else "applied"
-        did = f"{verb} {pluralize(len(pending), 'file')}" if pending else ""
+    def _build_facts(self) -> dict[str, t.Any]:
         return {
-            "changed": bool(pending),
-            "msg": f"{did or 'nothing to do'}; the version is {self.version or 'none'}",
-            "did": did,
+            "database": self.history.database,
             "schema_version": self.version,
             "applied": self.applied,
-            "pending": [migration.name for migration in pending[len(self.applied) :]],
+            "warnings": self.warnings,
         }
+
+    def _describe_work(self, file_count: int) -> str:
+        is_check = self.call.check
+        parts = []
+        if count := sum(record.session_id == flyway.TAKEN_OVER for record in self.adopted):
+            parts.append(f"{'would take' if is_check else 'took'} over {pluralize(count, 'record')} of Flyway")
+        elif self.adopted:
+            parts.append(f"{'would set' if is_check else 'set'} baseline {self.baseline}")
+        if file_count:
+            parts.append(f"{'would apply' if is_check else 'applied'} {pluralize(file_count, 'file')}")
+        return ", ".join(parts)
+
+
+def _iterate_batches(statements: Iterable[Statement]) -> Iterator[list[Statement]]:
+    batch: list[Statement] = []
+    length = 0
+    for statement in statements:
+        if batch and length + len(statement.text) > _BATCH_LENGTH:
+            yield batch
+            batch, length = [], 0
+        batch.append(statement)
+        length += len(statement.text)
+    if batch:
+        yield batch

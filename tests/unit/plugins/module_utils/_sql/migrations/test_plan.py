@@ -20,7 +20,7 @@ def read_folder(folder, *names):
     for name in names:
         (folder / name).parent.mkdir(exist_ok=True)
         (folder / name).write_text(f"SELECT '{name}'")
-    return files.read_migrations(str(folder))
+    return files.read_folder(str(folder)).migrations
 
 
 def record(migration, **changes):
@@ -33,17 +33,38 @@ def test_files_are_sorted_by_the_numbers_of_their_versions(tmp_path):
 
 
 @pytest.mark.parametrize(("names", "problem"), [
-    (["V1_add.sql"], "has no version"), (["v1__a.sql"], "has no version"), (["V1__a.SQL"], "has no version"),
-    (["R__view.sql"], "has no version"), (["V1__a.sql", "V1.0__b.sql"], "same version"), (["notes.txt"], "has no file"),
+    (["V1_add.sql"], "has no version"), (["v1__a.sql"], "has no version"), (["B1.sql", "B1__b.SQL"], "same version"),
+    (["R__a_b.sql", "R__a b.sql"], "same description"), (["V1__a.sql", "V1.0__b.sql"], "same version"), (["notes.txt"], "has no file"),
 ])  # fmt: skip
 def test_folder_with_a_wrong_name_is_refused(tmp_path, names, problem):
     with fails_with("invalid_option", problem):
         read_folder(tmp_path, *names)
 
 
+def test_new_database_gets_the_last_baseline_then_versions_then_repeatable_files(tmp_path):
+    expected = ["B2__all.sql", "V3.SQL", "R__10.sql", "R__9.sql", "R__B.sql", "R__a_b.sql", "R__a-a.sql"]
+    migrations = read_folder(tmp_path, "B1.sql", "V1.sql", "V2.sql", *expected)
+    pending = plan.list_pending(migrations, [], "t")
+    assert [migration.name for migration in pending] == expected
+    assert plan.list_pending(migrations, list(map(record, pending)), "t") == []
+    undone = [record(migration, is_finished=False, session_id=plan.ROLLED_BACK) for migration in pending]
+    assert plan.list_pending(migrations, undone, "t") == plan.list_pending(migrations, undone[1:], "t") == pending
+
+
+@pytest.mark.parametrize(("name", "kind"), [
+    ("afterMigrate__01.sql", "callbacks"), ("V2__a.java", "Java"), ("V2__b.sql.txt", "end in .sql"), ("V3__c", "end in .sql"),
+    ("1.0__drop.sql", "without a name like"), ("R.sql", "without a name like"), ("V1.sql.conf", "settings"),
+])  # fmt: skip
+def test_file_that_does_not_run_is_named_for_what_it_is(tmp_path, name, kind):
+    assert len(read_folder(tmp_path, "V1.sql", "README.md", name)) == 1
+    [warning] = files.read_folder(str(tmp_path)).warnings
+    assert kind in warning
+    assert warning.endswith(name)
+
+
 def test_file_with_only_a_comment_is_a_migration_as_in_flyway(tmp_path):
     (tmp_path / "V1__baseline.sql").write_text("-- the schema exists")
-    assert [item.read_statements() for item in files.read_migrations(str(tmp_path))] == [[]]
+    assert [item.read_statements() for item in files.read_folder(str(tmp_path)).migrations] == [[]]
 
 
 def test_checksum_ignores_only_line_ends():
@@ -78,7 +99,7 @@ def test_record_that_does_not_fit_is_refused_with_the_way_on(tmp_path, changes, 
 ])  # fmt: skip
 def test_failed_file_loses_its_record_only_if_it_has_written_nothing(tmp_path, text, tags, may_run_again):
     (tmp_path / "V1__a.sql").write_text(text)
-    [migration] = files.read_migrations(str(tmp_path))
+    [migration] = files.read_folder(str(tmp_path)).migrations
     session = Mock(read_text_rows=lambda _query: [{"session_id": "1"}])
     failure = SqlError("not_found", "no such table", statement=len(tags) + 1)
     session.run.side_effect = [*(Outcome(1, tag, 0) for tag in tags), failure]
@@ -100,7 +121,7 @@ def test_failed_file_loses_its_record_only_if_it_has_written_nothing(tmp_path, t
 def test_rolled_back_file_is_repeated_only_if_it_cannot_reach_a_time_series(tmp_path, text, safe):
     (tmp_path / "V1.sql").write_text(text)
     first, second = read_folder(tmp_path, "V2.sql")
-    undone = record(first, is_finished=False, is_rolled_back=True)
+    undone = record(first, is_finished=False, session_id=plan.ROLLED_BACK)
     assert plan.list_pending([first, second], [undone, record(second)], "t") == [first]
     assert plan.count_safe_to_apply([first], [undone], Namespaces({"plant"}, {"shop"})) == safe
     assert plan.count_safe_to_apply([first], [replace(undone, checksum="edited")], Namespaces({"plant"}, {"shop"})) == 0

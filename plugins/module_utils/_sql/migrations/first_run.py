@@ -1,0 +1,69 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Protects the tables that exist before a database has a history."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from ..._common.errors import InputError, Reason, Refusal
+from ..._common.wording import join_first_few, user_option_name
+from . import flyway
+from .files import VERSION, Migration, format_version
+from .history import TABLE
+from .reach import ExistingTables, Table
+
+NOTHING_APPLIED = "0"  # the baseline with which all files run
+_HISTORIES = (TABLE, flyway.TABLE)
+
+
+def parse_baseline(value: object) -> str:
+    """Return the version of the option; "" if it is not given."""
+    text = "" if value is None else str(value).strip()
+    if isinstance(value, float):
+        raise InputError("baseline", f"YAML has read the number {value}, so 1.10 would be 1.1; put it in quotes")
+    if text and not re.fullmatch(f"[Vv]?{VERSION}", text):
+        raise InputError("baseline", f"{text!r} is no version; write it like 3 or '2.1'")
+    return format_version(text)
+
+
+def select_tables_in_reach(tables: Sequence[Table], migrations: Sequence[Migration], database: str) -> list[Table]:
+    """Return the tables of this database, and of all that the files mention."""
+    unmentioned = {table.database for table in tables} - {database}
+    for migration in migrations:
+        text = migration.placeholders.fill_verbatim(migration.read_text()).replace('""', '"')
+        unmentioned -= {name for name in unmentioned if re.search(rf"(?i)(?<!\w){re.escape(name)}(?!\w)", text)}
+    return [table for table in tables if table.database not in unmentioned and table.name not in _HISTORIES]
+
+
+def warn_of_other_histories(tables: Sequence[Table], database: str) -> list[str]:
+    others = [str(table) for table in tables if table.name in _HISTORIES and table.database != database]
+    if not others:
+        return []
+    advice = f"If that is the history of this folder, set {user_option_name('database')} accordingly."
+    return [f"a new history begins in {database}, but there is also {join_first_few(others, 3)}. {advice}"]
+
+
+def warn_of_tables(tables: Sequence[Table], database: str) -> str:
+    names = join_first_few([str(table) for table in tables], 3)
+    advice = f"If some files are applied already, give the last one's version in {user_option_name('baseline')}."
+    return f"{database} has no history, so all files run beside the existing {names}. {advice}"
+
+
+def refuse_loss(pending: Sequence[Migration], tables: Sequence[Table], database: str) -> None:
+    """Raise Refusal if a file would drop or empty one of the tables."""
+    existing = ExistingTables(tables)
+    for migration in pending:
+        existing.database = database
+        for statement in migration.read_statements():
+            if lost := existing.find_lost(statement.text):
+                cause = (
+                    f"{migration.name}, line {statement.find_line()} would drop or empty the existing table {lost}, "
+                    f"and {database} has no history that says whether this file was applied before"
+                )
+                remedy = (
+                    f"Give the version that the database has in {user_option_name('baseline')}; only later files "
+                    f"then run. With {NOTHING_APPLIED}, all files run, and these rows are lost."
+                )
+                raise Refusal(cause, Reason.BASELINE_NEEDED, remedy, resumable=False)
