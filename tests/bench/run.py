@@ -13,12 +13,12 @@ import signal
 import sys
 import time
 
-from tests.bench import backups, restores, with_pods, without_pods, writes
+from tests.bench import backups, migrations, restores, with_pods, without_pods, writes
 from tests.bench.bench import Bench
 from tests.bench.table import Figure, render
 from tests.lab.runner import workspace as ws
 
-ROWS = {**without_pods.ROWS, **with_pods.ROWS, **backups.ROWS, **restores.ROWS, **writes.ROWS}
+ROWS = {**without_pods.ROWS, **with_pods.ROWS, **backups.ROWS, **restores.ROWS, **writes.ROWS, **migrations.ROWS}
 
 
 def main(names: list[str]) -> int:
