@@ -49,6 +49,7 @@ PACKAGES: dict[str, dict[Source, str]] = {
     "mosquitto": {DEBIAN: "mosquitto"},
     "mvn": {DEBIAN: "maven"},
     "openssl": {DEBIAN: "openssl"},
+    "postgres": {CONDA: "postgresql"},
     "prometheus": {UNPACKED: "prometheus"},
     "prometheus-alertmanager": {DEBIAN: "prometheus-alertmanager"},
     "promtool": {UNPACKED: "prometheus ?exact-name(promtool)"},
