@@ -175,6 +175,8 @@ def test_generated_history(flyway, node, counts, tmp_path, number):
     if [kind for _rank, version, _description, kind, *_rest in rows if version] == ["SQL_BASELINE", "DELETE"]:
         pytest.skip("Flyway has forgotten its baseline file, which the manual lists as a difference")
     counts["histories that Flyway began" if rows else "new histories"] += 1
+    if rows:
+        baseline = ""  # it is in the history, or came too late
     copy_tables(flyway, node, database)
     for _run in range(4):
         project.change()

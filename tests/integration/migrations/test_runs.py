@@ -34,6 +34,14 @@ def test_baseline_saves_an_existing_table(node, shop, tmp_path):
     assert node.value(f"SELECT count(*) FROM {shop}.orders") == 2
 
 
+def test_history_of_flyway_without_any_of_the_files_replaces_no_baseline(node, shop, tmp_path):
+    node.run(*list_statements_of_flyway(shop, 1, "SELECT 1"))
+    write_files(tmp_path, V2026="DROP TABLE orders", V2027="SELECT 2")
+    with fails_with("baseline_needed"):
+        migrate(node, tmp_path, shop)
+    assert migrate(node, tmp_path, shop, baseline="2026")["applied"] == ["V2027.sql"]
+
+
 def test_warnings_come_before_the_first_statement(node, shop, tmp_path):
     write_files(tmp_path, V1="SELECT '${kind}' -- a comment\n; SELECT 2", afterMigrate="")
     lines = []

@@ -48,7 +48,7 @@ def warn_of_other_histories(tables: Sequence[Table], database: str) -> list[str]
 def warn_of_tables(tables: Sequence[Table], database: str) -> str:
     names = join_first_few([str(table) for table in tables], 3)
     advice = f"If some files are applied already, give the last one's version in {user_option_name('baseline')}."
-    return f"{database} has no history, so all files run beside the existing {names}. {advice}"
+    return f"{database} has no history of these files, so they run beside the existing {names}. {advice}"
 
 
 def refuse_loss(pending: Sequence[Migration], tables: Sequence[Table], database: str) -> None:

@@ -98,7 +98,8 @@ class MigrationRun:
         database = self.history.database
         self._add_records_of_flyway(session, migrations)
         existing: list[Table] = []
-        if not self.records:
+        files = plan.index_files(migrations)
+        if not self.stored and not any(record.is_baseline or record.key in files for record in self.records):
             tables = list_tables(session)
             self.warnings += first_run.warn_of_other_histories(tables, database)
             existing = first_run.select_tables_in_reach(tables, migrations, database)
