@@ -14,3 +14,4 @@ bugfixes:
     kaiwudb_sql - ``transport=exec`` returns columns of the same name, values of more than 131 kB, and the rows of statements such as ``ALTER TABLE SPLIT AT``.
     It warns if it omits rows of a procedure, and masks a password in a syntax error.
   - kaiwudb_sql - a bare percent sign beside arguments gets the advice to write ``%%``. A text that is not valid UTF-8 no longer crashes the module.
+  - kaiwudb_sql - ``FLOAT8`` keeps all its digits in results, exports and casts to text. It was rounded to 15.

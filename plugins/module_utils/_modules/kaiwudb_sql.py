@@ -157,9 +157,15 @@ def run_statements_in_cluster(client: Client, params: dict[str, Any], request: S
     login, names = build_login(params), Names(params["name"], params["namespace"])
     pods, timeout = list_running_pods_or_fail(client, names, params["pod"], login.password), params["statement_timeout"]
 
+    @contextmanager
+    def open_wire_session(target: DatabasePod) -> Iterator[Session]:
+        with open_logged_in_session(client, names, target, login, statement_timeout=timeout) as session:
+            session.run_internal_sql("SET extra_float_digits = 3")  # by default, the database rounds floats
+            yield session
+
     def open_session(target: DatabasePod) -> AbstractContextManager[Session]:
         if params["transport"] == "wire":
-            return open_logged_in_session(client, names, target, login, statement_timeout=timeout)
+            return open_wire_session(target)
         engine = Engine(
             PROFILES["kwdb"],  # the pod's own command names binary, port and certificates
             build_pod_command_runner(client, names.namespace, target.container),

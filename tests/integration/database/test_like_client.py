@@ -127,6 +127,11 @@ def test_texts_arrive_despite_invalid_bytes_or_another_encoding(node, transport)
     assert (results[0]["rows"], results[2]["rows"]) == ([{"a": r"a\xff"}], [{"表": "表"}])
 
 
+def test_floats_have_all_their_digits_and_no_more(node):
+    result = node.run_module(query="SELECT 22.200000762939453::FLOAT8 AS a, 0.1::FLOAT8::STRING AS b")
+    assert result["rows"] == [{"a": 22.200000762939453, "b": "0.1"}]
+
+
 def test_milliseconds_as_an_argument_are_the_same_time_as_in_the_statement(node):
     time = 1767312000123
     node.run_module(query=[*SERIES, f"INSERT INTO plant.m VALUES ({time}, {time}, 1)"])
