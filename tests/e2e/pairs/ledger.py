@@ -115,6 +115,7 @@ def _describe(row: Row | None) -> str:
 
 def read_tables(connection: psycopg.Connection) -> Tables:
     """Return the tables of all databases that a new cluster does not have."""
+    connection.execute("SET extra_float_digits = 3")  # otherwise relational tables show only 15 digits
     databases = {row[0] for row in connection.execute("SHOW DATABASES")} - {"defaultdb", "postgres", "system"}
     names = [f"{each}.{row[0]}" for each in databases for row in connection.execute(f"SHOW TABLES FROM {each}")]
     return {name: _read_table(connection, name) for name in sorted(names)}
