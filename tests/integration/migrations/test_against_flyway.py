@@ -101,6 +101,10 @@ class Project:
             path for path in self.folder.rglob("[VBR]*.*") if str(path.relative_to(self.folder)) not in OTHER_NAMES
         )
 
+    def has_three_files_of_a_version(self):
+        versions = Counter(files.parse_version(path.name.partition("__")[0]) for path in self.list_files())
+        return any(count > 2 for version, count in versions.items() if version)
+
     def add_version(self):
         self.highest += self.chance.choice([1, 1, 4])
         self.add(f"V{self.spell(self.highest)}")
@@ -193,6 +197,9 @@ def test_generated_history(flyway, node, counts, tmp_path, number):
                 assert "reason" in ours or warning in str(ours["warnings"]), story
                 error = run_flyway(**tolerance)
         reasons = {reason for words, reason in REASONS.items() if words in error} if error else {None}
+        if project.has_three_files_of_a_version():  # Flyway may overlook a duplicate beside a baseline file
+            assert ours.get("reason") == "invalid_option", story
+            break
         assert ours.get("reason") in reasons, story
         assert read_log(node, database) == [what for _n, what in flyway.read_table("ran") or ()], story
         counts[f"runs with the same files and the outcome {ours.get('reason', 'success')}"] += 1
