@@ -148,7 +148,7 @@ def list_running_pods_or_fail(
         raise SqlError(Reason.NO_POD, f"{problem} of {location} ({len(pods)} pods in all)")
     if password and any(target.insecure for target in pods_to_ask):
         explanation = f"cluster {names.name} is insecure and has no passwords; leave this option out"
-        raise SqlError(Reason.SECURITY, f"{user_option_name('password')}: {explanation}")
+        raise SqlError(Reason.SECURITY, f"{user_option_name('login_password')}: {explanation}")
     return pods_to_ask
 
 
