@@ -510,8 +510,8 @@ sections:
         zh: 迁移文件开始时的当前库，迁移记录也保存在其中；必须是关系库。
         default: defaultdb
       kaiwudb_migrations_baseline:
-        en: Version that an [existing database](migrations.md#existing-databases) without a history has. Only later files run.
-        zh: 没有迁移记录的[已有数据库](migrations.md#已有数据库)当前所处的版本；只执行更高版本的文件。
+        en: Version that an [existing database](migrations.md#existing-databases) without a history has. Only later and repeatable files run.
+        zh: 没有迁移记录的[已有数据库](migrations.md#已有数据库)当前所处的版本；只执行更高版本的文件和可重复文件。
       kaiwudb_migrations_placeholders:
         en: Values of the [placeholders](migrations.md#placeholders) in the files, by name.
         zh: 迁移文件中各[占位符](migrations.md#占位符)的值。

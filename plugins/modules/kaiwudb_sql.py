@@ -47,7 +47,7 @@ options:
     version_added: 1.4.0
   baseline:
     description:
-      - The version that a database with tables but without a history has already. Only later files of O(migrations) run. With V(0), all files run.
+      - The version that a database with tables but without a history has already. Only later and repeatable files run. With V(0), all files run.
       - A first run needs it if a file would drop or empty an existing table. Write a version with a dot in quotes.
     type: raw
     version_added: 1.5.0
@@ -379,7 +379,7 @@ reason:
     - "Errors of the database: V(syntax), V(not_found), V(exists), V(constraint), V(forbidden), V(value), V(serialization), V(outcome_unknown),
       V(statement_timeout), V(resources), V(unsupported), V(read_only), V(not_in_transaction), V(sql)."
     - "Other errors: V(connection), V(draining), V(login), V(security), V(timeout), V(no_pod), V(library_missing),
-      V(input), V(unless), V(output), V(baseline_needed), V(migration_changed), V(migration_incomplete), V(locked), V(paused),
+      V(input), V(invalid_option), V(unless), V(output), V(baseline_needed), V(migration_changed), V(migration_incomplete), V(locked), V(paused),
       or C(api_) and a reason of the API server, such as V(api_forbidden)."
   returned: failure
   type: str

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import replace
@@ -21,6 +20,7 @@ from .._common.errors import Reason
 from .._common.log import suppress
 from .._common.paths import parse_local_path, refuse_unwritable_path
 from .._common.private_file import open_private_file
+from .._common.times import format_utc
 from .._common.wording import pluralize, user_option_name
 from .._engine.engine import Engine, build_pod_command_runner
 from .._engine.profiles import PROFILES
@@ -293,7 +293,11 @@ def _migrate(module: AnsibleModule, params: dict[str, Any], call: ModuleCall) ->
     login = build_login(params)
     baseline = parse_baseline(params["baseline"])
     placeholders = Placeholders.parse(params["placeholders"] or {}).add_built_in(
-        database=login.database, defaultschema="public", table=TABLE, user=login.user, timestamp=time.strftime("%F %T")
+        database=login.database,
+        defaultschema="public",
+        table=TABLE,
+        user=login.user,
+        timestamp=format_utc(time_format="%F %T"),
     )
     folder = read_folder(params["migrations"], placeholders)
     import_psycopg()

@@ -79,7 +79,7 @@ class CommandLineSession:
             raise _build_unsupported_error(f"send a statement of more than {MAX_STATEMENT_BYTES // 1000} kB", statement)
         command = statement.text[statement.find_start() :]
         changes_database = _DATABASE_CHANGE.match(command)
-        before = [*self._settings, parse.NEXT] if self._settings else []
+        before = [*self._settings, parse.NEXT] if self._settings and not changes_database else []
         drops_database = statement.words[:2] == ("DROP", "DATABASE")  # the session then leaves it
         after = [parse.NEXT, "SHOW database"] if changes_database or drops_database else []
         try:

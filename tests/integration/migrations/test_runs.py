@@ -34,6 +34,25 @@ def test_baseline_saves_an_existing_table(node, shop, tmp_path):
     assert node.value(f"SELECT count(*) FROM {shop}.orders") == 2
 
 
+def test_baseline_that_comes_after_the_first_file_still_saves_the_table(node, shop, tmp_path):
+    write_files(tmp_path, V1="SELECT 1")
+    migrate(node, tmp_path, shop)
+    write_files(tmp_path, V2="DROP TABLE orders", V3="SELECT 3")
+    with fails_with("baseline_needed", "drop the table kaiwudb_migrations"):
+        migrate(node, tmp_path, shop, baseline="2")
+    node.run(f"DROP TABLE {shop}.kaiwudb_migrations")
+    assert migrate(node, tmp_path, shop, baseline="2")["applied"] == ["V3.sql"]
+
+
+def test_user_learns_what_a_baseline_skips(node, shop, tmp_path):
+    write_files(tmp_path, V1="DROP TABLE orders", R__rows="DELETE FROM orders")
+    with fails_with("baseline_needed", "REPEATABLE FILE: R__rows.sql"):
+        migrate(node, tmp_path, shop)
+    warnings = str(migrate(node, tmp_path, shop, baseline="10", check=True)["warnings"])
+    assert "R__rows.sql, line 1 would drop or empty" in warnings
+    assert "the baseline 10 is above all files" in warnings
+
+
 def test_history_of_flyway_without_any_of_the_files_replaces_no_baseline(node, shop, tmp_path):
     node.run(*list_statements_of_flyway(shop, 1, "SELECT 1"))
     write_files(tmp_path, V2026="DROP TABLE orders", V2027="SELECT 2")

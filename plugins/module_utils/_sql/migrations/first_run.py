@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import join_first_few, user_option_name
@@ -51,19 +51,27 @@ def warn_of_tables(tables: Sequence[Table], database: str) -> str:
     return f"{database} has no history of these files, so they run beside the existing {names}. {advice}"
 
 
-def refuse_loss(pending: Sequence[Migration], tables: Sequence[Table], database: str) -> None:
-    """Raise Refusal if a file would drop or empty one of the tables."""
-    existing = ExistingTables(tables)
+def iterate_losses(
+    pending: Sequence[Migration], tables: Sequence[Table], database: str
+) -> Iterator[tuple[Migration, str]]:
+    """Yield the file and a description for each statement that would drop or empty one of the tables."""
+    existing = ExistingTables(table for table in tables if table.name not in _HISTORIES)
     for migration in pending:
         existing.database = database
         for statement in migration.read_statements():
             if lost := existing.find_lost(statement.text):
-                cause = (
-                    f"{migration.name}, line {statement.find_line()} would drop or empty the existing table {lost}, "
-                    f"and {database} has no history that says whether this file was applied before"
-                )
-                remedy = (
-                    f"Give the version that the database has in {user_option_name('baseline')}; only later files "
-                    f"then run. With {NOTHING_APPLIED}, all files run, and these rows are lost."
-                )
-                raise Refusal(cause, Reason.BASELINE_NEEDED, remedy, resumable=False)
+                place = f"{migration.name}, line {statement.find_line()}"
+                yield migration, f"{place} would drop or empty the existing table {lost}"
+
+
+def refuse_loss(pending: Sequence[Migration], tables: Sequence[Table], database: str, advice: str = "") -> None:
+    """Raise Refusal if a file would drop or empty one of the tables. `advice` replaces the request for a baseline."""
+    losses = list(iterate_losses(pending, tables, database))
+    if not losses:
+        return
+    cause = f"{losses[0][1]}, and no history in {database} says whether this file was applied before"
+    advice = advice or f"Give the version that the database has in {user_option_name('baseline')}."
+    remedy = f"{advice} With the baseline {NOTHING_APPLIED}, all pending files run, and these rows are lost."
+    if repeatable := [loss for migration, loss in losses if migration.is_repeatable]:
+        remedy += f" NO BASELINE SKIPS A REPEATABLE FILE: {join_first_few(repeatable, 3, '; ')}."
+    raise Refusal(cause, Reason.BASELINE_NEEDED, remedy, resumable=False)

@@ -77,7 +77,7 @@ class Placeholders:
         return mark + body + mark
 
     def mask(self, error: SqlError) -> SqlError:
-        """Mask the values where the database repeats them, also in lower case or with escaped quotes."""
+        """Mask the values where the database repeats them, also in lower case or with escapes."""
         values = (value for name, value in self.values.items() if not name.startswith(_BUILT_IN) and value.strip())
         patterns = [_build_pattern(value) for value in sorted(values, key=len, reverse=True)]
 
@@ -90,8 +90,17 @@ class Placeholders:
 
 def _build_pattern(value: str) -> str:
     """Return the pattern for a value in a message. A short value matches only as a whole word."""
-    pattern = r"""['"\\]+""".join(map(re.escape, re.split(r"""['"\\]+""", value)))
+    parts = re.split(r"""['"\\]+""", value)
+    pattern = r"""['"\\]+""".join("".join(map(_build_character_pattern, part)) for part in parts)
     return pattern if len(value) > 5 else rf"(?<!\w){pattern}(?!\w)"
+
+
+def _build_character_pattern(character: str) -> str:
+    """Return the pattern for a character, which the database may write as an escape of its number or its bytes."""
+    if " " <= character <= "~":
+        return re.escape(character)
+    as_bytes = "".join(rf"\\+x{byte:02x}" for byte in character.encode(errors="replace"))
+    return rf"(?:{re.escape(character)}|\\+u0*{ord(character):x}|{as_bytes}|\\+[bfnrt])"
 
 
 def find_password(statement: str, missing: Collection[str]) -> str | None:

@@ -141,6 +141,15 @@ def warn_of_missing_files(migrations: Sequence[Migration], records: Sequence[Rec
     return [f"the database has got {join_first_few(missing, 20)}, which the folder lacks."] if missing else []
 
 
+def warn_of_high_baseline(migrations: Sequence[Migration], records: Sequence[Record]) -> list[str]:
+    newest = max(parse_version(migration.version) for migration in migrations)
+    return [
+        f"the baseline {record.version} is above all files. A new file runs only if it has a higher version."
+        for record in records
+        if record.file == BASELINE and parse_version(record.version) > newest
+    ]
+
+
 def check_placeholders(pending: Sequence[Migration]) -> list[str]:
     """Return a warning for each placeholder without a value. Raise Refusal if one would become a password."""
     advice = f"Give it one in {user_option_name('placeholders')}."

@@ -77,6 +77,9 @@ class ExistingTables:
         match words := _split_words(statement):
             case ["use", name] | ["set", "database", _, name] | ["set", "session", "database", _, name]:
                 self.database = name
+            case ["drop", "database", name, *_] if name == self.database:
+                self.database = "defaultdb"  # the engine moves the session there
+                return next(self._iterate_lost(words), None)
             case ["alter", "database", old, "rename", "to", new]:
                 for table in self._select("database", [old]):
                     self._names[table] = self._names[table]._replace(database=new)

@@ -18,8 +18,7 @@ from ..run import StatementRequest, find_syntax_error
 from ..statements import Statement
 from . import first_run, flyway, plan
 from .files import Folder, Migration, parse_version
-from .history import History, list_tables, read_namespaces
-from .reach import Table
+from .history import TABLE, History, list_tables, read_namespaces
 
 _BATCH_LENGTH = 50_000  # characters that the database parses at once
 
@@ -97,22 +96,42 @@ class MigrationRun:
         """Complete the records, and return the pending files. Raise Refusal if they must not run."""
         database = self.history.database
         self._add_records_of_flyway(session, migrations)
-        existing: list[Table] = []
         files = plan.index_files(migrations)
-        if not self.stored and not any(record.is_baseline or record.key in files for record in self.records):
-            tables = list_tables(session)
-            self.warnings += first_run.warn_of_other_histories(tables, database)
-            existing = first_run.select_tables_in_reach(tables, migrations, database)
+        is_first_run = not self.stored and not any(item.is_baseline or item.key in files for item in self.records)
+        tables = list_tables(session) if is_first_run else []
+        existing = first_run.select_tables_in_reach(tables, migrations, database) if tables else []
+        self.warnings += first_run.warn_of_other_histories(tables, database)
         if self.baseline:
             self._add_baseline(has_tables=bool(existing))
         self.version = plan.find_version(self.records)
         self.call.show(f"database {database} has {f'version {self.version}' if self.version else 'no version yet'}")
         self.warnings += plan.warn_of_missing_files(migrations, self.records)
+        self.warnings += plan.warn_of_high_baseline(migrations, self.records)
         pending = plan.list_pending(migrations, self.records, self.history.table)
-        if existing and not self.baseline:
-            first_run.refuse_loss(pending, existing, database)
-            self.warnings.append(first_run.warn_of_tables(existing, database))
+        if self.baseline:
+            self._check_files_up_to_baseline(session, pending)
+        if tables and self.baseline:
+            self.warnings += [f"{loss}." for _file, loss in first_run.iterate_losses(pending, tables, database)]
+        elif tables:
+            first_run.refuse_loss(pending, tables, database)
+            if existing:
+                self.warnings.append(first_run.warn_of_tables(existing, database))
         return pending
+
+    def _check_files_up_to_baseline(self, session: WireSession, pending: Sequence[Migration]) -> None:
+        """Warn if files run that the user may believe to be skipped. Raise Refusal if one would destroy a table."""
+        baseline = parse_version(self.baseline)
+        covered = [item for item in pending if not item.is_repeatable and parse_version(item.version) <= baseline]
+        if not covered or self.baseline == first_run.NOTHING_APPLIED:
+            return
+        why = "no tables yet."
+        if self.records:
+            why = "a history already."
+            if all(record.is_finished and record.session_id != flyway.TAKEN_OVER for record in self.records):
+                why += f" If it does have version {self.baseline}, drop the table {TABLE} there, and run again."
+        advice = f"{user_option_name('baseline')} is not used: {self.history.database} has {why}"
+        first_run.refuse_loss(covered, list_tables(session), self.history.database, advice)
+        self.warnings.append(advice)
 
     def _add_records_of_flyway(self, session: WireSession, migrations: Sequence[Migration]) -> None:
         histories = self.history.read_flyway(session)
@@ -133,9 +152,6 @@ class MigrationRun:
         elif has_tables or undone:
             others = [record for record in self.records if record not in undone and record.version != self.baseline]
             self.records = [plan.Record(self.baseline, plan.BASELINE, "", 0, True, self.call.who), *others]
-        elif parse_version(self.baseline) > parse_version(plan.find_version(self.records)):
-            why = "a history already" if self.records else "no tables yet"
-            self.warnings.append(f"{user_option_name('baseline')} is not used: {self.history.database} has {why}.")
 
     def _check_syntax(self, session: WireSession, migration: Migration) -> None:
         """Let the database parse all statements before the first one runs, so that a typo leaves no half file."""

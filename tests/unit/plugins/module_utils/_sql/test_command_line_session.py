@@ -85,7 +85,7 @@ def test_database_and_settings_hold_until_they_are_discarded():
             "SET client_encoding = GBK": "SET\n",
             zone: "SET\n",
             "TABLE t": f"SET\n{mark}a\n1\n",
-            "DISCARD ALL": f"SET\n{mark}DISCARD\n{mark}database\nbank\n",
+            "DISCARD ALL": f"DISCARD\n{mark}database\nbank\n",
             "TABLE u": "a\n",
         }
         session = build_session(*outputs.values())

@@ -85,6 +85,7 @@ class Database:
         self.created = []
         self.on_create = lambda: None
         self.apply_change = self.created.append
+        self.begin = self.commit = lambda: None
 
     def run(self, statement, *_more):
         if statement.text.startswith("CREATE") and "kaiwudb_migrations" not in statement.text:

@@ -8,14 +8,19 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations
 
 from tests.support.failures import fails_with, refuses_option
 
-TABLES = [Table("shop", "public", "orders"), Table("shop", "old", "Bills"), Table("plant", "public", "meters")]
+TABLES = [
+    Table("shop", "public", "orders"),
+    Table("shop", "old", "Bills"),
+    Table("plant", "public", "meters"),
+    Table("defaultdb", "public", "notes"),
+]
 
 
 def check_files(folder, texts):
     for version, text in enumerate(texts.split("|")):
         (folder / f"V{version}.sql").write_text(text)
     migrations = files.read_folder(str(folder)).migrations
-    first_run.refuse_loss(migrations, first_run.select_tables_in_reach(TABLES, migrations, "shop"), "shop")
+    first_run.refuse_loss(migrations, TABLES, "shop")
 
 
 @pytest.mark.parametrize("texts", [
@@ -26,6 +31,7 @@ def check_files(folder, texts):
     "ALTER TABLE orders RENAME TO gone|DROP TABLE gone", "ALTER DATABASE plant RENAME TO p; DROP TABLE p.meters",
     "ALTER TABLE plant.meters RENAME TO plant.m; DROP TABLE plant.m", "USE plant|DROP TABLE orders",
     "CREATE PROCEDURE wipe() $$ BEGIN DELETE FROM orders; END $$|CALL wipe()", "PREPARE p AS DELETE FROM orders; EXECUTE p",
+    "USE y; DROP DATABASE y; CREATE DATABASE y; DROP TABLE IF EXISTS notes",
 ])  # fmt: skip
 def test_file_that_would_lose_a_table_needs_the_baseline(tmp_path, texts):
     with fails_with("baseline_needed"):

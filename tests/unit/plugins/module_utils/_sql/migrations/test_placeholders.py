@@ -62,3 +62,9 @@ def test_name_of_the_file_is_built_in(tmp_path, name, value):
 def test_values_are_masked_in_errors():
     error = VALUES.mask(SqlError("value", "near it''s\\\\\"me in 15", detail="(5)"))
     assert (error.message, error.detail) == ("near ******** in 15", "(********)")
+
+
+@pytest.mark.parametrize("shown", [r"Sekret\U00005BC6\u00E9\'\nX", r"Sekret\xe5\xaf\x86\xc3\xa9\'\x0aX"])
+def test_escaped_values_are_masked(shown):
+    values = Placeholders.parse({"password": "Sekret密é'\nX"})
+    assert values.mask(SqlError("constraint", f"(s)=(e'{shown}')")).message == "(s)=(e'********')"
