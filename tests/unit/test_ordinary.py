@@ -17,6 +17,7 @@ PLUGIN_API = {
     "_cache", "_populate_host_vars", "_sanitize_group_name",
 }  # fmt: skip
 NOT_OF_ANSIBLE = {"_asdict", "_fields", "_replace", "_new_conn", "_prepare_proxy"}  # named tuples and urllib3
+OF_MODULE_ACTION = {"_reader", "_show_progress_line", "_variable_names"}  # our own base class
 
 
 def is_private(name):
@@ -31,7 +32,7 @@ def find_tricks(source):
     own = {node.attr for node in stores if ast.unparse(node.value) == "self"}
     own |= {node.name for node in nodes if isinstance(node, ast.FunctionDef)}
     own |= {node.id for node in nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)}
-    allowed = own | PLUGIN_API | NOT_OF_ANSIBLE | {"_show_progress_line"}
+    allowed = own | PLUGIN_API | NOT_OF_ANSIBLE | OF_MODULE_ACTION
     tricks = [node for node in attributes if is_private(node.attr) and node.attr not in allowed]
     tricks += [node for node in stores if ast.unparse(node).partition(".")[0] in imported]
     tricks += [node for node in attributes if node.attr in ("meta_path", "path_hooks")]
