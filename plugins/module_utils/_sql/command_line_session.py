@@ -77,7 +77,7 @@ class CommandLineSession:
             raise _build_unsupported_error("bind arguments", statement)
         if len(text.encode()) > MAX_STATEMENT_BYTES:
             raise _build_unsupported_error(f"send a statement of more than {MAX_STATEMENT_BYTES // 1000} kB", statement)
-        command = statement.text[statement.find_start() :]
+        command = _remove_comments(statement.text)
         changes_database = _DATABASE_CHANGE.match(command)
         before = [*self._settings, parse.NEXT] if self._settings and not changes_database else []
         drops_database = statement.words[:2] == ("DROP", "DATABASE")  # the session then leaves it
@@ -107,6 +107,11 @@ class CommandLineSession:
         elif _SET_CONFIG.fullmatch(command) or (_is_setting(statement) and not changes_database):
             self._settings = [*(earlier for earlier in self._settings if earlier != command), command]
         return replace(outcome, notices=(*outcome.notices, *re.findall(r"(?m)^NOTICE: (.*)", result.stderr)))
+
+
+def _remove_comments(text: str) -> str:
+    tokens = ((kind, text[start:end]) for kind, start, end in tokenize(text))
+    return "".join(" " if kind == "blank" and token.strip() else token for kind, token in tokens).strip()
 
 
 def _is_setting(statement: Statement) -> bool:

@@ -94,6 +94,13 @@ def test_database_and_settings_hold_until_they_are_discarded():
         assert [(call.args[:-1], call.kwargs["database"]) for call in queries] == [((zone, NEXT), "shop"), ((), "bank")]
 
 
+def test_comments_do_not_hide_a_setting():
+    session = build_session("set_config\nAsia/Tokyo\n", "kaiwudb_kubernetes_next\n1\nINSERT 1\n")
+    session.run(Statement(1, "SELECT/* a */set_config('timezone', 'Asia/Tokyo', false) -- b"), None)
+    session.run(INSERT, None)
+    assert session.engine.run_sql_in_pod.call_args.args[0] == "SELECT set_config('timezone', 'Asia/Tokyo', false)"
+
+
 def test_notices_and_dropped_rows_of_a_procedure_are_reported():
     session = build_session(ExecResult(0, "INSERT 1\n", "NOTICE: slow\n"), "a\nROOM 5\n")
     assert session.run(INSERT, None).notices == ("slow",)
