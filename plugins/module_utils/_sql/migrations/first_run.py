@@ -10,9 +10,10 @@ from collections.abc import Iterator, Sequence
 from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import join_first_few, user_option_name
 from . import flyway
-from .files import VERSION, Migration, format_version
+from .existing_tables import ExistingTables, Table
+from .files import VERSION, Migration, format_version, parse_version
 from .history import TABLE
-from .reach import ExistingTables, Table
+from .plan import BASELINE, Record
 
 NOTHING_APPLIED = "0"  # the baseline with which all files run
 _HISTORIES = (TABLE, flyway.TABLE)
@@ -26,6 +27,29 @@ def parse_baseline(value: object) -> str:
     if text and not re.fullmatch(f"[Vv]?{VERSION}", text):
         raise InputError("baseline", f"{text!r} is no version; write it like 3 or '2.1'")
     return format_version(text)
+
+
+def add_baseline(records: Sequence[Record], baseline: str, who: str, *, has_tables: bool) -> list[Record]:
+    """Begin with the baseline if there are tables without a history, or if a rollback has undone an earlier one."""
+    kept = [record for record in records if not (record.file == BASELINE and record.is_rolled_back)]
+    if baseline == NOTHING_APPLIED or not (has_tables or len(kept) < len(records)):
+        return kept
+    return [Record(baseline, BASELINE, "", 0, True, who), *(record for record in kept if record.version != baseline)]
+
+
+def select_files_up_to_baseline(pending: Sequence[Migration], baseline: str) -> list[Migration]:
+    """Return the pending files that the user may believe to be skipped."""
+    if baseline in ("", NOTHING_APPLIED):
+        return []
+    last = parse_version(baseline)
+    return [item for item in pending if not item.is_repeatable and parse_version(item.version) <= last]
+
+
+def explain_unused_baseline(records: Sequence[Record], baseline: str, database: str) -> str:
+    why = "a history already." if records else "no tables yet."
+    if records and all(record.is_finished and record.session_id != flyway.TAKEN_OVER for record in records):
+        why += f" If it does have version {baseline}, drop the table {TABLE} there, and run again."
+    return f"{user_option_name('baseline')} is not used: {database} has {why}"
 
 
 def select_tables_in_reach(tables: Sequence[Table], migrations: Sequence[Migration], database: str) -> list[Table]:

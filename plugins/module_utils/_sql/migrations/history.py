@@ -16,8 +16,9 @@ from ..objects.change import quote_identifier
 from ..psycopg_session import WireSession
 from ..run import StatementReport, StatementRequest, run_request_in_session
 from . import flyway, plan
+from .existing_tables import Table
 from .files import REPEATABLE, Migration, rank_version
-from .reach import Namespaces, Table
+from .namespaces import Namespaces
 
 TABLE = "kaiwudb_migrations"
 _COLUMNS = (

@@ -12,8 +12,8 @@ from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import join_first_few, user_option_name
 from ..objects.change import quote_literal
 from .files import Migration, parse_version
+from .namespaces import Namespaces
 from .placeholders import find_password
-from .reach import Namespaces
 
 BASELINE = "<< baseline >>"  # in place of the name of a file
 ROLLED_BACK = "rollback"  # in place of the id of a session

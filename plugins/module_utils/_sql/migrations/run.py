@@ -11,14 +11,14 @@ from dataclasses import dataclass, field, replace
 
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
-from ..._common.wording import pluralize, user_option_name
+from ..._common.wording import pluralize
 from ..errors import SqlError
 from ..psycopg_session import WireSession
 from ..run import StatementRequest, find_syntax_error
 from ..statements import Statement
 from . import first_run, flyway, plan
 from .files import Folder, Migration, parse_version
-from .history import TABLE, History, list_tables, read_namespaces
+from .history import History, list_tables, read_namespaces
 
 _BATCH_LENGTH = 50_000  # characters that the database parses at once
 
@@ -102,14 +102,16 @@ class MigrationRun:
         existing = first_run.select_tables_in_reach(tables, migrations, database) if tables else []
         self.warnings += first_run.warn_of_other_histories(tables, database)
         if self.baseline:
-            self._add_baseline(has_tables=bool(existing))
+            self.records = first_run.add_baseline(self.records, self.baseline, self.call.who, has_tables=bool(existing))
         self.version = plan.find_version(self.records)
         self.call.show(f"database {database} has {f'version {self.version}' if self.version else 'no version yet'}")
         self.warnings += plan.warn_of_missing_files(migrations, self.records)
         self.warnings += plan.warn_of_high_baseline(migrations, self.records)
         pending = plan.list_pending(migrations, self.records, self.history.table)
-        if self.baseline:
-            self._check_files_up_to_baseline(session, pending)
+        if covered := first_run.select_files_up_to_baseline(pending, self.baseline):
+            advice = first_run.explain_unused_baseline(self.records, self.baseline, database)
+            first_run.refuse_loss(covered, list_tables(session), database, advice)
+            self.warnings.append(advice)
         if tables and self.baseline:
             self.warnings += [f"{loss}." for _file, loss in first_run.iterate_losses(pending, tables, database)]
         elif tables:
@@ -117,21 +119,6 @@ class MigrationRun:
             if existing:
                 self.warnings.append(first_run.warn_of_tables(existing, database))
         return pending
-
-    def _check_files_up_to_baseline(self, session: WireSession, pending: Sequence[Migration]) -> None:
-        """Warn if files run that the user may believe to be skipped. Raise Refusal if one would destroy a table."""
-        baseline = parse_version(self.baseline)
-        covered = [item for item in pending if not item.is_repeatable and parse_version(item.version) <= baseline]
-        if not covered or self.baseline == first_run.NOTHING_APPLIED:
-            return
-        why = "no tables yet."
-        if self.records:
-            why = "a history already."
-            if all(record.is_finished and record.session_id != flyway.TAKEN_OVER for record in self.records):
-                why += f" If it does have version {self.baseline}, drop the table {TABLE} there, and run again."
-        advice = f"{user_option_name('baseline')} is not used: {self.history.database} has {why}"
-        first_run.refuse_loss(covered, list_tables(session), self.history.database, advice)
-        self.warnings.append(advice)
 
     def _add_records_of_flyway(self, session: WireSession, migrations: Sequence[Migration]) -> None:
         histories = self.history.read_flyway(session)
@@ -143,15 +130,6 @@ class MigrationRun:
             record.version: record for record in flyway.select_new(histories[table], self.records, migrations, table)
         }
         self.records = list(({record.version: record for record in self.records} | new).values())
-
-    def _add_baseline(self, *, has_tables: bool) -> None:
-        """Begin with the baseline if there are tables without a history, or if a rollback has undone an earlier one."""
-        undone = [record for record in self.records if record.file == plan.BASELINE and record.is_rolled_back]
-        if self.baseline == first_run.NOTHING_APPLIED:
-            self.records = [record for record in self.records if record not in undone]
-        elif has_tables or undone:
-            others = [record for record in self.records if record not in undone and record.version != self.baseline]
-            self.records = [plan.Record(self.baseline, plan.BASELINE, "", 0, True, self.call.who), *others]
 
     def _check_syntax(self, session: WireSession, migration: Migration) -> None:
         """Let the database parse all statements before the first one runs, so that a typo leaves no half file."""

@@ -4,7 +4,7 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, first_run
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.reach import Table
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.existing_tables import Table
 
 from tests.support.failures import fails_with, refuses_option
 

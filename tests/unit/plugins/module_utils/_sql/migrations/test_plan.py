@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations import files, plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.history import History
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.reach import Namespaces
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.migrations.namespaces import Namespaces
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.run import StatementRequest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 

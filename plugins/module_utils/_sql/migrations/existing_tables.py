@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Tells from their words which databases and tables statements can reach. Pure."""
+"""Tells which existing table a statement would drop or empty. Pure."""
 
 from __future__ import annotations
 
@@ -8,51 +8,7 @@ import itertools
 import typing as t
 from collections.abc import Iterable, Iterator
 
-from ..._common.log import suppress
-from ..table_names import list_table_names
-from ..tokens import SplitError, tokenize
-
-_SERIES_PHRASES = {("ts", "database"), ("primary", "tags"), ("primary", "attributes"), ("set_config", "(")}
-
-
-class Namespaces:
-    """The names that can stand before that of a table."""
-
-    def __init__(self, series: set[str], relational: set[str]) -> None:
-        self.series = series  # databases
-        self.relational = relational  # databases and schemas
-
-    def admit_as_relational(self, statement: str) -> bool:
-        """Return whether a statement certainly leaves time series alone, and note the names that it creates.
-
-        A file begins in a relational database, and neither views nor triggers lead to time series, so it has to name
-        another database. An unknown name counts as one of time series, which was renamed or dropped since.
-        """
-        words = _split_words(statement)
-        if {"call", *self.series}.intersection(words) or _SERIES_PHRASES.intersection(itertools.pairwise(words)):
-            return False
-        if words[1:2] in (["database"], ["schema"]):
-            if words[0] == "create":
-                self.relational.update(words[2:3])
-            elif words[3:5] == ["rename", "to"]:
-                self.relational.update(words[5:])
-        qualifiers = {name[0] for name in list_table_names(statement) if name[1:]}
-        return self.relational.issuperset({*qualifiers, *_iterate_namespaces(words)})
-
-
-def _iterate_namespaces(words: list[str]) -> Iterator[str]:
-    """Yield what may be the name of a database. An expression in its place is yielded as one text."""
-    triples = list(zip(["", *words], words, [*words[1:], ""], strict=False))
-    aliases = {"new", "old", "excluded", *(word for _before, word, after in triples if after != ".")}
-    for position, (before, word, after) in enumerate(triples):
-        if after == "." and before != "." and word not in aliases and word[:1] not in "0123456789)":
-            yield word
-        elif (before, word) == ("", "use"):
-            yield " ".join(words[1:])
-        elif word == "database" and words[0] == "set":
-            yield " ".join(words[position + 2 :])
-        elif word == "database" and before in ("alter", "drop", "on"):
-            yield after
+from .words import split_words
 
 
 class Table(t.NamedTuple):
@@ -74,7 +30,7 @@ class ExistingTables:
 
     def find_lost(self, statement: str) -> Table | None:
         """Return a table that the next statement drops or empties."""
-        match words := _split_words(statement):
+        match words := split_words(statement):
             case ["use", name] | ["set", "database", _, name] | ["set", "session", "database", _, name]:
                 self.database = name
             case ["drop", "database", name, *_] if name == self.database:
@@ -146,19 +102,3 @@ def _has_condition(words: list[str]) -> bool:
     clauses = itertools.takewhile(lambda word: word not in (";", ")", "]", "returning"), words)
     condition = itertools.dropwhile(lambda word: word != "where", clauses)
     return any(word not in ("where", "true", "=", "(") and not word.isdigit() for word in condition)
-
-
-def _split_words(statement: str) -> list[str]:
-    """Return the tokens without comments, quotes and IF EXISTS. Those that had no quotes are in lower case."""
-    words: list[str] = []
-    for kind, start, end in tokenize(statement):
-        text = statement[start:end]
-        if kind == "name" or (kind == "string" and words[:1] in (["set"], ["use"])):
-            words.append(text[1:-1].replace(text[-1] * 2, text[-1]))
-        elif kind == "dollar" and words[:2] == ["create", "procedure"] and "begin" not in words:
-            mark = text.index("$", 1) + 1
-            with suppress(SplitError):  # the database reports it
-                words += _split_words(text[mark:-mark])
-        elif kind != "blank" and text.lower() not in ("if", "not", "exists"):
-            words.append(text.lower())
-    return words
