@@ -102,16 +102,23 @@ class CommandLineSession:
             raise SqlError(Reason.OUTPUT, str(error), statement=statement.number, line=statement.find_line()) from error
         except EngineError as error:
             raise _convert_error(error, statement, repeatable=repeatable) from error
+        notices = re.findall(r"(?m)^NOTICE: (.*)", result.stderr)
         if statement.keyword == "DISCARD":
             self._settings = []
         elif _SET_CONFIG.fullmatch(command) or (_is_setting(statement) and not changes_database):
             self._settings = [*(earlier for earlier in self._settings if earlier != command), command]
-        return replace(outcome, notices=(*outcome.notices, *re.findall(r"(?m)^NOTICE: (.*)", result.stderr)))
+        elif _calls_set_config(command):
+            notices.append(_build_unsupported_error("keep this set_config for later statements, unlike SET").message)
+        return replace(outcome, notices=(*outcome.notices, *notices))
 
 
 def _remove_comments(text: str) -> str:
     tokens = ((kind, text[start:end]) for kind, start, end in tokenize(text))
     return "".join(" " if kind == "blank" and token.strip() else token for kind, token in tokens).strip()
+
+
+def _calls_set_config(text: str) -> bool:
+    return any(text[start:end].strip('"').lower() == "set_config" for _kind, start, end in tokenize(text))
 
 
 def _is_setting(statement: Statement) -> bool:

@@ -101,6 +101,13 @@ def test_comments_do_not_hide_a_setting():
     assert session.engine.run_sql_in_pod.call_args.args[0] == "SELECT set_config('timezone', 'Asia/Tokyo', false)"
 
 
+@pytest.mark.parametrize(
+    ("value", "count"), [("set_config('timezone', upper('utc'), false)", 1), ("'set_config()'", 0)]
+)
+def test_setting_that_is_forgotten_gets_a_notice(value, count):
+    assert len(build_session("a\nUTC\n").run(Statement(1, f"SELECT {value} AS a"), None).notices) == count
+
+
 def test_notices_and_dropped_rows_of_a_procedure_are_reported():
     session = build_session(ExecResult(0, "INSERT 1\n", "NOTICE: slow\n"), "a\nROOM 5\n")
     assert session.run(INSERT, None).notices == ("slow",)
