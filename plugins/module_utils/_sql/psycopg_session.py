@@ -10,7 +10,6 @@ import re
 import selectors
 import socket
 import sys
-import threading
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
@@ -32,6 +31,7 @@ from .pods import DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
 from .session import Arguments, Login, Outcome
 from .statements import Statement, add_limit_all
+from .watchdog import Watchdog
 
 INSTALL_HINT = "pip install 'psycopg[binary]>=3.1', or use transport: exec"
 # Values of these types stay the text that the server sends, because Python's types would round or limit them.
@@ -76,6 +76,7 @@ class WireSession:
         self._timed_out = False
         self._notices: list[str] = []  # of the current statement
         self._statement_timeout = statement_timeout
+        self._watchdog = Watchdog(statement_timeout + _WATCHDOG_MARGIN, self._cut_connection_after_timeout)
 
     def __enter__(self) -> WireSession:
         # Without TLS, use a Unix socket that only this user can open. With TLS, use TCP: libpq supports TLS only there,
@@ -91,6 +92,7 @@ class WireSession:
                 for name in type_names:
                     self._connection.adapters.register_loader(name, _build_text_loader_class(self._psycopg, convert))
             if self._statement_timeout:
+                stack.enter_context(self._watchdog)
                 self.run_internal_sql(f"SET statement_timeout = '{self._statement_timeout}s'")
             self._stack = stack.pop_all()
         return self
@@ -223,17 +225,12 @@ class WireSession:
 
         A server that still answers enforces the statement timeout itself, some seconds earlier.
         """
-        watchdog = threading.Timer(self._statement_timeout + _WATCHDOG_MARGIN, self._cut_connection_after_timeout)
-        watchdog.daemon = True
-        if self._statement_timeout:
-            watchdog.start()
+        subject = f"sql {self._namespace}/{self.pod} {describe_statement(statement.text)}"
         try:
-            with LoggedRequest(f"sql {self._namespace}/{self.pod} {describe_statement(statement.text)}"):
+            with self._watchdog.watch(), LoggedRequest(subject):
                 yield
         except self._psycopg.Error as error:
             raise self._build_statement_error(error, statement) from None
-        finally:
-            watchdog.cancel()
 
     def run_read_only(self, statement: Statement, arguments: Arguments, collector: RowCollector = KEEP_ALL) -> Outcome:
         self._blank_placeholders(statement, arguments)

@@ -9,7 +9,7 @@ import struct
 import threading
 from datetime import datetime, timezone
 from types import SimpleNamespace
-from unittest.mock import Mock
+from unittest.mock import MagicMock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import psycopg_session
@@ -220,18 +220,14 @@ def test_psycopg_session_reports_only_a_write_as_possibly_run_after_a_lost_conne
 
 @pytest.mark.parametrize(("text", "may_have_run"), [("INSERT INTO t VALUES (1)", True), ("SELECT 1", False)])
 def test_connection_is_cut_after_silence_beyond_the_statement_timeout(server, text, may_have_run, monkeypatch):
-    timers = []
-
-    def build_timer(seconds, cut_connection):
-        timers.append(Mock(seconds=seconds, start=cut_connection if timers else Mock()))  # the second one runs out
-        return timers[-1]
-
-    monkeypatch.setattr(psycopg_session, "threading", SimpleNamespace(Timer=build_timer))
+    watchdog = MagicMock()
+    monkeypatch.setattr(psycopg_session, "Watchdog", watchdog)
     server.answers = [encode_message(b"C", b"SET\0")]
     with fails_with("timeout", may_have_run=may_have_run), build_session(server, statement_timeout=9) as session:
+        seconds, watchdog.return_value.watch().__enter__.side_effect = watchdog.call_args.args  # it runs out at once
         session.run(Statement(1, text), None)
     assert b"statement_timeout = '9s'" in server.received and server.relay_events[1:] == ["cut", "closed"]
-    assert all(timer.seconds > 9 and timer.daemon is True and timer.cancel.called for timer in timers)
+    assert seconds > 9 and watchdog.return_value.__exit__.called
 
 
 def test_psycopg_result_has_json_values_and_the_names_of_their_types(server):
