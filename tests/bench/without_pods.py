@@ -147,12 +147,13 @@ def export(bench: Bench) -> list[Figure]:
 def large_file(bench: Bench) -> list[Figure]:
     """Measure the memory of playbook sql for a file of 100 MB of short statements."""
     megabytes = float(os.environ.get("BENCH_MEGABYTES", "100"))
-    line = "UPSERT INTO notes VALUES ({:7}, '表');\n"
+    line = "INSERT INTO notes (id, note) VALUES ({:7}, '" + "表" * 50 + "');\n"  # a row of a dump: 200 bytes
     count = int(megabytes * 10**6 / len(line.format(0).encode()))
     path = bench.home / "large.sql"
     with path.open("w", encoding="utf-8") as file:
         file.write("CREATE TABLE notes (id INT PRIMARY KEY, note STRING);\n")
-        file.writelines(map(line.format, range(count)))
+        for first in range(0, count, 100):  # a commit for each row would take hours
+            file.writelines(["BEGIN;\n", *map(line.format, range(first, min(first + 100, count))), "COMMIT;\n"])
         file.write("SELECT count(*) AS stored FROM notes; DROP TABLE notes;\n")
     bench.fleet.grow(1)
     command = ["ansible-playbook", "-i", bench.fleet.inventory(1), "kaiwudb.kubernetes.sql"]
