@@ -261,6 +261,19 @@ def test_rollback_is_given_up_only_with_a_waiver_if_the_old_release_has_served_a
     assert run_once(world, options={**WAIVED, "image": NEW}, check=True)["steps"][0] == "give_up/kw"
 
 
+def test_new_pods_do_not_hide_that_the_old_release_has_served(make_world):
+    world = make_world(upgraded=True)
+    with killed(world, after=lambda: stage_of(world) == "returned" and world.images() == {OLD}):
+        run_once(world, options=BACK)
+    world.clock.now += 3600
+    for ordinal in range(3):
+        world.disk_dies(ordinal)
+        del world.objects["Pod", f"kw-{ordinal}"]
+    world.settle()
+    with refused("rollback_backup", "no node can confirm that it is still read-only"):
+        run_once(world, options={"image": NEW})
+
+
 def test_check_mode_notices_a_missing_copy(make_world):
     world = make_world(upgraded=True)
     del world.copies[1]

@@ -50,10 +50,8 @@ class RollbackBackup:
                 for row in session.run_sql(query.format(quote_identifier(database)))
             ]
 
-    def shut_out_clients(self, *, blocks_logins: bool) -> None:
+    def end_client_sessions(self) -> None:
         with self._open_session() as session:
-            if blocks_logins:
-                last_writes.block_logins(session)
             last_writes.end_client_sessions(session)
 
     def list_unsaved_tables(self, folder: str) -> list[str]:

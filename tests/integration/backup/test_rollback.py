@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema import catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.rollback import RollbackBackup
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql import login_rules
 
 from tests.support.failures import fails_with
 from tests.support.sql.migrations import list_statements_of_flyway, migrate, write_files
@@ -312,8 +313,9 @@ def test_writes_in_spite_of_the_read_only_mode_are_ended_or_found(alone, rollbac
     alone.run("CREATE SEQUENCE shop.numbers", "CREATE TABLE shop.empty (k INT)")
     client = psycopg.connect(f"postgresql://root@{alone.cluster.nodes[1].sql}/shop?sslmode=disable")
     client.execute("INSERT INTO quiet VALUES (0, 'open')")
+    alone.run(login_rules.format_change(login_rules.add_block("")))
     rollback.set_read_only(True)
-    rollback.rows.shut_out_clients(blocks_logins=True)
+    rollback.rows.end_client_sessions()
     with pytest.raises(psycopg.OperationalError):
         client.commit()
     folder = rollback.rows.save(is_read_only=True)

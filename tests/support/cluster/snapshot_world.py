@@ -59,7 +59,7 @@ class Backups:
     def list_sparse_tables(self) -> list[str]:
         return self.sparse
 
-    def shut_out_clients(self, *, blocks_logins: bool) -> None:
+    def end_client_sessions(self) -> None:
         assert self.world.is_read_only
 
     def list_unsaved_tables(self, _folder: str) -> list[str]:
@@ -140,7 +140,7 @@ class SnapshotWorld(LivingWorld):
         for pod in self._running_pods():
             if pod["metadata"]["uid"] not in self.seen:
                 self.seen.add(pod["metadata"]["uid"])
-                pod["metadata"]["creationTimestamp"] = format_utc(self.clock.now)
+                pod["metadata"]["creationTimestamp"] = format_utc(self.clock.time())
             ordinal, image = ordinal_in_name(pod["metadata"]["name"]) or 0, pod["spec"]["containers"][0]["image"]
             assert len({copy.is_returned for copy in self.copies.values()}) <= 1, "a pod runs on a mixture"
             assert not self.series or self.releases.get(ordinal, BEFORE_NEW_ROWS) <= image, (

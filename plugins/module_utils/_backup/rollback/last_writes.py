@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
-from ..._sql import login_rules
 from ..._sql.objects.change import quote_literal
 from ..format.backup_files import Backup
 from ..reconnecting_session import REFUSAL_REASONS, RetryingSession
@@ -23,11 +22,6 @@ from ..schema.items import Item
 _CLIENTS = (
     "SELECT session_id FROM kwdb_internal.cluster_sessions WHERE application_name NOT LIKE '$ internal%' LIMIT ALL"
 )
-
-
-def block_logins(session: RetryingSession) -> None:
-    [row] = session.run_sql(f"SHOW CLUSTER SETTING {login_rules.SETTING}")
-    session.run_sql(login_rules.format_change(login_rules.add_block(row[login_rules.SETTING])))
 
 
 def end_client_sessions(session: RetryingSession) -> None:

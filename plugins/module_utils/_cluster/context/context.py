@@ -57,8 +57,7 @@ class NewerRows(t.Protocol):
 
     def list_sparse_tables(self) -> list[str]: ...
 
-    def shut_out_clients(self, *, blocks_logins: bool) -> None:
-        """End the sessions of clients. `outage.let_writers_in` lifts the block of logins."""
+    def end_client_sessions(self) -> None: ...
 
     def list_unsaved_tables(self, folder: str) -> list[str]:
         """Return the relational tables that clients have changed since the backup, in spite of the read-only mode."""

@@ -111,19 +111,19 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Plan:
     if not (snapshot.has_newer_stores and is_upgrade and is_same_image(spec.image, snapshot.target)):
         raise Refusal(problem, Reason.INTERRUPTED, snapshot.describe_ways_on(spec.name))
     plan = planned.plan_giving_up(spec, snapshot)
-    if snapshot.stage is Stage.RETURNED and _has_served_and_gone_silent(ctx):
+    if snapshot.stage is Stage.RETURNED and _may_have_served_and_is_silent(ctx, snapshot):
         advice = (
-            f"{snapshot.image} has served, and now no node can confirm that it is still read-only. Its stores would be "
+            f"{snapshot.image} may have served, and no node can confirm that it is still read-only. Its stores would be "
             f"deleted. If nobody has let clients write, set {user_option_name('waive')} to {rollback.GATE}."
         )
         refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, advice)], plan.steps[0])
     return plan
 
 
-def _has_served_and_gone_silent(ctx: Context) -> bool:
+def _may_have_served_and_is_silent(ctx: Context, snapshot: Snapshot) -> bool:
     if (ctx.observed.nodes and ctx.observed.ready_pods) or outage.are_pods_held(ctx):
         return False
-    return not all(map(upgrade.was_never_ready, ctx.observed.pods.values()))
+    return upgrade.may_have_served_since(ctx, snapshot.returned_at)
 
 
 def _check_losses(ctx: Context, plan: Plan, snapshot: Snapshot, obstacle: str) -> Plan:

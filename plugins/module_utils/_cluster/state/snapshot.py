@@ -76,6 +76,7 @@ class Snapshot:
     streams: t.Mapping[str, str] = field(default_factory=dict)
     hardened: t.Mapping[str, str] = field(default_factory=dict)
     tried_at: str = ""  # when the pods of the new release were created
+    returned_at: str = ""  # when the stores of the old release were back
     watcher: str = ""  # the last run that knew the new release to be read-only
     failure: Failure = field(default_factory=Failure)  # why the upgrade returns by itself
     location: str = ""  # of the backup of the new release

@@ -33,14 +33,15 @@ def read_if_read_only(ctx: Context, pod: str | None = None) -> bool | None:
 def shut_out_writers(ctx: Context) -> None:
     """Make the database read-only. The stores keep that, so any release that starts on them is read-only, too."""
     update_snapshot(ctx, sealed=True)
+    _block_logins(ctx)
     _set_read_only(ctx, "true")
 
 
-def block_logins(ctx: Context) -> None:
+def _block_logins(ctx: Context) -> None:
     """Let only root log in, because COPY passes the read-only mode. An insecure cluster ignores such rules."""
     if ctx.spec.is_secure and not read_if_read_only(ctx):  # otherwise a killed run has come further
         rules = login_rules.add_block(ctx.engine.read_setting(login_rules.SETTING))
-        ctx.engine.run_sql_in_pod(login_rules.format_change(rules), repeatable=True)
+        ctx.engine.run_sql_in_pod(login_rules.format_change(rules), repeatable=True, timeout=ctx.spec.wait_timeout)
 
 
 def let_writers_in(ctx: Context, step_id: str) -> None:

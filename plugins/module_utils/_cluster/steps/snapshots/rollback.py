@@ -91,7 +91,7 @@ def _save_or_raise(ctx: Context) -> None:
 def _save(ctx: Context) -> None:
     rows, is_last = open_newer_rows(ctx), get_snapshot(ctx).sealed
     if is_last:
-        rows.shut_out_clients(blocks_logins=ctx.spec.is_secure)
+        rows.end_client_sessions()
         ctx.report_progress("the database is read-only, and the sessions of clients are ended; backing up the rest")
     if GATE not in ctx.spec.waive and (problem := explain_unfit_tables(ctx)):
         raise TaskError(problem, GATE)

@@ -25,7 +25,7 @@ from ..wait_for_replicas import wait_for_replicas
 from . import outage, storage_probe, volume_snapshots, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
 
-_CREATION_SECONDS = 600  # within which the pods of the trial were created, by another machine's clock
+_CREATION_SECONDS = 600  # within which the pods of a start were created, by another machine's clock
 _STATUS_SECONDS = 5  # within which a kubelet first reports a pod as not ready
 
 
@@ -60,7 +60,6 @@ def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
         sealed=True,
     )
     write_snapshot(ctx, replace(snapshot, stage=Stage.SEALING))
-    outage.block_logins(ctx)
     outage.shut_out_writers(ctx)
     before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
     write_snapshot(ctx, replace(snapshot, since=format_utc()), switching=before)
@@ -112,16 +111,19 @@ def may_clients_have_written(ctx: Context) -> bool:
     if ctx.observed.nodes is not None:
         with suppress(EngineError):
             return not outage.read_if_read_only(ctx)
-    tried_at, pods = to_unix_time(snapshot.tried_at) or 0.0, ctx.observed.pods.values()
-    return not pods or not all(_was_never_ready_since(pod, tried_at) for pod in pods)
+    return may_have_served_since(ctx, snapshot.tried_at)
+
+
+def may_have_served_since(ctx: Context, start: str) -> bool:
+    """Return False only if the pods are still those of this start, and none was ever ready."""
+    pods = ctx.observed.pods.values()
+    return not pods or not all(_was_never_ready_since(pod, to_unix_time(start) or 0.0) for pod in pods)
 
 
 def _was_never_ready_since(pod: Object, moment: float) -> bool:
     created = to_unix_time(pod["metadata"].get("creationTimestamp")) or 0.0
-    return was_never_ready(pod) and created - moment <= _CREATION_SECONDS
-
-
-def was_never_ready(pod: Object) -> bool:
+    if created - moment > _CREATION_SECONDS:  # nothing is known of the pod before it
+        return False
     status = pod.get("status") or {}
     ready: Object = next((item for item in status.get("conditions") or () if item["type"] == "Ready"), {})
     started = to_unix_time(status.get("startTime")) or 0.0

@@ -48,7 +48,9 @@ def start_old_release(ctx: Context, step: Step) -> None:
         outage.stop_and_hold_pods(ctx, step.id)
         get_storage(ctx).put_back(ctx, step.id)
         stopped = {**ctx.observed.journal.streams, **snapshot.streams}
-        returned = replace(get_snapshot(ctx), stage=Stage.RETURNED, sealed=True, restored_volumes={})
+        returned = replace(
+            get_snapshot(ctx), stage=Stage.RETURNED, returned_at=format_utc(), sealed=True, restored_volumes={}
+        )
         write_snapshot(ctx, returned, hardened=snapshot.hardened, streams=stopped)
         ctx.report_progress(f"all stores are back as of {snapshot.since}")
         ctx.refresh_objects()
