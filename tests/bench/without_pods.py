@@ -147,18 +147,17 @@ def export(bench: Bench) -> list[Figure]:
 def large_file(bench: Bench) -> list[Figure]:
     """Measure the memory of playbook sql for a file of 100 MB of short statements."""
     megabytes = float(os.environ.get("BENCH_MEGABYTES", "100"))
-    line = "INSERT INTO notes (id, note) VALUES ({:7}, '" + "表" * 50 + "');\n"  # a row of a dump: 200 bytes
+    # As long as a row of a dump. Queries need more memory than writes, which would take the simulated database hours.
+    line = "SELECT {:7} AS id, '" + "表" * 55 + "' AS note;\n"
     count = int(megabytes * 10**6 / len(line.format(0).encode()))
     path = bench.home / "large.sql"
     with path.open("w", encoding="utf-8") as file:
-        file.write("CREATE TABLE notes (id INT PRIMARY KEY, note STRING);\n")
-        for first in range(0, count, 100):  # a commit for each row would take hours
-            file.writelines(["BEGIN;\n", *map(line.format, range(first, min(first + 100, count))), "COMMIT;\n"])
-        file.write("SELECT count(*) AS stored FROM notes; DROP TABLE notes;\n")
+        file.writelines(map(line.format, range(1, count)))
+        file.write(f"SELECT {count} AS reached;\n")
     bench.fleet.grow(1)
     command = ["ansible-playbook", "-i", bench.fleet.inventory(1), "kaiwudb.kubernetes.sql"]
     cost = measure([*command, "-e", f"kaiwudb_sql_file={path}"], bench.fleet.env, bench.home / "large.log")
-    assert str(count) in cost.output.partition("stored")[2], cost.output[-1500:]
+    assert str(count) in cost.output.partition("reached")[2], cost.output[-1500:]
     what = f"playbook sql, memory for a file of {megabytes:g} MB with {count:,} statements"
     return [Figure("large-file", what, cost.memory, "≤", 400, "MB", raw={"cpu": cost.cpu, "wall": cost.wall})]
 
