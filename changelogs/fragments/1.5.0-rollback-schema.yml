@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 bugfixes:
+  - deploy - after ``remove``, an older release that is known to damage time series no longer starts on the kept volumes (``series_readable``).
   - >-
     upgrade - a rollback matches time series and their columns by id. Renames, dropped columns, the order of columns, defaults, tag indexes and a longer
     retention carry over before clients write. Sparse tables that the old release cannot have are refused before a pod stops.

@@ -24,7 +24,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 
+from tests.support.cluster import stories
 from tests.support.cluster.factories import JOURNAL, live
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS as OLD
 from tests.support.cluster.living_world import BROKEN
@@ -274,6 +276,17 @@ def test_new_pods_do_not_hide_that_the_old_release_has_served(make_world):
         run_once(world, options={"image": NEW})
 
 
+def test_kept_volumes_do_not_get_the_older_release(make_world):
+    world = make_world(upgraded=True)
+    run_once(world, RemovalTask, options={"deletion_protection": False, "image": OLD})
+    world.writes.clear()
+    with refused("series_readable", f"last used by {NEW}", untouched=world):
+        run_once(world, options=stories.NEW | {"image": OLD})
+    assert run_once(world, options=stories.NEW | {"image": OLD, "waive": ["series_readable"]}, check=True)["changed"]
+    run_once(world, options=stories.NEW | {"image": NEW})
+    assert (world.images(), world.rows) == ({NEW}, world.acknowledged)
+
+
 def test_check_mode_notices_a_missing_copy(make_world):
     world = make_world(upgraded=True)
     del world.copies[1]
@@ -388,7 +401,7 @@ def test_warning_without_a_snapshot_comes_before_the_first_step_only(make_world)
 )
 def test_status_warns_before_the_snapshot_fills_a_disk(method, disks, warning):
     snapshot = Snapshot(stage=Stage.KEPT, method=method, image=OLD, since="2026-01-01T00:00:00Z", replicas=3, size=70)
-    lines = format_snapshot_lines(live(journal=replace(JOURNAL, snapshot=snapshot.to_journal())), disks)
+    lines = format_snapshot_lines(live(journal=replace(JOURNAL, snapshot=snapshot.to_journal)), disks)
     assert f"snapshot of {OLD}" in lines[0] and "days old" in lines[0] and "70 B" in lines[0]
     assert [warning in line for line in lines[2:]] == ([True] if warning else [])
 

@@ -30,6 +30,7 @@ MADE_FOR = f"{MANAGER}/made-for"  # on a namespace that the collection created: 
 AT_WORK = f"{MANAGER}/at-work"  # on the lock's Lease: what the run that holds it is doing
 RUN = f"{MANAGER}/run"  # on helper pods: the run that created them
 CLUSTER_ID = f"{MANAGER}/cluster-id"  # on claims and volumes, because they outlive the journal
+LAST_IMAGE = f"{MANAGER}/last-image"  # on a claim or volume with time series, when its cluster is removed
 STORE_IDENTITY = f"{MANAGER}/fingerprint"  # on claims and volumes: whose data they have (cluster, node, store, time)
 STORE = f"{MANAGER}/store"  # the same in the format of earlier releases, which only had the node
 RETIRED = f"{MANAGER}/retired"  # on volumes and claims: when their node left; no other node may use their data
