@@ -184,6 +184,20 @@ def test_run_that_is_killed_in_each_stage_continues_or_is_given_up(method, tmp_p
 
 
 @pytest.mark.thorough
+@pytest.mark.needs("csi")
+@pytest.mark.part("snapshots-driver")
+def test_rollback_completes_after_somebody_has_deleted_the_replaced_volume(tmp_path):
+    with plant_with_devices(tmp_path, STORAGE["VolumeSnapshots"], **SINGLE_NODE) as (plant, devices):
+        place = plant.place
+        plant.play("upgrade", **UPGRADE)
+        volume = place.get("pvc", f"datadir-{NAME}-0")["spec"]["volumeName"]
+        kill_at(plant, "returned", **ROLL_BACK)
+        place.kubectl("delete", "pv", volume)
+        run_printed_command(place, plant.play("upgrade", image=NEW, fails=True), "Complete the rollback")
+        assert_serves_with_all_values(plant, devices, OLD)
+
+
+@pytest.mark.thorough
 @pytest.mark.part("snapshots-kills")
 def test_damaged_snapshot_is_refused_and_a_new_node_ends_it(tmp_path):
     with plant_with_devices(tmp_path) as (plant, devices):
@@ -223,6 +237,18 @@ def test_no_client_logs_in_to_a_release_that_may_be_given_up(tmp_path):
             until("the node rejects a login", is_login_rejected, 300, 1)
             plant.play("upgrade", **options)
             until("the client can write", plant.try_to_write)
+
+
+@pytest.mark.thorough
+@pytest.mark.needs("real")
+def test_older_release_does_not_start_on_the_volumes_of_a_removed_cluster(tmp_path):
+    with temporary_place(tmp_path) as place:
+        plant = Plant(place, image=OLD, **SINGLE_NODE)
+        plant.play("deploy", image=NEW)
+        plant.create_table()
+        plant.play("remove", confirm=NAME, deletion_protection=False, volumes="retain")
+        assert f"last used by {NEW}" in plant.play("deploy", fails=True)
+        plant.play("deploy", image=NEW)
 
 
 @pytest.mark.thorough

@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 
 from tests.support.cluster import stories
 from tests.support.cluster.csi_world import NAME, CsiWorld
@@ -122,6 +123,46 @@ def test_rollback_without_quota_for_probes_can_be_given_up_and_repeated(make_wor
     world.can_restore = True
     assert "could not be tried in advance" in str(run_once(world, options=back)["warnings"])
     assert_serves_and_leaves_nothing(world, OLD)
+
+
+def kill_in_stage(world, stage, options):
+    with killed(world, after=lambda: world.journal.snapshot["stage"] == stage):
+        run_once(world, options=options)
+
+
+@pytest.mark.parametrize("is_giving_up", [False, True])
+def test_rollback_completes_if_somebody_has_deleted_a_replaced_volume(make_world, is_giving_up):
+    world = make_world(upgraded=True)
+    first, _second, last = (world[f"PersistentVolumeClaim/datadir-kw-{n}"]["spec"]["volumeName"] for n in range(3))
+    kill_in_stage(world, "returned", BACK)
+    if is_giving_up:
+        with killed(world, after=lambda: first in str(world.all_of("PersistentVolumeClaim"))):
+            run_once(world, options={"image": NEW})
+    del world.objects["PersistentVolume", last]
+    world.writes.clear()
+    error = failure(run_once, world, options={"image": NEW})
+    assert "kw-2 had before the rollback is gone" in error.msg
+    assert not world.writes
+    [back] = list_printed_options(error.msg)
+    run_once(world, options=back)
+    assert_serves_and_leaves_nothing(world, OLD)
+
+
+def test_rollback_is_given_up_if_somebody_has_deleted_a_snapshot(make_world):
+    world = make_world(upgraded=True)
+    kill_in_stage(world, "returning", BACK)
+    del world.objects["VolumeSnapshot", max(world.all_of("VolumeSnapshot"))]
+    with refused("snapshot", "can only be given up"):
+        run_once(world, options=BACK)
+    assert "NO ROLLBACK IS POSSIBLE" in str(run_once(world, options={"image": NEW})["warnings"])
+    assert_serves_and_leaves_nothing(world, NEW)
+
+
+def test_kept_claims_do_not_get_the_older_release(make_world):
+    world = make_world(upgraded=True)
+    run_once(world, RemovalTask, options={"deletion_protection": False})
+    with refused("series_readable", f"last used by {NEW}"):
+        run_once(world, options=CLUSTER)
 
 
 def test_rollback_brings_the_rows_back_and_fails_if_the_volumes_stay_too_small(make_world):

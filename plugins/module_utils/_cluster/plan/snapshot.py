@@ -186,7 +186,7 @@ def plan_rollback(
     if saves_first:
         title = "restore the volumes" if snapshot.method is Method.VOLUME_SNAPSHOTS else "check the snapshot"
         title += ", and back up while clients still write" if loads else ""
-        steps.append(Step("save", title, "upgrade", requested=True))
+        steps.append(Step("save", f"for the rollback to {snapshot.image}: {title}", "upgrade", requested=True))
     if snapshot.stage is not Stage.LOADING or observed.journal.switching or snapshot.failure:
         title = f"THE WHOLE CLUSTER STOPS, then {snapshot.image} starts with the stores of {snapshot.since}"
         if loads and not snapshot.is_rolling_back:

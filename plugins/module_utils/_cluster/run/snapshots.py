@@ -110,6 +110,8 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Plan:
     is_upgrade = "image" in spec.requested and "upgrade" in spec.operations
     if not (snapshot.has_newer_stores and is_upgrade and is_same_image(spec.image, snapshot.target)):
         raise Refusal(problem, Reason.INTERRUPTED, snapshot.describe_ways_on(spec.name))
+    if loss := volume_snapshots.explain_lost_newer_volume(ctx):
+        raise Refusal(loss, Reason.SNAPSHOT, f"Complete the rollback: {snapshot.format_rollback_command(spec.name)}")
     plan = planned.plan_giving_up(spec, snapshot)
     if snapshot.stage is Stage.RETURNED and _may_have_served_and_is_silent(ctx, snapshot):
         advice = (

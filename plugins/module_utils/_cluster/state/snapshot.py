@@ -51,7 +51,7 @@ TRANSITIONS: t.Mapping[Stage | None, tuple[Stage | None, ...]] = {
     Stage.CHECKING: (Stage.RETURNING, Stage.KEPT, Stage.TRYING),
     Stage.RETURNING: (Stage.RETURNED, Stage.GIVING_UP),
     Stage.RETURNED: (Stage.LOADING, Stage.GIVING_UP),
-    Stage.GIVING_UP: (Stage.CHECKING,),
+    Stage.GIVING_UP: (Stage.CHECKING, Stage.RETURNING),
     Stage.LOADING: (Stage.SPENT,),
     Stage.SPENT: (None, Stage.SEALING),
 }

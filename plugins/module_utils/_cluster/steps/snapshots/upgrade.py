@@ -13,7 +13,6 @@ from ...._common.types import Object
 from ...._engine.errors import EngineError
 from ...._kube.errors import KubeError
 from ...context.context import Context
-from ...context.live_snapshot import judge_snapshot
 from ...plan.step import RestartStep, SnapshotStep, Step
 from ...plan.step_kinds import Kind
 from ...state.records import Failure
@@ -93,9 +92,7 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
     outage.end_outage(ctx, step.id, Stage.KEPT)
     streams.stop_streams(ctx)  # notes those that a later step starts
     wait_for_replicas(ctx, step.id)
-    if not (verdict := judge_snapshot(ctx, get_snapshot(ctx))).done:
-        state = "NO ROLLBACK IS POSSIBLE" if verdict.never else "a rollback would have to wait"
-        ctx.warn(f"{ctx.spec.name} is upgraded, but {state}: {verdict.why}.")
+    way_back.warn_if_rollback_cannot_begin(ctx)
 
 
 def may_clients_have_written(ctx: Context) -> bool:

@@ -29,6 +29,7 @@ from ...plan.step_kinds import VOLUME_SNAPSHOT_PERMISSIONS
 from ...spec import volume_manifests
 from ...spec.names import MANAGER, Manifest, annotations_of
 from ...state.pods import is_being_deleted
+from ...state.snapshot import Method
 from ...state.verdict import Verdict
 from ...state.volumes import DRIVER, actual_size, claim_template_size, is_smaller, requested_size, storage_class_of
 from ..rollout.full_restart import NO_ROLLBACK_REASONS
@@ -94,7 +95,7 @@ def _build_claim(ctx: Context, ordinal: int, source: Object | None) -> Manifest:
 def _build_restored_claim(ctx: Context, ordinal: int, name: str) -> Manifest:
     """Return a claim that is made of this VolumeSnapshot. It has the former size, because some drivers allow no other."""
     if (source := ctx.read_object(_KIND, name)) is None:
-        raise TaskError(f"{_KIND} {name} was deleted", Reason.SNAPSHOT)
+        raise TaskError(f"{_KIND} {name} was deleted", Reason.SNAPSHOT, "So the rollback can only be given up.")
     claim = _build_claim(ctx, ordinal, source)
     noted = parse_json_dict(annotations_of(source).get(_CLAIM))
     sizes = (noted.get("size") or requested_size(claim), (source.get("status") or {}).get("restoreSize"))
@@ -173,6 +174,19 @@ def put_back(ctx: Context, _step_id: str) -> None:
             claim_swaps.replace_claim(ctx, ordinal, desired)
 
 
+def explain_lost_newer_volume(ctx: Context) -> str:
+    """Return which replaced volume somebody has deleted or given away; "" if the rollback can be given up."""
+    snapshot = get_snapshot(ctx)
+    if snapshot.method is not Method.VOLUME_SNAPSHOTS:
+        return ""
+    for ordinal, name in enumerate(_list_names(ctx)):
+        claim = read_claim(ctx, ordinal)
+        is_replaced = claim is None or _is_made_of(claim, name)
+        if is_replaced and not claim_swaps.find_volume(ctx, snapshot.old_volumes, ordinal):
+            return f"the PersistentVolume that {ctx.names.pod_name(ordinal)} had before the rollback is gone"
+    return ""
+
+
 def undo_put_back(ctx: Context, _step_id: str) -> None:
     """Give the pods the replaced volumes again, and delete the restored ones."""
     policies = get_snapshot(ctx).old_volumes
@@ -185,9 +199,8 @@ def undo_put_back(ctx: Context, _step_id: str) -> None:
             if is_smaller(volume["spec"]["capacity"]["storage"], requested_size(desired) or "0"):
                 desired["spec"]["resources"] = {"requests": volume["spec"]["capacity"]}
             claim_swaps.bind_volume(ctx, ordinal, desired, volume, policies[volume["metadata"]["name"]])
-        elif claim is None or _is_made_of(claim, name):
-            cause = f"the volume that {ctx.names.pod_name(ordinal)} had before the rollback is gone"
-            raise TaskError(cause, Reason.SNAPSHOT)
+    if problem := explain_lost_newer_volume(ctx):
+        raise TaskError(problem, Reason.SNAPSHOT, "So the rollback can only be completed.")
     _release_volumes(ctx)
 
 

@@ -11,6 +11,7 @@ from ...._common.errors import Reason, TaskError
 from ...._common.log import suppress
 from ...._common.times import format_utc
 from ...context.context import Context
+from ...context.live_snapshot import judge_snapshot
 from ...plan.step import Step
 from ...spec.images import is_same_image
 from ...state.journal import Outcome
@@ -39,7 +40,10 @@ def get_storage(ctx: Context) -> Storage:
 def start_old_release(ctx: Context, step: Step) -> None:
     """Continue from the stage CHECKING on, until the old release serves. It is still read-only then."""
     if get_snapshot(ctx).stage is Stage.GIVING_UP:
-        _bring_back_newer_stores(ctx, step)
+        if volume_snapshots.explain_lost_newer_volume(ctx):
+            update_snapshot(ctx, stage=Stage.RETURNING)
+        else:
+            _bring_back_newer_stores(ctx, step)
     if get_snapshot(ctx).stage is Stage.CHECKING:
         outage.stop_and_hold_pods(ctx, step.id)
         _check_snapshot_or_keep_new_release(ctx, step)
@@ -92,6 +96,13 @@ def give_up_rollback(ctx: Context, step: Step) -> None:
     outage.end_outage(ctx, step.id, Stage.KEPT)
     durability.bring_mode_into_force(ctx, step)  # the journal may have had the settings of the older stores
     wait_for_replicas(ctx, step.id)
+    warn_if_rollback_cannot_begin(ctx)
+
+
+def warn_if_rollback_cannot_begin(ctx: Context) -> None:
+    if not (verdict := judge_snapshot(ctx, get_snapshot(ctx))).done:
+        state = "NO ROLLBACK IS POSSIBLE" if verdict.never else "a rollback would have to wait"
+        ctx.warn(f"{ctx.spec.name} is upgraded, but {state}: {verdict.why}.")
 
 
 def _keep_new_release_and_raise(ctx: Context, step: Step, problem: str) -> t.NoReturn:
