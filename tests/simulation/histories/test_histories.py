@@ -7,12 +7,14 @@ KAIWUDB_HISTORIES is their number, and KAIWUDB_SEED chooses others. A failure sh
 
 import os
 import random
+import sys
 from functools import cache, partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects import password_hashes
 from hypothesis import HealthCheck, Phase, seed, settings
+from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.stateful import invariant, run_state_machine_as_test
 
 from tests.simulation.histories.api_server import ApiServerSite
@@ -38,6 +40,12 @@ def live_round(open_site, count, round_seed, phases):
         @invariant()
         def count_move(self):
             lengths[-1] += 1
+
+        def teardown(self):
+            error = sys.exc_info()[1]
+            if isinstance(error, Exception) and not isinstance(error, UnsatisfiedAssumption):
+                print(f"after move {lengths[-1]}: {error!r}", flush=True)  # Hypothesis hides one that does not repeat
+            super().teardown()
 
     options = settings(
         max_examples=count,
