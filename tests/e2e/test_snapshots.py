@@ -243,7 +243,7 @@ def test_no_client_logs_in_to_a_release_that_may_be_given_up(tmp_path):
 @pytest.mark.needs("real")
 def test_older_release_does_not_start_on_the_volumes_of_a_removed_cluster(tmp_path):
     with temporary_place(tmp_path) as place:
-        plant = Plant(place, image=OLD, **SINGLE_NODE)
+        plant = Plant(place, image=OLD, waive=[], **SINGLE_NODE)
         plant.play("deploy", image=NEW)
         plant.create_table()
         plant.play("remove", confirm=NAME, deletion_protection=False, volumes="retain")

@@ -287,6 +287,14 @@ def test_kept_volumes_do_not_get_the_older_release(make_world):
     assert (world.images(), world.rows) == ({NEW}, world.acknowledged)
 
 
+def test_kept_volumes_without_time_series_may_get_the_older_release(make_world):
+    world = make_world(upgraded=True)
+    world.series = []
+    run_once(world, RemovalTask, options={"deletion_protection": False})
+    run_once(world, options=stories.NEW | {"image": OLD})
+    assert world.images() == {OLD}
+
+
 def test_check_mode_notices_a_missing_copy(make_world):
     world = make_world(upgraded=True)
     del world.copies[1]
@@ -401,7 +409,7 @@ def test_warning_without_a_snapshot_comes_before_the_first_step_only(make_world)
 )
 def test_status_warns_before_the_snapshot_fills_a_disk(method, disks, warning):
     snapshot = Snapshot(stage=Stage.KEPT, method=method, image=OLD, since="2026-01-01T00:00:00Z", replicas=3, size=70)
-    lines = format_snapshot_lines(live(journal=replace(JOURNAL, snapshot=snapshot.to_journal)), disks)
+    lines = format_snapshot_lines(live(journal=replace(JOURNAL, snapshot=snapshot.to_journal())), disks)
     assert f"snapshot of {OLD}" in lines[0] and "days old" in lines[0] and "70 B" in lines[0]
     assert [warning in line for line in lines[2:]] == ([True] if warning else [])
 

@@ -316,8 +316,9 @@ def test_writes_in_spite_of_the_read_only_mode_are_ended_or_found(alone, rollbac
     alone.run(login_rules.format_change(login_rules.add_block("")))
     rollback.set_read_only(True)
     rollback.rows.end_client_sessions()
-    with pytest.raises(psycopg.OperationalError):
+    with pytest.raises(psycopg.DatabaseError):  # the session may still be ending
         client.commit()
+    assert not alone.run("SELECT id FROM shop.quiet WHERE id = 0")
     folder = rollback.rows.save(is_read_only=True)
     assert rollback.rows.list_unsaved_tables(folder) == []
     assert "reject" not in str(catalogue.read_cluster_settings(alone.run))

@@ -26,6 +26,8 @@ def record_last_image(ctx: Context) -> None:
     """Note the image on what outlives the cluster, unless the database is known to have no time series."""
     if not (ctx.observed.image and ctx.observed.initialized and ctx.profile.has_time_series):
         return
+    if ctx.observed.ready_pods and ctx.observed.nodes is None:
+        ctx.refresh_database_nodes()
     image = None if find_time_series(ctx) == [] else ctx.observed.image
     kind, objects = _get_kept_objects(ctx)
     for name, live in objects.items():

@@ -159,7 +159,7 @@ STEPS_AND_REQUESTS = {
     "decommission": ("decommission", (51, 6, 25, 0)),
     "pause": ("pause", (36, 4, 6, 0)),
     "settled": ("", (10, 0, 2, 0)),  # without a SQL session, each query is an exec
-    "remove": ("remove ×5", (63, 18, 3, 0)),
+    "remove": ("remove ×5", (64, 18, 5, 0)),
 }
 
 
