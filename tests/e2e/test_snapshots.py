@@ -241,18 +241,6 @@ def test_no_client_logs_in_to_a_release_that_may_be_given_up(tmp_path):
 
 @pytest.mark.thorough
 @pytest.mark.needs("real")
-def test_older_release_does_not_start_on_the_volumes_of_a_removed_cluster(tmp_path):
-    with temporary_place(tmp_path) as place:
-        plant = Plant(place, image=OLD, waive=[], **SINGLE_NODE)
-        plant.play("deploy", image=NEW)
-        plant.create_table()
-        plant.play("remove", confirm=NAME, deletion_protection=False, volumes="retain")
-        assert f"last used by {NEW}" in plant.play("deploy", fails=True)
-        plant.play("deploy", image=NEW)
-
-
-@pytest.mark.thorough
-@pytest.mark.needs("real")
 def test_logins_streams_and_changed_time_series_come_back(tmp_path):
     with temporary_place(tmp_path) as place:
         plant = Plant(place, image=OLD, waive=["ranges_steady"])

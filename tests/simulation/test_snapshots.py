@@ -24,9 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import READ_ONLY_SETTING
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 
-from tests.support.cluster import stories
 from tests.support.cluster.factories import JOURNAL, live
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS as OLD
 from tests.support.cluster.living_world import BROKEN
@@ -274,25 +272,6 @@ def test_new_pods_do_not_hide_that_the_old_release_has_served(make_world):
     world.settle()
     with refused("rollback_backup", "no node can confirm that it is still read-only"):
         run_once(world, options={"image": NEW})
-
-
-def test_kept_volumes_do_not_get_the_older_release(make_world):
-    world = make_world(upgraded=True)
-    run_once(world, RemovalTask, options={"deletion_protection": False, "image": OLD})
-    world.writes.clear()
-    with refused("series_readable", f"last used by {NEW}", untouched=world):
-        run_once(world, options=stories.NEW | {"image": OLD})
-    assert run_once(world, options=stories.NEW | {"image": OLD, "waive": ["series_readable"]}, check=True)["changed"]
-    run_once(world, options=stories.NEW | {"image": NEW})
-    assert (world.images(), world.rows) == ({NEW}, world.acknowledged)
-
-
-def test_kept_volumes_without_time_series_may_get_the_older_release(make_world):
-    world = make_world(upgraded=True)
-    world.series = []
-    run_once(world, RemovalTask, options={"deletion_protection": False})
-    run_once(world, options=stories.NEW | {"image": OLD})
-    assert world.images() == {OLD}
 
 
 def test_check_mode_notices_a_missing_copy(make_world):

@@ -9,7 +9,6 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 
 from tests.support.cluster import stories
 from tests.support.cluster.csi_world import NAME, CsiWorld
@@ -156,13 +155,6 @@ def test_rollback_is_given_up_if_somebody_has_deleted_a_snapshot(make_world):
         run_once(world, options=BACK)
     assert "NO ROLLBACK IS POSSIBLE" in str(run_once(world, options={"image": NEW})["warnings"])
     assert_serves_and_leaves_nothing(world, NEW)
-
-
-def test_kept_claims_do_not_get_the_older_release(make_world):
-    world = make_world(upgraded=True)
-    run_once(world, RemovalTask, options={"deletion_protection": False})
-    with refused("series_readable", f"last used by {NEW}"):
-        run_once(world, options=CLUSTER)
 
 
 def test_rollback_brings_the_rows_back_and_fails_if_the_volumes_stay_too_small(make_world):

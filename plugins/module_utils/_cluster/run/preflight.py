@@ -30,7 +30,7 @@ from ..state.ownership import is_own
 from ..state.store_identity import identity_from_annotations
 from ..steps import objects, sql_objects
 from ..steps.rollout import release_gates, upgrade_warnings
-from ..steps.volumes import last_image
+from ..steps.volumes import last_release
 from . import missing_rights, storage_class
 from .growth import read_database_stores
 from .login_secrets import refuse_unwritable_login_secrets
@@ -172,9 +172,8 @@ def _add_notices_of_earlier_data(ctx: Context, plan: Plan) -> Plan:
 
 def refuse_unproven_releases(ctx: Context, plan: Plan) -> None:
     """Raise Refusal if the plan would start a pod with a release that does not suit, even after many other steps."""
-    creation = next((step for step in plan.steps if step.creates_object("StatefulSet")), None)
-    if creation and not ctx.observed.pods:
-        refuse_failed_gates(ctx, last_image.check_kept_series_readable(ctx), creation)
+    if creation := next((step for step in plan.steps if step.creates_object("StatefulSet")), None):
+        last_release.refuse_older_tag(ctx, creation)
     if step := next((step for step in plan.steps if step.has(Trait.STARTS_PODS)), None):
         gates = release_gates.check_releases_before_step(ctx, step)
         refuse_failed_gates(ctx, [gate for gate in gates if not gate.may_pass_later], step)

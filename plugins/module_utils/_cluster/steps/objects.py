@@ -29,6 +29,7 @@ from ..state.verdict import DONE, Verdict
 from .health import wait_until_containers_run
 from .part import Part
 from .volumes.binding import create_and_bind_claims
+from .volumes.last_release import refuse_older_build
 
 
 def refuse_foreign_object(client: Client, names: Names, obj: Object) -> None:
@@ -55,6 +56,7 @@ def create_object(ctx: Context, step: Step) -> None:
         with suppress_http_status(409):  # it exists by now
             ctx.client.create(manifests.build_namespace(ctx.spec))
     elif step.creates_object("StatefulSet"):
+        refuse_older_build(ctx, step)
         _create_statefulset_and_wait_for_pods(ctx, step)
     elif isinstance(step, ObjectStep) and step.desired:
         ctx.client.apply(dict(step.desired))

@@ -35,7 +35,7 @@ from . import hardening, login_secrets
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
 from .part import Part
-from .volumes import last_image, old_stores
+from .volumes import last_release, old_stores
 from .volumes.directories import DataDirectory, refuse_missing_helper_image
 
 _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHERE application_name = '{}'"
@@ -95,7 +95,7 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
     if ctx.spec.volumes != "wipe":
         hardening.make_rows_durable(ctx)
     if ctx.spec.volumes == "retain":
-        last_image.record_last_image(ctx)
+        last_release.record_last_release(ctx)
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})
     journal = ctx.observed.journal.begin_operation("remove", ctx.call.who, format_utc(), options=options)
     ctx.write_journal(replace(journal, recreate={}))

@@ -31,11 +31,8 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
         name = manifest["metadata"]["name"]
         manifests[name], pod_and_node_by_helper[name] = manifest, (pod, node)
 
-    def read_version_from_log(name: str) -> str | None:
-        return parse_version_output(ctx.client.logs(ctx.names.namespace, name, PULL_CONTAINER))
-
     try:
-        builds = run_helper_pods(ctx, manifests, check_pre_pull_pod_succeeded, step.id, read_version_from_log).values()
+        builds = _read_builds(ctx, manifests, step.id)
     except TaskError as error:
         pod, node = pod_and_node_by_helper.get(str(error.facts.get("node")), ("", "?"))
         cause = f"Kubernetes node {node} cannot run {ctx.spec.image}, but {pod or 'a pod'} needs it there: {error.why}"
@@ -47,7 +44,20 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
     ctx.report_progress(f"{ctx.spec.image} is pulled on {', '.join(nodes)}" + (f" (build {build})" if build else ""))
 
 
-def build_pre_pull_pod(spec: Spec, profile: Profile, ordinal: int, node: str) -> Manifest:
+def ask_image_for_build(ctx: Context, step_id: str) -> str | None:
+    """Run the image's `version` command on any Kubernetes node that the database may use."""
+    manifest = build_pre_pull_pod(ctx.spec, ctx.profile, 0, None)
+    return _read_builds(ctx, {manifest["metadata"]["name"]: manifest}, step_id)[0]
+
+
+def _read_builds(ctx: Context, manifests: dict[str, Manifest], step_id: str) -> list[str | None]:
+    def read_build_from_log(name: str) -> str | None:
+        return parse_version_output(ctx.client.logs(ctx.names.namespace, name, PULL_CONTAINER))
+
+    return list(run_helper_pods(ctx, manifests, check_pre_pull_pod_succeeded, step_id, read_build_from_log).values())
+
+
+def build_pre_pull_pod(spec: Spec, profile: Profile, ordinal: int, node: str | None) -> Manifest:
     """Return the pod that runs the new image's `version` command on one Kubernetes node.
 
     This shows that the node can pull and run the image, and which build the image really contains.
