@@ -125,7 +125,7 @@ def test_rollback_without_quota_for_probes_can_be_given_up_and_repeated(make_wor
 
 
 def kill_in_stage(world, stage, options):
-    with killed(world, after=lambda: world.journal.snapshot["stage"] == stage):
+    with killed(world, after=lambda: world.journal.snapshot.get("stage") == stage):
         run_once(world, options=options)
 
 
@@ -147,13 +147,23 @@ def test_rollback_completes_if_somebody_has_deleted_a_replaced_volume(make_world
     assert_serves_and_leaves_nothing(world, OLD)
 
 
-def test_rollback_is_given_up_if_somebody_has_deleted_a_snapshot(make_world):
+@pytest.mark.parametrize("options", [BACK, UP | {"image": BROKEN}], ids=["rollback", "failed upgrade"])
+def test_restored_volumes_do_not_need_their_snapshots(make_world, options):
+    world = make_world(upgraded=options is BACK)
+    kill_in_stage(world, "returning", options)
+    del world.objects["VolumeSnapshot", max(world.all_of("VolumeSnapshot"))]
+    run_once(world, options=BACK)
+    assert_serves_and_leaves_nothing(world, OLD)
+
+
+def test_rollback_is_given_up_if_somebody_has_deleted_a_snapshot_that_is_not_restored_yet(make_world):
     world = make_world(upgraded=True)
+    world.has_quota_for_probes = False
     kill_in_stage(world, "returning", BACK)
     del world.objects["VolumeSnapshot", max(world.all_of("VolumeSnapshot"))]
-    with refused("snapshot", "can only be given up"):
-        run_once(world, options=BACK)
-    assert "NO ROLLBACK IS POSSIBLE" in str(run_once(world, options={"image": NEW})["warnings"])
+    [forward] = list_printed_options(failure(run_once, world, options=BACK).msg)
+    assert "NO ROLLBACK IS POSSIBLE" in str(run_once(world, options=forward)["warnings"])
+    assert "undone" not in str(read_status(world)["status"])
     assert_serves_and_leaves_nothing(world, NEW)
 
 

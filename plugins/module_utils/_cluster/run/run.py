@@ -296,11 +296,7 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
                 if task.effect is Effect.CHANGES_CLUSTER and isinstance(error, Refusal):
                     journal_entries.remove_unstarted_operation_from_journal(ctx)
                 task.on_failure(ctx, step, error)
-                if stopped := ", ".join(ctx.observed.journal.streams):
-                    error.add_remedy(f"Streams stay stopped until a run succeeds, or playbook start: {stopped}.")
-                kept_options.add_kept_options_to_crash_error(error, plan.kept)
-                if ctx.observed.snapshot and step.operation == "upgrade":
-                    error.add_remedy(ctx.observed.snapshot.describe_ways_on(ctx.spec.name))
+                _add_advice(ctx, plan, step, error)
                 raise
             ctx.turn_back_to(earlier_spec)
             needs_new_plan = True
@@ -315,6 +311,17 @@ def _run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
         if has_restarted_pod:
             _report_restart_progress(ctx, step, [*queue, *(plan.remaining if plan.held else ())])
     return _end_operation_and_build_result(task, ctx, plan, rollback_cause)
+
+
+def _add_advice(ctx: Context, plan: Plan, step: Step, error: TaskError) -> None:
+    """Let the error of a step say in which state it leaves the cluster, and which commands lead on."""
+    if stopped := ", ".join(ctx.observed.journal.streams):
+        error.add_remedy(f"Streams stay stopped until a run succeeds, or playbook start: {stopped}.")
+    kept_options.add_kept_options_to_crash_error(error, plan.kept)
+    if (snapshot := ctx.observed.snapshot) and step.operation == "upgrade":
+        names_only_way = error.reason == Reason.SNAPSHOT and snapshot.is_rolling_back
+        if not names_only_way:
+            error.add_remedy(snapshot.describe_ways_on(ctx.spec.name))
 
 
 def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> bool:

@@ -139,10 +139,13 @@ class Snapshot:
     def format_rollback_command(self, cluster_name: str, **more_options: str) -> str:
         return format_playbook_command("upgrade", image=self.image, confirm=cluster_name, **more_options)
 
+    def format_upgrade_command(self, cluster_name: str) -> str:
+        return format_playbook_command("upgrade", image=self.target, confirm=cluster_name)
+
     def describe_ways_on(self, cluster_name: str) -> str:
         """Return the commands that lead from an unfinished upgrade or rollback to a serving database; else ""."""
         back = self.format_rollback_command(cluster_name)
-        forward = format_playbook_command("upgrade", image=self.target, confirm=cluster_name)
+        forward = self.format_upgrade_command(cluster_name)
         if self.has_newer_stores:
             return f"To complete the rollback: {back}   To give it up without a loss: {forward}"
         if self.is_rolling_back:

@@ -16,7 +16,7 @@ from ...context.waiting import wait_until_done
 from ...spec.names import Manifest, annotations_of
 from ...state.pods import is_being_deleted
 from ...state.verdict import DONE, Verdict
-from ...state.volumes import DRIVER, is_bound, storage_class_of
+from ...state.volumes import DRIVER, is_bound, is_smaller, requested_size, storage_class_of
 from ..additions import remember_additions, restore_additions
 from ..volumes.binding import read_claim
 from ..volumes.claims import delete_claims
@@ -66,6 +66,8 @@ def bind_volume(ctx: Context, ordinal: int, manifest: Manifest, volume: Object, 
     claim = read_claim(ctx, ordinal)
     if claim is None or is_being_deleted(claim) or claim["spec"].get("volumeName") != name:
         body = {**manifest["spec"], "volumeName": name, "storageClassName": storage_class_of(volume)}
+        if is_smaller(volume["spec"]["capacity"]["storage"], requested_size(manifest) or "0"):
+            body["resources"] = {"requests": volume["spec"]["capacity"]}
         claim = replace_claim(ctx, ordinal, {**manifest, "spec": body})
     owner = {"name": claim["metadata"]["name"], "uid": claim["metadata"]["uid"], "resourceVersion": None}
     ctx.client.patch("PersistentVolume", name, None, {"spec": {"claimRef": owner}})

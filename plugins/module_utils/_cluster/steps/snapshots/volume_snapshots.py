@@ -88,17 +88,16 @@ def _build_claim(ctx: Context, ordinal: int, source: Object | None) -> Manifest:
     name = ctx.names.claim_name(ordinal)
     claim = volume_manifests.build_claim_from_template(ctx.observed.statefulset_or_raise, ctx.names, name)
     noted = parse_json_dict(annotations_of(source).get(_CLAIM))
-    claim["metadata"]["annotations"] = {**annotations_of(claim), **noted.get("annotations", {})}
+    own = noted.get("annotations", {}) if source else _own_annotations(read_claim(ctx, ordinal))
+    claim["metadata"]["annotations"] = {**annotations_of(claim), **own}
     return claim
 
 
-def _build_restored_claim(ctx: Context, ordinal: int, name: str) -> Manifest:
+def _build_restored_claim(ctx: Context, ordinal: int, name: str, source: Object | None) -> Manifest:
     """Return a claim that is made of this VolumeSnapshot. It has the former size, because some drivers allow no other."""
-    if (source := ctx.read_object(_KIND, name)) is None:
-        raise TaskError(f"{_KIND} {name} was deleted", Reason.SNAPSHOT, "So the rollback can only be given up.")
     claim = _build_claim(ctx, ordinal, source)
     noted = parse_json_dict(annotations_of(source).get(_CLAIM))
-    sizes = (noted.get("size") or requested_size(claim), (source.get("status") or {}).get("restoreSize"))
+    sizes = (noted.get("size") or requested_size(claim), ((source or {}).get("status") or {}).get("restoreSize"))
     claim["spec"]["resources"] = {"requests": {"storage": max(filter(None, sizes), key=parse_quantity)}}
     claim["spec"]["dataSource"] = {"apiGroup": KINDS[_KIND].group, "kind": _KIND, "name": name}
     if noted.get("class"):
@@ -107,7 +106,10 @@ def _build_restored_claim(ctx: Context, ordinal: int, name: str) -> Manifest:
 
 
 def restore_as_probes(ctx: Context, names: t.Sequence[str], purpose: str, image: str) -> bool:
-    claims = {ordinal: _build_restored_claim(ctx, ordinal, name) for ordinal, name in enumerate(names)}
+    claims = {
+        ordinal: _build_restored_claim(ctx, ordinal, name, ctx.read_object(_KIND, name))
+        for ordinal, name in enumerate(names)
+    }
     return probes.mount_probes(ctx, claims, purpose, image)
 
 
@@ -159,7 +161,8 @@ def _is_made_of(claim: Object, name: str) -> bool:
 
 def put_back(ctx: Context, _step_id: str) -> None:
     for ordinal, name in enumerate(_list_names(ctx)):
-        desired = _build_restored_claim(ctx, ordinal, name)
+        source = ctx.read_object(_KIND, name)  # a volume that is restored already does not need it
+        desired = _build_restored_claim(ctx, ordinal, name, source)
         if probe := probes.read_mounted_probe(ctx, ordinal, get_snapshot(ctx).id):
             claim_swaps.retain_volume(ctx, probe, "restored_volumes")
             delete_object(ctx, probe)
@@ -171,6 +174,10 @@ def put_back(ctx: Context, _step_id: str) -> None:
         if volume := claim_swaps.find_volume(ctx, policies, ordinal):
             claim_swaps.bind_volume(ctx, ordinal, desired, volume, policies[volume["metadata"]["name"]])
         elif not is_restored or is_being_deleted(claim):  # a quota had no room for probes, or release 1.4 has begun
+            if source is None:
+                update_snapshot(ctx, failure={})  # the return of a failed upgrade could not be given up otherwise
+                remedy = f"Give the rollback up: {get_snapshot(ctx).format_upgrade_command(ctx.spec.name)}"
+                raise TaskError(f"{_KIND} {name} was deleted", Reason.SNAPSHOT, remedy)
             claim_swaps.replace_claim(ctx, ordinal, desired)
 
 
@@ -196,11 +203,10 @@ def undo_put_back(ctx: Context, _step_id: str) -> None:
             if claim and _is_made_of(claim, name):
                 claim_swaps.retain_volume(ctx, claim, "restored_volumes")
             desired = _build_claim(ctx, ordinal, ctx.read_object(_KIND, name))
-            if is_smaller(volume["spec"]["capacity"]["storage"], requested_size(desired) or "0"):
-                desired["spec"]["resources"] = {"requests": volume["spec"]["capacity"]}
             claim_swaps.bind_volume(ctx, ordinal, desired, volume, policies[volume["metadata"]["name"]])
     if problem := explain_lost_newer_volume(ctx):
-        raise TaskError(problem, Reason.SNAPSHOT, "So the rollback can only be completed.")
+        remedy = f"Complete the rollback: {get_snapshot(ctx).format_rollback_command(ctx.spec.name)}"
+        raise TaskError(problem, Reason.SNAPSHOT, remedy)
     _release_volumes(ctx)
 
 

@@ -92,7 +92,10 @@ def give_up_rollback(ctx: Context, step: Step) -> None:
         _bring_back_newer_stores(ctx, step)
     outage.start_all_pods(ctx, step.id, statefulset.build_updated_statefulset(ctx))
     outage.resume_scheduled_backups(ctx)
-    update_snapshot(ctx, target=ctx.spec.image)
+    snapshot = get_snapshot(ctx)
+    operation = ctx.observed.journal.operation
+    upgrade = replace(operation, was={**operation.was, "image": snapshot.image})  # or the history would call it undone
+    write_snapshot(ctx, replace(snapshot, target=ctx.spec.image), operation=upgrade)
     outage.end_outage(ctx, step.id, Stage.KEPT)
     durability.bring_mode_into_force(ctx, step)  # the journal may have had the settings of the older stores
     wait_for_replicas(ctx, step.id)
@@ -109,7 +112,8 @@ def _keep_new_release_and_raise(ctx: Context, step: Step, problem: str) -> t.NoR
     failure = get_snapshot(ctx).failure.get("msg", "")
     if not is_same_image(str(ctx.observed.image), get_snapshot(ctx).target) and get_snapshot(ctx).has_newer_stores:
         # An earlier attempt has written the template of the old release, which must not start on these stores.
-        raise TaskError(f"the snapshot cannot be used: {problem}", Reason.SNAPSHOT, "Give the rollback up.")
+        remedy = f"Give the rollback up: {get_snapshot(ctx).format_upgrade_command(ctx.spec.name)}"
+        raise TaskError(f"the snapshot cannot be used: {problem}", Reason.SNAPSHOT, remedy)
     update_snapshot(ctx, stage=Stage.KEPT, outdated=problem, failure={}, backup="", location="")
     outage.resume_scheduled_backups(ctx)
     with suppress(TaskError):  # it may be the reason for the rollback that they do not start
