@@ -241,6 +241,27 @@ def test_no_client_logs_in_to_a_release_that_may_be_given_up(tmp_path):
 
 @pytest.mark.thorough
 @pytest.mark.needs("real")
+def test_rollback_is_not_given_up_after_root_has_passed_the_read_only_mode(tmp_path):
+    with temporary_place(tmp_path) as place:
+        plant = Plant(place, image=OLD, waive=["ranges_steady"], **SINGLE_NODE)
+        plant.play("deploy")
+        plant.create_table()
+        place.sql(NAME, "CREATE TABLE defaultdb.notes (id INT PRIMARY KEY); INSERT INTO defaultdb.notes VALUES (1)")
+        plant.play("upgrade", **UPGRADE)
+        with plant.playing("upgrade", **ROLL_BACK):
+            until("the old release starts", lambda: place.images(NAME) == [OLD], 600)
+        place.release_lock(NAME)
+        until("it serves", lambda: is_ready(place.get("pod", f"{NAME}-0")), 300)
+        assert place.sql(NAME, "SELECT count(*) FROM defaultdb.notes").split()[-1] == "1"
+        assert "give up the rollback" in plant.play("upgrade", "--check", image=NEW)
+
+        place.sql(NAME, "WITH new AS (INSERT INTO defaultdb.notes VALUES (2) RETURNING id) SELECT id FROM new")
+        run_printed_command(place, plant.play("upgrade", image=NEW, fails=True), "complete the rollback")
+        assert place.sql(NAME, "SELECT count(*) FROM defaultdb.notes").split()[-1] == "2"
+
+
+@pytest.mark.thorough
+@pytest.mark.needs("real")
 def test_logins_streams_and_changed_time_series_come_back(tmp_path):
     with temporary_place(tmp_path) as place:
         plant = Plant(place, image=OLD, waive=["ranges_steady"])

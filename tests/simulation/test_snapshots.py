@@ -118,9 +118,9 @@ def test_sparse_table_of_the_last_moment_leaves_the_new_release_serving(make_wor
     assert (world.images(), world.is_read_only) == ({NEW}, False)
 
 
-def test_last_backup_is_repeated_until_no_client_writes_past_it(make_world):
+def test_rollback_is_refused_if_a_client_writes_past_the_last_backup(make_world):
     world = make_world(upgraded=True)
-    world.backups.late_writes = ["shop.pumps"] * 5
+    world.backups.late_writes = ["shop.pumps"]
     with pytest.raises(TaskError, match="go on writing"):
         run_once(world, options=BACK)
     assert (world.images(), world.is_read_only) == ({NEW}, False)

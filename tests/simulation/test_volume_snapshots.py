@@ -156,6 +156,18 @@ def test_restored_volumes_do_not_need_their_snapshots(make_world, options):
     assert_serves_and_leaves_nothing(world, OLD)
 
 
+def test_rollback_is_not_given_up_if_a_client_has_written_in_spite_of_the_read_only_mode(make_world):
+    world = make_world(upgraded=True)
+    with killed(world, after=lambda: world.images() == {OLD}):
+        run_once(world, options=BACK)
+    world.settle()
+    world.backups.late_writes = ["shop.pumps"]
+    with refused("rollback_backup", "shop.pumps may have changed"):
+        run_once(world, options={"image": NEW})
+    run_once(world, options={"image": NEW, "waive": ["rollback_backup"]})
+    assert_serves_and_leaves_nothing(world, NEW)
+
+
 def test_rollback_is_given_up_if_somebody_has_deleted_a_snapshot_that_is_not_restored_yet(make_world):
     world = make_world(upgraded=True)
     world.has_quota_for_probes = False

@@ -46,7 +46,7 @@ class Backups:
     late_writes: list[str] = field(default_factory=list)  # a table for each backup that a client writes past
 
     def list_changed_tables(self, _since: float) -> list[str]:
-        return ["shop.pumps"]
+        return self.late_writes if self.world.is_read_only else ["shop.pumps"]
 
     def save(self, *, is_read_only: bool) -> str:
         assert is_read_only or not self.world.is_read_only

@@ -9,10 +9,11 @@ from functools import partial
 
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.log import suppress
-from ..._common.times import format_rounded_duration
+from ..._common.times import format_rounded_duration, to_unix_time
 from ..._common.types import Object
 from ..._common.wording import format_playbook_command, join_first_few, user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
+from ..._sql.migrations.history import TABLE as MIGRATIONS_TABLE
 from ..context.context import Context
 from ..context.gate_checks import refuse_failed_gates
 from ..context.live_snapshot import judge_snapshot
@@ -75,7 +76,7 @@ def plan_rollback_if_due(ctx: Context) -> Draft | None:
     if snapshot is None or not _is_rollback_due(ctx, snapshot):
         return None
     if not snapshot.failure and not _is_image_of(snapshot, spec.image):
-        return Draft(_plan_giving_up(ctx, snapshot))
+        return _plan_giving_up(ctx, snapshot)
     if snapshot.stage is Stage.CHECKING and snapshot.has_newer_stores and _has_somebody_let_writers_in(ctx, snapshot):
         remedy = f"Give it up, and then begin it anew: {format_playbook_command('upgrade', image=snapshot.target)}"
         raise Refusal("somebody has let clients write since the rollback's last backup", Reason.INTERRUPTED, remedy)
@@ -100,7 +101,7 @@ def _has_somebody_let_writers_in(ctx: Context, snapshot: Snapshot) -> bool:
     )
 
 
-def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Plan:
+def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Draft:
     """Plan to return to the new release if the user names its image, and no client can have written to the old one."""
     spec = ctx.spec
     problem = f"the rollback of {spec.name} to {snapshot.image} is unfinished"
@@ -119,7 +120,25 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Plan:
             f"deleted. If nobody has let clients write, set {user_option_name('waive')} to {rollback.GATE}."
         )
         refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, advice)], plan.steps[0])
-    return plan
+    if snapshot.stage is Stage.RETURNED and ctx.observed.nodes and ctx.observed.ready_pods:
+        return Draft(plan, preflight=(partial(_check_unguarded_writes, snapshot=snapshot), *USUAL_CHECKS))
+    return Draft(plan)
+
+
+def _check_unguarded_writes(ctx: Context, plan: Plan, snapshot: Snapshot) -> None:
+    """Raise Refusal if relational tables have changed on the stores that would be deleted."""
+    if rollback.GATE in ctx.spec.waive or not (start := to_unix_time(snapshot.returned_at)):
+        return
+    changed: list[str] = []
+    with suppress(TaskError):  # the old release may be given up because it does not work
+        changed = rollback.open_newer_rows(ctx).list_changed_tables(start)
+    if tables := [name for name in changed if not name.endswith(f".{MIGRATIONS_TABLE}")]:  # the rollback writes that
+        advice = (
+            f"{join_first_few(tables, _MOST_NAMED_TABLES)} may have changed since {snapshot.image} started. "
+            f"{_describe_unguarded_writes(ctx)} To lose these changes, set {user_option_name('waive')} to {rollback.GATE}. "
+            f"To keep them, complete the rollback: {snapshot.format_rollback_command(ctx.spec.name)}"
+        )
+        refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, advice)], plan.steps[0])
 
 
 def _may_have_served_and_is_silent(ctx: Context, snapshot: Snapshot) -> bool:
@@ -186,8 +205,14 @@ def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
         f"Time series keep their rows, names and columns. Back to {moment} go: relational tables ({changed}), and the "
         "users, grants, settings and streams that the inventory does not declare. Dropped tables and deleted rows come "
         "back, and the longer retention holds. A backup will have the newer state of all databases, also of excluded "
-        "ones; backups of a selection never delete it."
+        f"ones; backups of a selection never delete it. {_describe_unguarded_writes(ctx)} Stop such clients first, or "
+        "what they write in the last seconds is in no backup."
     )
+
+
+def _describe_unguarded_writes(ctx: Context) -> str:
+    who = "root" if ctx.spec.is_secure else "the clients of an insecure cluster"
+    return f"The read-only mode cannot keep {who} from writing to relational tables with COPY or inside WITH."
 
 
 def _refuse_other_location(ctx: Context, _plan: Plan, snapshot: Snapshot) -> None:

@@ -32,7 +32,6 @@ from .upgrade import may_clients_have_written
 GATE = "rollback_backup"
 _INSERTS = "SELECT node_id FROM kwdb_internal.cluster_queries WHERE query ILIKE 'INSERT%' AND application_name NOT LIKE '$ internal%'"
 _FIRST_WITH_SPARSE_TABLES = (3, 2, 2)
-_LAST_BACKUPS = 3  # attempts to get one that no client writes past
 _AFTER_USERS = ("databases", "grants", "settings", "zones")
 
 
@@ -95,14 +94,12 @@ def _save(ctx: Context) -> None:
         ctx.report_progress("the database is read-only, and the sessions of clients are ended; backing up the rest")
     if GATE not in ctx.spec.waive and (problem := explain_unfit_tables(ctx)):
         raise TaskError(problem, GATE)
-    for _attempt in range(_LAST_BACKUPS):
-        folder = rows.save(is_read_only=is_last)
-        update_snapshot(ctx, backup=folder, location=rows.location)
-        unsaved = rows.list_unsaved_tables(folder) if is_last else []
-        if not unsaved:
-            return
-    cause = f"clients go on writing to {join_first_few(unsaved, 10)}, although the database is read-only"
-    raise TaskError(cause, GATE, "Stop these clients, and run again.")
+    folder = rows.save(is_read_only=is_last)
+    update_snapshot(ctx, backup=folder, location=rows.location)
+    # Another backup would not help, because such a client can write again before the pods have stopped.
+    if is_last and (unsaved := rows.list_unsaved_tables(folder)):
+        cause = f"clients go on writing to {join_first_few(unsaved, 10)}, although the database is read-only"
+        raise TaskError(cause, GATE, "Stop these clients, and run again.")
 
 
 def gates_before_rollback(ctx: Context, step: RestartStep) -> list[Gate]:
