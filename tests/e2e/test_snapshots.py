@@ -246,18 +246,24 @@ def test_rollback_is_not_given_up_after_root_has_passed_the_read_only_mode(tmp_p
         plant = Plant(place, image=OLD, waive=["ranges_steady"], **SINGLE_NODE)
         plant.play("deploy")
         plant.create_table()
-        place.sql(NAME, "CREATE TABLE defaultdb.notes (id INT PRIMARY KEY); INSERT INTO defaultdb.notes VALUES (1)")
+
+        def as_root(statement):
+            return place.exec(
+                f"{NAME}-0", *KWBASE, "sql", "--certs-dir=/kaiwudb/certs", "--format=csv", "-e", statement
+            )
+
+        as_root("CREATE TABLE defaultdb.notes (id INT PRIMARY KEY); INSERT INTO defaultdb.notes VALUES (1)")
         plant.play("upgrade", **UPGRADE)
         with plant.playing("upgrade", **ROLL_BACK):
             until("the old release starts", lambda: place.images(NAME) == [OLD], 600)
         place.release_lock(NAME)
         until("it serves", lambda: is_ready(place.get("pod", f"{NAME}-0")), 300)
-        assert place.sql(NAME, "SELECT count(*) FROM defaultdb.notes").split()[-1] == "1"
+        assert as_root("SELECT count(*) FROM defaultdb.notes").split()[-1] == "1"
         assert "give up the rollback" in plant.play("upgrade", "--check", image=NEW)
 
-        place.sql(NAME, "WITH new AS (INSERT INTO defaultdb.notes VALUES (2) RETURNING id) SELECT id FROM new")
+        as_root("WITH new AS (INSERT INTO defaultdb.notes VALUES (2) RETURNING id) SELECT id FROM new")
         run_printed_command(place, plant.play("upgrade", image=NEW, fails=True), "complete the rollback")
-        assert place.sql(NAME, "SELECT count(*) FROM defaultdb.notes").split()[-1] == "2"
+        assert as_root("SELECT count(*) FROM defaultdb.notes").split()[-1] == "2"
 
 
 @pytest.mark.thorough

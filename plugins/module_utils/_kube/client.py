@@ -67,9 +67,12 @@ class Client:
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Object | None:
         """Return the object, or None if it or its namespace does not exist."""
-        with suppress_http_status(404):
+        try:
             return self._send_and_parse_json("get", kind, name, namespace)
-        return None
+        except KubeError as error:
+            if error.status != 404:  # that is an answer, which the log has already
+                raise
+            return None
 
     def list(
         self,

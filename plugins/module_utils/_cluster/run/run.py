@@ -20,7 +20,7 @@ from dataclasses import replace
 
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
-from ..._common.log import log_retry
+from ..._common.log import LOGGER, log_retry
 from ..._common.times import format_rounded_duration, format_utc
 from ..._common.wording import user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
@@ -376,6 +376,7 @@ def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step
         ctx.guard.check()
     journal_entries.record_step_start_in_journal(task, ctx, plan, step)
     handover.record_step_start(step.id)
+    LOGGER.debug("step %s begins", step.id)
     run_step_parts(ctx, batch)
     handover.record_completed_steps([item.id for item in batch], format_utc)
     if step.has(Trait.REFRESHES_STATE):

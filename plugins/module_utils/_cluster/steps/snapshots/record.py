@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ...._common.errors import Reason, TaskError
+from ...._common.log import LOGGER
 from ...context.context import Context
 from ...state.snapshot import TRANSITIONS, Snapshot
 
@@ -24,6 +25,8 @@ def write_snapshot(ctx: Context, snapshot: Snapshot | None, **journal_fields: t.
     is_removal = any(step.operation == "remove" for step in ctx.current_steps)
     if after not in (before, *TRANSITIONS[before]) and not is_removal:
         raise ValueError(f"internal error: a snapshot cannot go from stage {before} to {after}")
+    if after != before:
+        LOGGER.debug("snapshot goes from stage %s to %s", before, after)
     stored = snapshot.to_journal() if snapshot else {}
     ctx.write_journal(replace(ctx.observed.journal, snapshot=stored, **journal_fields))
 
