@@ -21,7 +21,7 @@ from .._cluster.spec.options import Options
 from .._cluster.spec.spec import Spec, resolve_spec
 from .._cluster.state import look
 from .._cluster.state.ownership import is_own
-from .._cluster.state.workers import WorkerState, parse_order, read_worker_state
+from .._cluster.state.workers import WorkerState, is_on_lost_node, parse_order, read_worker_state
 from .._common.errors import Reason, Refusal
 from .._common.log import LOG_LINE, LOG_SWITCH, LOGGER, is_log_on, suppress
 from .._common.stored_format import parse_json_dict
@@ -34,8 +34,10 @@ from .._kube.secrets import decode_secret
 
 LOCAL_DIRECTORY = "pods cannot reach a local directory"
 _POLL_SECONDS = 2
-_MOST_IDLE_SECONDS = 420  # without a running pod; Kubernetes waits up to six minutes before it retries one
-_MOST_FAILURES_AT_FIRST = 12  # pods, before any share is whole; such as with keys that pods cannot use
+_MOST_IDLE_SECONDS = 660  # without a running pod; Kubernetes waits up to ten minutes before it retries one
+_MOST_SECONDS_TO_START = (
+    45  # for the first pod, if it cannot start or has failed; such as with keys that pods cannot use
+)
 _DELETION_SECONDS = 120
 
 
@@ -185,15 +187,15 @@ class WorkerJob:
             if state.running or state.whole_shares - whole:
                 last_activity = time.monotonic()
             whole |= state.whole_shares
-            is_hopeless = not whole and state.failures > _MOST_FAILURES_AT_FIRST
-            if state.has_ended or is_hopeless or time.monotonic() - last_activity > _MOST_IDLE_SECONDS:
+            patience = _MOST_SECONDS_TO_START if state.cannot_start and not whole else _MOST_IDLE_SECONDS
+            if state.has_ended or time.monotonic() - last_activity > patience:
                 return state._replace(whole_shares=whole)
             if state.problem and not state.running:
                 reporter.report_if_due(f"no worker runs: {state.problem}", 0, 0)
             elif state.progress:
                 reporter.report_if_due(state.progress, 0, 0)
             report_progress()
-            time.sleep(_POLL_SECONDS * (1 + order.shares // 10))
+            time.sleep(_POLL_SECONDS * (1 + len(whole) // 10))  # the list of pods grows
 
     def _delete(self) -> None:
         """Delete the ConfigMap, and wait until Kubernetes has deleted all that it owns."""
@@ -201,6 +203,9 @@ class WorkerJob:
             return
         with suppress(KubeError):  # what stays is replaced by the next run
             delete_if_own(self.client, configmap, partial(is_own, self.names), propagation="Foreground")
+            pods = self.client.list("Pod", self.names.namespace, labels=self.names.worker_selector)[0]
+            for pod in filter(is_on_lost_node, pods):  # no kubelet would confirm its end
+                delete_if_own(self.client, pod, partial(is_own, self.names), grace=0)
             deadline = time.monotonic() + _DELETION_SECONDS
             while (self._read_own_configmap() or self._read_job()) and time.monotonic() < deadline:
                 time.sleep(0.5)

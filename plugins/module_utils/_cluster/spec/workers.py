@@ -14,7 +14,7 @@ from .options import Options
 from .spec import Spec
 
 CONTAINER, ORDER_KEY = "worker", "order"
-_RETRIES = 2  # of each share
+_RETRIES = 10  # for each share; evictions count too
 
 
 def build_order_configmap(spec: Spec, order: WorkOrder) -> Manifest:
@@ -45,9 +45,9 @@ def build_worker_objects(
         "completionMode": "Indexed",
         "completions": order.shares,
         "parallelism": worker_count,
-        "backoffLimitPerIndex": _RETRIES,
-        "backoffLimit": 3 * _RETRIES + order.shares,  # Kubernetes 1.28 has only this one
-        "podFailurePolicy": {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]},
+        # With a podFailurePolicy, a pod on a dead machine would never be replaced. With backoffLimitPerIndex, a pod
+        # keeps its finalizer until it has a successor, which blocks the deletion of its namespace.
+        "backoffLimit": _RETRIES * order.shares,
         "template": template,
     }
     return [*objects, names.build_manifest("Job", names.workers, spec=job)]

@@ -5,9 +5,11 @@
 from __future__ import annotations
 
 import typing as t
+from collections import Counter
 from operator import itemgetter
 
 from ..._backup.restoring.shares import Work, WorkOrder
+from ..._common.errors import Reason
 from ..._common.log import suppress
 from ..._common.types import Object
 from ..._common.wording import pluralize
@@ -16,8 +18,11 @@ from ..._kube.errors import KubeError
 from ..spec.names import Names, annotations_of
 from ..spec.workers import CONTAINER, ORDER_KEY
 from . import backups
+from .pods import find_condition, is_being_deleted
 
 _INDEX = "batch.kubernetes.io/job-completion-index"
+_ATTEMPTS = 3  # after so many failures of a share, the run takes it over
+_IMAGE_REASONS = ("ErrImage", "ImagePull", "InvalidImageName")
 
 
 class WorkerState(t.NamedTuple):
@@ -28,7 +33,7 @@ class WorkerState(t.NamedTuple):
     whole_shares: frozenset[int]
     running: int  # number of pods
     problem: str  # why a pod waits, or why the last one has failed
-    failures: int = 0  # number of pods
+    cannot_start: bool = False  # whether waiting will hardly solve that problem
     progress: str = ""  # of a backup: the last message of its first pod
     warning: str = ""  # of a backup
 
@@ -63,28 +68,76 @@ def read_worker_state(client: Client, names: Names, order: WorkOrder) -> WorkerS
         return WorkerState(order, True, frozenset(), 0, "their Job does not exist")
     status = job.get("status") or {}
     whole = _parse_indexes(status.get("completedIndexes") or "").intersection(range(order.needed_shares))
-    ended = whole.union(_parse_indexes(status.get("failedIndexes") or ""))
-    has_ended = ended.issuperset(range(order.needed_shares)) or any(
-        each["type"] in ("Complete", "Failed") and each["status"] == "True" for each in status.get("conditions") or ()
-    )
     all_pods = client.list("Pod", names.namespace, labels=names.worker_selector)[0]
-    pods = [pod for pod in all_pods if int(annotations_of(pod).get(_INDEX, 0)) < order.needed_shares]
-    waiting = (backups.explain_why_pod_waits(pod) for pod in pods if pod["status"].get("phase") == "Pending")
-    reports = [
-        report for _time, report in sorted(filter(None, map(backups.find_end_time_and_report, pods)), key=itemgetter(0))
-    ]
-    failures = [str(report["failed"]) for report in reports if "failed" in report]
-    problem = next(filter(None, waiting), "") or (failures[-1] if failures else "")
-    running = list(filter(backups.is_making_backup, pods))
-    if not (problem or running or has_ended):
-        problem = backups.read_why_pods_are_refused(client, names, job)
+    pods = [pod for pod in all_pods if _get_share(pod) < order.needed_shares]
+    ends = sorted(filter(None, map(backups.find_end_time_and_report, pods)), key=itemgetter(0))
+    reports = [report for _time, report in ends]
+    has_ended = _has_ended(job, order, whole, _list_failing_shares(pods) - whole)
+    started = list(filter(backups.is_making_backup, pods))
+    running = [pod for pod in started if not (is_being_deleted(pod) or is_on_lost_node(pod))]
+    pending = next((pod for pod in pods if pod["status"].get("phase") == "Pending"), None)
+    problem, cannot_start = _explain_pending_pod(client, names, pending) if pending and not running else ("", False)
+    if lost := next(filter(is_on_lost_node, started), None):
+        problem = problem or f"Kubernetes node {lost['spec']['nodeName']} does not answer; another pod takes over"
+    problem = problem or next((str(report["failed"]) for report in reversed(reports) if "failed" in report), "")
+    failed = {_get_share(pod) for pod in pods if _get_report(pod).get("reason") == Reason.DESTINATION}
+    if failed and len(failed) >= min(job["spec"]["parallelism"], order.needed_shares):
+        cannot_start = True
+    if not (problem or running or pending or has_ended):
+        refusal = backups.read_why_pods_are_refused(client, names, job)
+        problem = refusal and f"{refusal}. Allow these pods, or change kaiwudb_backup_resources and run deploy"
+        cannot_start = bool(refusal)
     progress = ""
     if running and order.work is Work.BACKUP:
         with suppress(KubeError):  # the pod may have ended just now
             line = backups.read_last_message(client, names, running[0], CONTAINER)
             progress = line and f"first of {pluralize(order.shares, 'worker')}: {line}"
     warning = " ".join(filter(None, (report.get("warning") for report in reports)))
-    return WorkerState(order, has_ended, whole, len(running), problem, status.get("failed", 0), progress, warning)
+    return WorkerState(order, has_ended, whole, len(running), problem, cannot_start, progress, warning)
+
+
+def _get_share(pod: Object) -> int:
+    return int(annotations_of(pod).get(_INDEX, 0))
+
+
+def is_on_lost_node(pod: Object) -> bool:
+    """Return whether a pod only seems to run. Without its kubelet, Kubernetes changes just one of these conditions."""
+    return [find_condition(pod, name).get("status") for name in ("ContainersReady", "Ready")] == ["True", "False"]
+
+
+def _get_report(pod: Object) -> Object:
+    return (backups.find_end_time_and_report(pod) or ("", {}))[1]
+
+
+def _list_failing_shares(pods: t.Iterable[Object]) -> set[int]:
+    failures = Counter[int]()
+    for pod in pods:
+        report = _get_report(pod)
+        if "failed" in report and not find_condition(pod, "DisruptionTarget"):
+            failures[_get_share(pod)] += _ATTEMPTS if report.get("reason") == Reason.DIFFERS else 1
+    return {share for share, count in failures.items() if count >= _ATTEMPTS}
+
+
+def _has_ended(job: Object, order: WorkOrder, whole: frozenset[int], failing: set[int]) -> bool:
+    """Return whether the Job will complete no further share. It retries failing ones before it begins others."""
+    status = job.get("status") or {}
+    abandoned = _parse_indexes(status.get("failedIndexes") or "")  # only in Jobs of release 1.4
+    conditions = {each["type"] for each in status.get("conditions") or () if each["status"] == "True"}
+    is_blocked = bool(failing) and len(failing - abandoned) >= job["spec"]["parallelism"]
+    is_tried = whole.union(failing, abandoned).issuperset(range(order.needed_shares))
+    return is_blocked or is_tried or bool(conditions & {"Complete", "Failed"})
+
+
+def _explain_pending_pod(client: Client, names: Names, pod: Object) -> tuple[str, bool]:
+    """Return why a pod waits, with the cure, and whether it would wait in vain."""
+    why = backups.explain_why_pod_waits(pod).rstrip(".")
+    if why.startswith(_IMAGE_REASONS):
+        return f"{why}. Set kaiwudb_backup_image to a Python image that the nodes can pull, and run deploy", True
+    if why.startswith("Unschedulable"):  # an autoscaler may add a node
+        return f"{why}. Make room, or lower kaiwudb_backup_resources and run deploy", False
+    events = client.events(names.namespace, pod["metadata"]["name"])
+    why = why or next((event["message"] for event in reversed(events) if event.get("type") == "Warning"), "")
+    return why and f"{why}. See kubectl describe pod -n {names.namespace} {pod['metadata']['name']}", False
 
 
 def _parse_indexes(text: str) -> frozenset[int]:

@@ -131,6 +131,59 @@ def test_run_says_why_no_worker_runs_while_it_waits(monkeypatch):
     assert lines == ["no worker runs: ImagePullBackOff"]
 
 
+def build_pod(share, phase, **status):
+    metadata = {"name": f"w-{share}", "annotations": {"batch.kubernetes.io/job-completion-index": str(share)}}
+    return {"metadata": metadata, "spec": {"nodeName": "worker-2"}, "status": {"phase": phase, **status}}
+
+
+def build_failed_pod(share, reason):
+    end = {"exitCode": 1, "message": json.dumps({"failed": "denied", "reason": reason})}
+    return build_pod(share, "Failed", containerStatuses=[{"state": {"terminated": end}}])
+
+
+def build_client(*pods, whole=""):
+    live = {"metadata": {"name": "w"}, "spec": {"parallelism": 2}, "status": {"completedIndexes": whole}}
+    events = [{"reason": "FailedCreate", "message": "exceeded quota"}]
+    return Mock(get=Mock(return_value=live), list=Mock(return_value=(pods, "")), events=Mock(return_value=events))
+
+
+UNREACHABLE = [{"type": "ContainersReady", "status": "True"}, {"type": "Ready", "status": "False"}]
+NO_IMAGE = [{"state": {"waiting": {"reason": "ImagePullBackOff"}}}]
+
+
+@pytest.mark.parametrize(
+    ("pods", "seconds", "words"),
+    [
+        ([], 60, "exceeded quota. Allow these pods"),
+        ([build_pod(0, "Pending", containerStatuses=NO_IMAGE)], 60, "Set kaiwudb_backup_image"),
+        ([build_failed_pod(share, "destination") for share in (0, 1)], 60, "denied"),
+        ([build_pod(0, "Running", conditions=UNREACHABLE)], 700, "worker-2 does not answer"),
+    ],
+)
+def test_run_stops_waiting_for_workers_that_do_not_work(monkeypatch, pods, seconds, words):
+    pauses = []
+    monkeypatch.setattr(job, "time", Mock(monotonic=lambda: sum(pauses), sleep=pauses.append))
+    watched = job.WorkerJob(client=build_client(*pods), names=NAMES, options={}, say=print, warn=print)
+    assert words in watched._watch(ORDER, pytest.fail, lambda: None).problem
+    assert seconds / 2 < sum(pauses) < seconds
+
+
+@pytest.mark.parametrize(
+    ("shares", "reason", "whole", "has_ended"),
+    [
+        ([0], "differs", "1", False),
+        ([0], "differs", "1,2", True),
+        ([0, 1], "differs", "", True),
+        ([0, 0], "connection", "1,2", False),
+        ([0, 0, 0], "connection", "1,2", True),
+    ],
+)
+def test_failing_share_ends_the_work_only_when_no_other_can_go_on(shares, reason, whole, has_ended):
+    client = build_client(*(build_failed_pod(share, reason) for share in shares), whole=whole)
+    state = read_worker_state(client, NAMES, ORDER)
+    assert (state.has_ended, state.is_complete) == (has_ended, False)
+
+
 def test_log_of_a_failed_worker_becomes_part_of_that_of_the_run(monkeypatch):
     monkeypatch.setattr(job, "read_worker_state", lambda *_job: WorkerState(ORDER, True, frozenset(), 0, "denied"))
     client = Mock(get=Mock(return_value=None), logs=Mock(return_value=OUTPUT))
