@@ -32,7 +32,7 @@ from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
 from .._sql.psycopg_session import WireSession, import_psycopg
 from .._sql.session import Login
-from .format import backup_files
+from .format import backup_files, retention
 from .options import BackupOptions
 from .reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 from .restoring.limits import Limits
@@ -150,7 +150,9 @@ def do_share(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> d
     if backup is None:
         raise TaskError(f"the workers find no backup {order.backup} in {destination.url}", Reason.DESTINATION)
     loader = TableLoader(open_session, destination, backup, options.parallel, say, Limits(order.reserved_bytes))
-    if not load_share(loader, order, share):
+    with retention.keep_protected(destination, backup, f"{options.namespace}-{options.name}", say):
+        is_whole = load_share(loader, order, share)
+    if not is_whole:
         raise TaskError(f"share {share} differs from the backup, or has a damaged file", Reason.DIFFERS)
     return {"share": share}
 

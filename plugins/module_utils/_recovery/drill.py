@@ -16,7 +16,7 @@ import math
 import time
 from dataclasses import dataclass, replace
 
-from .._backup.format import backup_files
+from .._backup.format import backup_files, retention
 from .._backup.format.backup_files import Backup
 from .._backup.format.summary import backup_to_dict
 from .._backup.options import LATEST, VerificationOptions
@@ -124,6 +124,8 @@ class Drill:
         begun = self._read_backup_to_continue(order, backup, is_chosen=name != LATEST)
         if task.call.check:
             return self._describe_plan(begun or backup, options, is_left=is_left)
+        holder = f"{self._test_names.namespace}-{self._test_names.name}"  # the restore renews this, and ends it
+        retention.protect_for_a_week(task.location, begun or backup, holder, task.warn)
         if begun:
             task.call.show(f"continuing the interrupted verification of backup {begun.name}")
         elif is_left:

@@ -9,7 +9,7 @@ import typing as t
 from dataclasses import replace
 from functools import partial
 
-from .._backup.format import backup_files, identity, retention
+from .._backup.format import backup_files, identity
 from .._backup.format.backup_files import Backup
 from .._backup.format.identity import Identity
 from .._backup.format.summary import backup_to_dict
@@ -77,10 +77,11 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         accept_differences=options.accept_differences,
     )
     checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
-    _check_secrets_and_files(run, observed)
+    _refuse_foreign_objects(run, observed)
     configmaps = observed.objects["ConfigMap"]
     leftovers = [name for name in (names.workers, names.rebuild) if state is None and name in configmaps]
     if call.check:
+        _check_files(run)
         deletes = [*(f"ConfigMap/{name}" for name in leftovers), *checked["plan"]["deletes"]]
         result = _describe(run, "would continue the rebuild" if state else "would rebuild")
         warnings = [*restore.format_not_restored_warnings(run.left_out), *run.damage_warnings]
@@ -90,13 +91,15 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
             "plan_lines": [result["msg"], *(f"  may delete  {name}" for name in deletes)],
             "warnings": warnings,
         }
-    if observed.namespace is None:
-        client.create(manifests.build_namespace(names))
-    for name in leftovers:
-        delete_if_own(client, configmaps[name], partial(is_own, names))
-    if ends_pause:
-        run.deploy()
-    return _run_phases(run, task.warn)
+    with task.protect(backup):
+        _check_files(run)
+        if observed.namespace is None:
+            client.create(manifests.build_namespace(names))
+        for name in leftovers:
+            delete_if_own(client, configmaps[name], partial(is_own, names))
+        if ends_pause:
+            run.deploy()
+        return _run_phases(run, task.warn)
 
 
 def keep_former_durability(requested: Options, saved_settings: t.Sequence[t.Mapping[str, t.Any]]) -> Options:
@@ -109,10 +112,13 @@ def keep_former_durability(requested: Options, saved_settings: t.Sequence[t.Mapp
     return {**requested, "durability": AUTO if former is Mode.JOURNAL else former.value}  # the new volumes may differ
 
 
-def _check_secrets_and_files(run: RebuildRun, observed: Observed) -> None:
+def _refuse_foreign_objects(run: RebuildRun, observed: Observed) -> None:
     if observed.namespace is not None:
         for obj in (*run.logins.secrets, run.state.to_configmap(run.names)):
             refuse_foreign_object(run.client, run.names, obj)
+
+
+def _check_files(run: RebuildRun) -> None:
     run.check_files()
     for change in run.logins.changes:
         run.call.show(change)
@@ -144,8 +150,7 @@ def _adapt_to_empty_cluster(requested: Options, backup: Backup) -> Options:
 
 def _run_phases(run: RebuildRun, warn: t.Callable[[str], None]) -> Result:
     try:
-        with retention.protect_from_removal(run.location, run.plan.backup, f"{run.names.namespace}-{run.names.name}"):
-            deployed = run.run()
+        deployed = run.run()
     except TaskError as error:
         error.facts["changed"] = True
         raise
@@ -184,15 +189,10 @@ def _refuse_other_backup(state: Rebuild, options: RebuildOptions) -> None:
 
 def _choose_backup(task: BackupTask[RebuildOptions], state: Rebuild | None) -> Backup:
     """Return the backup that the user has chosen. An interrupted rebuild keeps its own."""
-
-    def warn_at_once(text: str) -> None:  # Ansible prints warnings only at the end, which may be days away
-        task.call.show(text)
-        task.warn(text)
-
     cluster, name = choice.choose_cluster_and_backup(task.options)
     if state:
         cluster, _slash, name = state.backup.partition("/")
-    return choice.read_chosen_backup(task.location, cluster, name, warn_at_once, "")
+    return choice.read_chosen_backup(task.location, cluster, name, task.warn_at_once, "")
 
 
 def _open_identity(location: Destination, backup: Backup, options: RebuildOptions) -> Identity | None:

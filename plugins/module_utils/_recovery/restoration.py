@@ -6,10 +6,9 @@ from __future__ import annotations
 
 import time
 import typing as t
-from contextlib import nullcontext
 from dataclasses import replace
 
-from .._backup.format import backup_files, identity, retention
+from .._backup.format import backup_files, identity
 from .._backup.format.backup_files import Backup
 from .._backup.format.summary import backup_to_dict
 from .._backup.options import RestoreOptions
@@ -52,8 +51,7 @@ def restore(
     open_session = task.connect(names)
     with RetryingSession(open_session) as session:
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
-    target_cluster = f"{names.namespace}-{names.name}"
-    with nullcontext() if task.call.check else retention.protect_from_removal(location, backup, target_cluster):
+    with task.protect(backup):
         result = _check_files_and_restore(task, guard, open_session, plan)
     if leftovers:
         result["warnings"].append(

@@ -77,7 +77,7 @@ class RollbackBackup:
             )
             if not result.continued:
                 # It is the only copy of what the rollback does not bring back.
-                retention.protect_for_a_week(task.location, result.backup, "rollback")
+                retention.protect_for_a_week(task.location, result.backup, "rollback", task.warn)
                 task.call.show(f"backup {result.backup.folder} has {result.backup.row_count:,} rows")
                 return result.backup.folder
 
@@ -113,7 +113,7 @@ class RollbackBackup:
     def load(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
         task = self.build_task()
         loader = _build_loader(task, folder)
-        with retention.protect_from_removal(task.location, loader.backup, f"{task.names.namespace}-{task.names.name}"):
+        with task.protect(loader.backup):
             return newer_rows.load_newer_rows(loader, Survey(**survey), partial(workers.prepare_loading, task))
 
 

@@ -5,10 +5,12 @@
 from __future__ import annotations
 
 import typing as t
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial
 
+from .._backup.format import retention
+from .._backup.format.backup_files import Backup
 from .._backup.options import CommonOptions
 from .._backup.reconnecting_session import OpenSession
 from .._backup.storage.destination import Destination
@@ -35,6 +37,18 @@ class BackupTask(t.Generic[Options_co]):
     warn: t.Callable[[str], None]
     connect: t.Callable[[Names], OpenSession]  # raises SqlError if no pod of that cluster runs
     check_guard: t.Callable[[], None] = lambda: None  # raises TaskError if the work must stop
+
+    def warn_at_once(self, text: str) -> None:
+        """Also show a warning now. Ansible prints warnings only at the end, which may be days away."""
+        self.call.show(text)
+        self.warn(text)
+
+    def protect(self, backup: Backup) -> t.ContextManager[None]:
+        """Keep pruning away from a backup while this task reads it."""
+        if self.call.check:
+            return nullcontext()
+        holder = f"{self.names.namespace}-{self.names.name}"
+        return retention.protect_from_removal(self.location, backup, holder, self.warn_at_once)
 
     def guarded_by(self, check: t.Callable[[], None]) -> BackupTask[Options_co]:
         """Return a task that calls `check` before each SQL statement, and while it waits for workers."""

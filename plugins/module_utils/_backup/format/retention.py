@@ -15,16 +15,17 @@ interrupted.
 from __future__ import annotations
 
 import io
+import threading
 import time
 import typing as t
 from contextlib import contextmanager
 from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
-from ..._common.log import suppress
+from ..._common.log import log_ignored_error, suppress
 from ..._common.times import format_exact_duration
 from ..._common.wording import join_first_few, pluralize
-from ..storage.destination import Destination
+from ..storage.destination import Destination, write_file_once
 from . import backup_files
 from .backup_files import Backup
 from .summary import AnyBackup, Summary
@@ -32,6 +33,7 @@ from .unneeded_files import delete_unneeded_files
 
 _MOST_EXPLAINED_BACKUPS = 3
 _SECONDS_TO_CONTINUE = 7 * 86400  # for how long an interrupted backup or restore can be continued
+_RENEWAL_SECONDS = 6 * 3600.0
 
 
 def remove_old_backups(
@@ -73,6 +75,8 @@ def remove_old_backups(
                 backup_files.mark_as_removed(destination, backup)
             say(f"{'would delete' if check_mode else 'deleted'} backup {backup.folder}: {why}")
             removed.append(backup.name)
+        if (keep_count or keep_seconds) and (names := _list_backups_of_former_selections(backups, new)):
+            say(f"these older backups stay, because they have other databases or tables: {join_first_few(names, 3)}")
         if not check_mode:
             delete_unneeded_files(destination, new.cluster_folder)
     except TaskError as error:
@@ -112,6 +116,19 @@ def _find_outdated_backups(
             yield backup, f"beyond the limit of {pluralize(keep_count, 'backup')}"
 
 
+def _list_backups_of_former_selections(backups: list[Summary], new: Summary) -> list[str]:
+    """Return the backups that are older than all of the new one's selection. They may be somebody's archive."""
+    oldest = min(backup.seconds for backup in (new, *backups) if backup is new or _is_comparable(backup, new))
+    return [
+        backup.name
+        for backup in backups
+        if backup.finished
+        and backup.is_of_cluster(new.cluster)
+        and backup.seconds < oldest
+        and backup.selected_databases_or_tables != new.selected_databases_or_tables
+    ]
+
+
 def _is_comparable(backup: Summary, new: Summary) -> bool:
     """Return whether both are backups of one cluster with the same selection, under the names that they were given."""
     return (
@@ -122,23 +139,49 @@ def _is_comparable(backup: Summary, new: Summary) -> bool:
     )
 
 
-def protect_for_a_week(destination: Destination, backup: Backup, holder: str) -> None:
+def protect_for_a_week(destination: Destination, backup: Backup, holder: str, warn: t.Callable[[str], None]) -> None:
+    """Write a marker that keeps the backup from being removed. Only warn of a failure."""
     marker_file = f"{backup.folder}/restores/{backup_files.format_backup_time(time.time())}-{holder}"
-    with suppress(TaskError):  # the user may have read-only access
-        destination.write_file(marker_file, io.BytesIO())
+    try:
+        write_file_once(destination, marker_file, io.BytesIO())
+    except TaskError as error:
+        log_ignored_error()
+        warn(
+            f"backup {backup.folder} cannot be protected from pruning: {error.why.rstrip('.')}. If its cluster still "
+            "makes backups, raise their retention until this run has ended."
+        )
 
 
 @contextmanager
-def protect_from_removal(destination: Destination, backup: Backup, target_cluster: str) -> t.Iterator[None]:
-    """Protect a backup from removal while it is restored into a cluster.
+def keep_protected(
+    destination: Destination, backup: Backup, holder: str, warn: t.Callable[[str], None]
+) -> t.Iterator[None]:
+    """Protect a backup during the block, however long it takes, and for a week after it."""
+    ended = threading.Event()
 
-    If the restore is interrupted, the protection lasts for a week, so that the next run can continue.
-    Without write access, the backup is not protected.
-    """
-    protect_for_a_week(destination, backup, target_cluster)
-    yield
+    def renew() -> None:
+        while not ended.wait(_RENEWAL_SECONDS):
+            protect_for_a_week(destination, backup, holder, warn)
+
+    protect_for_a_week(destination, backup, holder, warn)
+    renewal = threading.Thread(target=renew, daemon=True)
+    renewal.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        renewal.join()
+
+
+@contextmanager
+def protect_from_removal(
+    destination: Destination, backup: Backup, target_cluster: str, warn: t.Callable[[str], None]
+) -> t.Iterator[None]:
+    """Protect a backup while it is restored into a cluster. After a failure it stays so, for the next run."""
+    with keep_protected(destination, backup, target_cluster, warn):
+        yield
     with suppress(TaskError):
-        markers = destination.list_files(f"{backup.folder}/restores/")  # also those of earlier attempts
+        markers = destination.list_files(f"{backup.folder}/restores/")  # also those of workers and earlier attempts
         destination.delete_files([name for name in markers if name.rpartition("Z-")[2] == target_cluster])
 
 

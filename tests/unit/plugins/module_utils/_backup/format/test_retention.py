@@ -6,6 +6,7 @@ Tests with a database: tests/integration/backup/test_hourly.py.
 """
 
 import io
+import queue
 import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -82,16 +83,34 @@ def test_unfinished_backup_is_removed_after_a_week(directory):
 
 def test_cleanup_keeps_a_backup_that_is_being_restored(directory):
     one, *_more, four = create_backup_chain(directory)
-    with retention.protect_from_removal(directory, one, "shop-copy"):
+    with retention.protect_from_removal(directory, one, "shop-copy", pytest.fail):
         assert one.name not in retention.remove_old_backups(directory, four, 1, None)
     assert retention.remove_old_backups(directory, four, 1, None) == [one.name]
     five = create_backup(directory, 5, build_part(None))
-    with suppress(Killed), retention.protect_from_removal(directory, four, "shop-copy"):
+    with suppress(Killed), retention.protect_from_removal(directory, four, "shop-copy", pytest.fail):
         raise Killed
     assert retention.remove_old_backups(directory, five, 1, None) == []
     [marker] = Path(directory.url, four.folder, "restores").iterdir()
     marker.rename(marker.with_name("20200101T000000Z-shop-copy"))
     assert retention.remove_old_backups(directory, five, 1, None) == [four.name]
+
+
+def test_protection_is_renewed_and_each_failure_is_a_warning(directory, monkeypatch):
+    backup = create_backup(directory, 1)
+    monkeypatch.setattr(retention, "_RENEWAL_SECONDS", 0.01)
+    monkeypatch.setattr(directory, "write_file", Mock(side_effect=retention.TaskError("read-only", "destination")))
+    warnings = queue.Queue()
+    with retention.protect_from_removal(directory, backup, "shop-copy", warnings.put):
+        for _attempt in range(3):
+            assert "cannot be protected from pruning: read-only" in warnings.get(timeout=30)
+
+
+def test_backups_of_a_former_selection_stay_and_are_named(directory):
+    former = create_backup(directory, 1)
+    new = replace(build_unfinished_backup(directory, 2), asked={"databases": ["shop"]})
+    lines = []
+    assert retention.remove_old_backups(directory, new, 1, None, say=lines.append, check_mode=True) == []
+    assert lines == [f"these older backups stay, because they have other databases or tables: {former.name}"]
 
 
 def test_successful_restore_ends_the_protection_of_its_failed_attempts_only(directory):
@@ -101,7 +120,7 @@ def test_successful_restore_ends_the_protection_of_its_failed_attempts_only(dire
         directory.write_file(f"{one.folder}/restores/{earlier}-{cluster}", io.BytesIO())
     for cluster in ("copy", "shop-copy"):
         warnings = []
-        with retention.protect_from_removal(directory, one, cluster):
+        with retention.protect_from_removal(directory, one, cluster, pytest.fail):
             pass
         removed = retention.remove_old_backups(directory, four, 1, None, warnings.append)
         assert (one.name in removed) == (cluster == "shop-copy")
