@@ -204,13 +204,15 @@ class Bucket:
         sizes: dict[str, int] = {}
         skipped = f"/{skipped_folder}/"
         after: str | None = ""
+        token = ""
         with self._raise_failures_as_task_error("read"):
             while after is not None:
-                page, after = self._list_page(prefix, after)
+                page, after, token = self._list_page(prefix, after, token)
                 wanted = (name for name in page if not (skipped_folder and skipped in name))
                 sizes |= {name: self._find_size(page[name]) for name in wanted}
                 if after and skipped_folder and skipped in after:
                     after = f"{after.partition(skipped)[0]}/{skipped_folder}0"  # 0 is the character after the slash
+                    token = ""
         return sizes
 
     def read_file_sizes(self, names: t.Collection[str]) -> dict[str, int]:
@@ -221,28 +223,33 @@ class Bucket:
         with self._raise_failures_as_task_error("read"):
             while pending and after is not None:
                 prefix = os.path.commonprefix([pending[0], pending[-1]])  # noqa: RUF071 - it need not be a folder
-                page, after = self._list_page(prefix, max(after, pending[0][:-1]))
+                page, after, _token = self._list_page(prefix, max(after, pending[0][:-1]))
                 known = len(pending) if after is None else bisect_right(pending, after)
                 sizes |= {name: self._find_size(page[name]) for name in pending[:known] if name in page}
                 pending = pending[known:]
         return sizes
 
-    def _list_page(self, prefix: str, after: str) -> tuple[dict[str, t.Any], str | None]:
-        """Return the first objects after a name, by name, and the last of these names if more objects follow.
+    def _list_page(self, prefix: str, after: str, token: str = "") -> tuple[dict[str, t.Any], str | None, str]:
+        """Return the first objects after a name, by name. If more follow, also return the last name and the next token.
 
-        It does not rely on the tokens of version 2, because some stores omit them. If a store ignores where to begin, it
-        asks again with version 1.
+        A token is preferred, because MinIO can skip files after a name. But some stores omit it. If a store ignores
+        where to begin, ask again with version 1.
         """
         request = {"Bucket": self._bucket, "Prefix": self._prefix + prefix}
         for operation, start in ((self._client.list_objects_v2, "StartAfter"), (self._client.list_objects, "Marker")):
-            answer = operation(**request, **({start: self._prefix + after} if after else {}))
-            while not answer.get("Contents") and (token := answer.get("NextContinuationToken")):
-                answer = operation(**request, ContinuationToken=token)  # the page had only deleted versions
+            # MinIO before 2023-09-27 refuses a start before the prefix.
+            position = {start: self._prefix + after} if after and after >= prefix else {}
+            if token and start == "StartAfter":
+                position = {"ContinuationToken": token}
+            answer = operation(**request, **position)
+            while not answer.get("Contents") and (following := answer.get("NextContinuationToken")):
+                answer = operation(**request, ContinuationToken=following)  # the page had only deleted versions
             page = {item["Key"][len(self._prefix) :]: item for item in answer.get("Contents") or ()}
             if not answer.get("IsTruncated"):
-                return page, None
-            if page and min(page) > after:
-                return page, max(page)
+                return page, None, ""
+            following = answer.get("NextContinuationToken") or ""
+            if page and (min(page) > after or (token and following not in ("", token))):
+                return page, max(page), following
         raise TaskError(f"{self.url} cannot be read: the store cuts its list of files short.", Reason.DESTINATION)
 
     def _find_size(self, listed: t.Mapping[str, t.Any]) -> int:

@@ -333,11 +333,25 @@ class PagedClient:
 
     def list_objects(self, **request):
         self.requests += 1
+        assert (request.get("Marker") or request["Prefix"]).startswith(request["Prefix"]), "old MinIO refuses that"
         names = [name for name in self.names if name.startswith(request["Prefix"]) and name > request.get("Marker", "")]
         return {"Contents": [{"Key": name, "Size": 1} for name in names[:3]], "IsTruncated": len(names) > 3}
 
     def list_objects_v2(self, **request):
         return self.list_objects(**request, Marker=request.get("StartAfter", "") * self.knows_start_after)
+
+
+def test_listing_follows_tokens_in_a_store_that_sorts_by_folders(oss):
+    names = ["a/1", "a/2", "a-copy/1", "a-copy/2"]
+
+    def list_one_name(**request):
+        number = int(request.get("ContinuationToken", 0))
+        more = {"IsTruncated": True, "NextContinuationToken": str(number + 1)} if names[number + 1 :] else {}
+        return {"Contents": [{"Key": names[number], "Size": 1}], **more}
+
+    bucket = Bucket("lab", "", oss)
+    bucket._client.list_objects_v2 = list_one_name
+    assert bucket.list_files() == sorted(names)
 
 
 @pytest.mark.parametrize("knows_start_after", [True, False])
