@@ -19,6 +19,7 @@ _MOST_CHECKED = 8000  # they are in memory together
 REREAD_PER_HOUR = 100  # parts whose rows are read again, if they are due
 _MOST_REREAD = 2400
 _DAYS_UNTIL_DUE = 14
+_QUICKLY_CHECKED = 200  # parts that take only seconds
 
 
 class Budget(t.NamedTuple):
@@ -29,15 +30,22 @@ class Budget(t.NamedTuple):
     hours: float  # since the previous backup
 
 
-def calculate_budget(seconds: float, previous_backup_name: str) -> Budget:
+def calculate_budget(seconds: float, previous_backup_name: str, parts: int, *, is_read_only: bool = False) -> Budget:
+    """Return the budget for a database with so many old parts. A small one is checked whole by every backup.
+
+    While the database is read-only, clients wait for the backup, so it does not go on with the round.
+    """
     hours = (seconds - parse_backup_time(previous_backup_name)) / 3600 if previous_backup_name else 1
-    checked = min(_MOST_CHECKED, round(CHECKED_PER_HOUR * max(1, hours)))
-    return Budget(checked, min(_MOST_REREAD, round(REREAD_PER_HOUR * max(1, hours))), hours)
+    if is_read_only:
+        return Budget(_QUICKLY_CHECKED if parts <= _QUICKLY_CHECKED else 0, 0, hours)
+    least = CHECKED_PER_HOUR if parts <= CHECKED_PER_HOUR else 1
+    checked = min(_MOST_CHECKED, max(least, round(CHECKED_PER_HOUR * hours)))
+    return Budget(checked, min(_MOST_REREAD, max(1, round(REREAD_PER_HOUR * hours))), hours)
 
 
 def describe_round(backup: Summary) -> str:
     """Say how long backups at this pace take to look at all old parts; an empty text if each one checks them all."""
-    budget = calculate_budget(backup.seconds, backup.follows)
+    budget = calculate_budget(backup.seconds, backup.follows, backup.parts)
     if backup.parts <= budget.checked:
         return ""
     check_seconds = math.ceil(backup.parts / budget.checked) * budget.hours * 3600

@@ -27,13 +27,17 @@ Key = tuple[str, ...]
 class OldParts:
     """The parts that a backup may reuse. One whose file is lost has only its bounds, and its rows are read again."""
 
-    def __init__(self, destination: Destination, backup: Backup) -> None:
+    def __init__(self, destination: Destination, backup: Backup, *, is_read_only: bool = False) -> None:
         self._destination, self._backup = destination, backup
         self.by_table = {
             table.id: list(backup.before[table.id]) for table in backup.catalogue.tables if table.id in backup.before
         }
         self.opened: dict[int, periods.Indexes] = {table.id: {} for table in backup.catalogue.tables}
         self.outdated: dict[int, Key] = {}  # by table id: the end of the newest changed period that stays closed
+        self._closed_parts = sum(part.part_count for parts in self.by_table.values() for part in parts if part.period)
+        self.budget = budget.calculate_budget(
+            backup.seconds, backup.follows, self._closed_parts, is_read_only=is_read_only
+        )
         self.checked = backup.checked
         self.warning = ""
         self._parts_left = 0  # that may still be opened
@@ -66,9 +70,8 @@ class OldParts:
         return list(entries)
 
     def _open_periods_in_turn(self) -> None:
-        self._parts_left = budget.calculate_budget(self._backup.seconds, self._backup.follows).checked
-        closed = sum(part.part_count for parts in self.by_table.values() for part in parts if part.period)
-        done = self.checked if self.checked and closed > self._parts_left else (0, "")
+        self._parts_left = self.budget.checked
+        done = self.checked if self.checked and self._closed_parts > self._parts_left else (0, "")
 
         def open_in_turn(table_id: int, parts: t.Iterable[Part]) -> t.Iterator[Part]:
             for part in parts:

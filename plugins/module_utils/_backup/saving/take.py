@@ -16,13 +16,19 @@ from ..._common.log import log_ignored_error
 from ..._common.parallel import TaskQueue
 from ..._common.quantities import format_bytes
 from ..._common.wording import pluralize, user_option_name
-from ..format import backup_files, budget, lost_files, periods, slices
+from ..format import backup_files, lost_files, periods, slices
 from ..format.backup_files import Backup
 from ..format.parts import Part
 from ..format.series_rows import count_rows
 from ..format.slices import Slice
 from ..pace import ProgressReporter
-from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, run_in_parallel_sessions
+from ..reconnecting_session import (
+    REFUSAL_REASONS,
+    InternalSessions,
+    OpenSession,
+    RetryingSession,
+    run_in_parallel_sessions,
+)
 from ..schema import tags
 from ..storage.destination import Destination
 from . import changed_series, series, unchanged_slices
@@ -47,12 +53,12 @@ def save_planned_backup(
     """
     while True:
         try:
-            older = OldParts(destination, backup)
+            older = OldParts(destination, backup, is_read_only=isinstance(open_session, InternalSessions))
             with RetryingSession(open_session) as session:
                 older.open_and_check(session)
             if older.warning:
                 warn(older.warning)
-            saved = _save_rows(open_session, destination, backup, older.by_table, session_count, say)
+            saved = _save_rows(open_session, destination, backup, older, session_count, say)
         except TaskError as error:
             if error.reason == Reason.TOO_OLD:
                 raise _abandon_too_old_backup(destination, backup, error) from error
@@ -113,11 +119,12 @@ def _save_rows(
     open_session: OpenSession,
     destination: Destination,
     backup: Backup,
-    older: t.Mapping[int, t.Sequence[Part]],
+    old_parts: OldParts,
     session_count: int,
     say: t.Callable[[str], None],
 ) -> Backup:
-    """Return the backup with all its parts. Read the slices that neither `older` nor an earlier attempt has saved."""
+    """Return the backup with all its parts. Read the slices that no older backup or earlier attempt has saved."""
+    older = old_parts.by_table
     tables = [tags.remove_secondary_tags(item) for item in backup.catalogue.tables]
     written_ranges = unchanged_slices.query_written_key_ranges(
         open_session, session_count, backup, [item for item in tables if item.id in older and not item.series]
@@ -146,8 +153,7 @@ def _save_rows(
             f"{pluralize(reader.rows, 'row')}, {format_bytes(reader.size)}{of_total}{limit}", reader.size, total
         )
 
-    most_reread = budget.calculate_budget(backup.seconds, backup.follows).reread
-    groups = TaskQueue(series.group_adjacent_series_slices(changed, backup.seconds, most_reread))
+    groups = TaskQueue(series.group_adjacent_series_slices(changed, backup.seconds, old_parts.budget.reread))
     run_in_parallel_sessions(open_session, groups, session_count, reader.reuse_unchanged_series_parts, report_progress)
     unsaved = [slice for slice in changed if slice.number not in parts[slice.table.id]]
     # Those of other workers come last, because they have saved most of them by then.

@@ -88,7 +88,7 @@ def test_expected_size_is_reported_in_a_first_backup_and_written_ranges_are_quer
     backup = build_unfinished_backup(directory, 2, TABLE, meters, new_table)
     older = {54: (build_part(None),), 55: (build_part(None),)} if has_older else {}
     sizes = {54: 1024, 55: 100_000, 56: 2048}
-    monkeypatch.setattr(take, "OldParts", Mock(return_value=Mock(by_table=older, warning="")))
+    monkeypatch.setattr(take, "OldParts", Mock(return_value=Mock(by_table=older, warning="", budget=Mock(reread=0))))
     monkeypatch.setattr(take, "_close_periods_and_finish", Mock())
     monkeypatch.setattr(take, "_estimate_size_of_tables", lambda _session, ids: sum(sizes[id] for id in ids))
     monkeypatch.setattr(take, "count_rows", Mock(return_value=8))
