@@ -30,7 +30,7 @@ from .._common.wording import OPTION_VARIABLES
 from .._kube.client import Client
 from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
-from .._sql.psycopg_session import WireSession, import_psycopg
+from .._sql.psycopg_session import WireSession, can_fetch_chunks
 from .._sql.session import Login
 from .format import backup_files, retention
 from .options import BackupOptions
@@ -134,7 +134,7 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
         "removed": len(result.removed),
         "hides": describe_cluster_hidden_by(destination, backup),
         "identity": identity_secrets.fingerprint(secrets),
-        "slow": time.monotonic() - began > _SLOW_SECONDS and import_psycopg().pq.__impl__ == "python",
+        "slow": time.monotonic() - began > _SLOW_SECONDS and not can_fetch_chunks(),
     }
 
 

@@ -23,6 +23,7 @@ from .._common.wording import user_option_name
 from .._engine.errors import count_lines_before_error
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
+from . import libpq_rows
 from .arguments import map_arguments, may_be_epoch_time, number_placeholders
 from .errors import SqlError, classify_sql_error
 from .json_values import make_names_unique, to_iso_time
@@ -54,6 +55,12 @@ def import_psycopg() -> Any:
         problem = f"{user_option_name('transport')}: wire needs psycopg 3 in {sys.executable} ({cause})"
         raise SqlError(Reason.LIBRARY_MISSING, f"{problem}; {INSTALL_HINT}") from error
     return psycopg
+
+
+def can_fetch_chunks() -> bool:
+    """Return whether results arrive in chunks. Before psycopg 3.2 and libpq 17 they come row by row, which is slow."""
+    capabilities = getattr(import_psycopg(), "capabilities", None)
+    return bool(capabilities and capabilities.has_stream_chunked())
 
 
 class WireSession:
@@ -131,16 +138,36 @@ class WireSession:
 
     def stream_text_rows(self, statement: Statement) -> Iterator[tuple[str | None, ...]]:
         """Yield the rows of a result one by one, without keeping them in memory. Values are the text that the server sends."""
+        pq = self._psycopg.pq
+        if pq.__impl__ == "python" and can_fetch_chunks() and (library := libpq_rows.load_libpq(pq.version())):
+            for chunk in self._fetch_chunks(statement):
+                yield from libpq_rows.read_text_rows(library, chunk)
+            return
         text_loader = self._psycopg.types.string.TextLoader
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
             for type_info in self._connection.adapters.types:
                 cursor.adapters.register_loader(type_info.oid, text_loader)
             yield from self._stream(cursor, statement, None)
 
+    def _fetch_chunks(self, statement: Statement) -> Iterator[Any]:
+        """Run a query, and yield libpq's results. Only the last one tells whether the query has succeeded."""
+        connection, status = self._connection.pgconn, self._psycopg.pq.ExecStatus
+        with self._watch_for_errors_and_timeout(statement):
+            connection.send_query_params(_lift_row_limit_if_internal(statement).encode(), None)
+            connection.set_chunked_rows_mode(_CHUNK_SIZE)
+            results = self._wait_for_results()
+            try:
+                while (result := next(results)).status == status.TUPLES_CHUNK:
+                    yield result
+            except GeneratorExit:
+                self._close_connection()  # nobody reads the rest
+                raise
+            for last in (result, *results):
+                if last.status != status.TUPLES_OK:
+                    raise self._psycopg.errors.error_from_result(last)
+
     def _stream(self, cursor: Any, statement: Statement, arguments: Arguments) -> Any:
-        # libpq before version 17 cannot fetch chunks, only single rows, which is slower.
-        capabilities = getattr(self._psycopg, "capabilities", None)
-        options = {"size": _CHUNK_SIZE} if capabilities and capabilities.has_stream_chunked() else {}
+        options = {"size": _CHUNK_SIZE} if can_fetch_chunks() else {}
         return cursor.stream(_lift_row_limit_if_internal(statement), map_arguments(arguments), **options)
 
     def _stream_result(
@@ -197,9 +224,12 @@ class WireSession:
         return self._wait_for_result()
 
     def _wait_for_result(self) -> Any:
-        """Return libpq's result. Its blocking calls would keep Python's lock, and so stop the port-forward."""
+        first, *_others = self._wait_for_results()
+        return first
+
+    def _wait_for_results(self) -> Iterator[Any]:
+        """Yield libpq's results. Its blocking calls would keep Python's lock, and so stop the port-forward."""
         connection = self._connection.pgconn
-        results: list[Any] = []
         with selectors.DefaultSelector() as selector:
             selector.register(connection.socket, selectors.EVENT_WRITE)
             while connection.flush():
@@ -210,9 +240,9 @@ class WireSession:
                     selector.select()
                     connection.consume_input()
                 elif (result := connection.get_result()) is None:
-                    return results[0]
+                    return
                 else:
-                    results.append(result)
+                    yield result
 
     def _list_columns(self, result: Any) -> list[tuple[str, str]]:
         """Return the names and types of the columns of libpq's result."""

@@ -7,29 +7,22 @@ from __future__ import annotations
 import gzip
 import itertools
 import typing as t
+from contextlib import ExitStack
 from hashlib import sha256
 
 from ..reconnecting_session import RetryingSession, TextRows
 from ..schema.items import Item
 from . import table_csv
+from .sorted_lines import sort_lines
 
-_ROWS_AT_A_TIME = 1000  # rows that are converted to text at a time
 Key = tuple[str, ...]
 
 
 class SeriesRows(t.NamedTuple):
-    """The number of rows that were read, and the rows as CSV: either measurements or the tags of the devices."""
+    """The rows that were read: either measurements or the tags of the devices."""
 
     number: int
-    text: bytes  # CSV, sorted because the engine returns rows in any order, and equal rows must result in equal texts
-
-    @property
-    def checksum(self) -> str:
-        return sha256(self.text).hexdigest()
-
-    @property
-    def compressed_csv(self) -> bytes:
-        return gzip.compress(self.text, 1, mtime=0)
+    checksum: str  # of their CSV, which is sorted because the engine returns rows in any order
 
 
 def read_rows_of_time_window(
@@ -39,19 +32,40 @@ def read_rows_of_time_window(
     after: Key | None,
     last: Key | None,
     on_progress: t.Callable[[int, int], None] = lambda _rows, _size: None,
+    *,
+    file: t.BinaryIO | None = None,
 ) -> SeriesRows:
-    """Read the rows of a time window as CSV. Call `on_progress` with the rows and bytes of each batch."""
+    """Read the rows of a time window.
 
-    def read_csv_lines(result_rows: TextRows) -> list[str]:
-        lines: list[str] = []
-        while rows := list(itertools.islice(result_rows, _ROWS_AT_A_TIME)):
-            lines += table_csv.format_csv_lines(table, table_csv.convert_rows_to_text(table, rows))
-            on_progress(len(rows), len(rows) * len(lines[-1]))
-        return lines
+    Args:
+        on_progress: Gets the rows and bytes of each batch.
+        file: Its content is replaced by the rows as compressed CSV.
+    """
+
+    def format_lines(result_rows: TextRows) -> t.Iterator[list[str]]:
+        for rows in table_csv.split_into_batches(table, result_rows):
+            lines = table_csv.format_csv_lines(table, table_csv.convert_rows_to_text(table, rows))
+            on_progress(len(lines), len(lines) * len(lines[-1]))
+            yield lines
+
+    def sort_and_write(result_rows: TextRows) -> SeriesRows:
+        digest = sha256()
+        line_count = 0
+        with ExitStack() as stack:
+            if file:
+                file.seek(0)
+                file.truncate()
+            packed = stack.enter_context(gzip.GzipFile("", "wb", 1, file, mtime=0)) if file else None
+            for lines in itertools.chain([[table_csv.format_csv_header(table)]], sort_lines(format_lines(result_rows))):
+                text = "\n".join((*lines, "")).encode()
+                digest.update(text)
+                line_count += len(lines)
+                if packed:
+                    packed.write(text)
+        return SeriesRows(line_count - 1, digest.hexdigest())
 
     query = table_csv.build_slice_query(table, "", after, last, table_name=table_name)
-    lines = sorted(session.stream_query_result(query, read_csv_lines))
-    return SeriesRows(len(lines), "\n".join((table_csv.format_csv_header(table), *lines, "")).encode())
+    return session.stream_query_result(query, sort_and_write)
 
 
 def count_rows(session: RetryingSession, table: Item, table_name: str, after: Key | None, last: Key | None) -> int:

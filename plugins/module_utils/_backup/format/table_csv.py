@@ -12,7 +12,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from hashlib import md5
-from typing import cast
+from itertools import islice
+from typing import TypeVar, cast
 
 from ..._sql.json_values import format_time_like_string_cast
 from ..._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
@@ -20,8 +21,10 @@ from ..schema import tags
 from ..schema.items import Column, Item
 from . import changed_rows
 
+T = TypeVar("T")
 ROWS_PER_SLICE = 100_000  # rows; the engine's own EXPORT writes as many to a file
 _MOST_VALUES_PER_SLICE = 5_000_000  # a slice of a time series is sorted in memory
+_VALUES_AT_A_TIME = 12_000  # that are converted together
 _MOST_INSERTED_ROWS = 500  # most rows in an INSERT into a relational table; more are not faster
 _MOST_INSERTED_VALUES = 70_000  # the same for time series, where each device in a statement has a cost of its own
 _MOST_INSERTED_BYTES = 1 << 20  # approximate limit of its size in bytes
@@ -45,8 +48,8 @@ _BOOLS = {"t": "true", "f": "false"}  # as `::STRING` writes them
 # as two equal checksums. Searching for them in every text would cost the database a tenth more.
 _SEPARATOR = "|Qm5vX2kd|"
 _NULL = "|N8hZt4wc|"
-_SIMPLE_FIELD = r'(?:"[^",]*"|[^",\r\n]*)'
-_SIMPLE_LINE = re.compile(rf"{_SIMPLE_FIELD}(?:,{_SIMPLE_FIELD})*\n")  # it can be split at its commas
+# Such a line can be split at its commas.
+_SIMPLE_LINE = re.compile(r'[^"\r\n]*(?:(?<![^,])"[^",]*"(?=[,\n])[^"\r\n]*)*\n')
 _FIELD = re.compile(r'(?:"([^"]*(?:""[^"]*)*)"|([^",\r\n]*))(,|\r?\n|\Z)')
 
 
@@ -70,6 +73,13 @@ def count_rows_per_slice(table: Item) -> int:
 
 def count_rows_per_insert(table: Item) -> int:
     return max(1, _MOST_INSERTED_VALUES // len(table.columns)) if table.series else _MOST_INSERTED_ROWS
+
+
+def split_into_batches(table: Item, rows: Iterable[T]) -> Iterator[list[T]]:
+    """Yield so many rows at a time that a conversion by column is fast, and needs little memory."""
+    remaining = iter(rows)
+    while batch := list(islice(remaining, min(1000, max(20, _VALUES_AT_A_TIME // len(table.columns))))):
+        yield batch
 
 
 def format_csv_header(table: Item) -> str:
@@ -140,7 +150,7 @@ def format_csv_lines(table: Item, values_by_column: Sequence[Sequence[str | None
 
 def _format_csv_fields(column_type: str, values: Sequence[str | None]) -> Sequence[str]:
     if _PLAIN.fullmatch(column_type):
-        return [value or "" for value in values] if None in values else cast("Sequence[str]", values)
+        return cast("Sequence[str]", values) if all(values) else [value or "" for value in values]
     return ["" if value is None else '"' + value.replace('"', '""') + '"' for value in values]
 
 
@@ -318,7 +328,11 @@ def parse_csv_rows(lines: Iterable[str]) -> Iterator[list[str | None]]:
     is_quoted = False  # whether the text so far ends inside a quoted value
     for line in lines:
         if not is_quoted and _SIMPLE_LINE.fullmatch(line):
-            yield [field.strip('"') if field else None for field in line[:-1].split(",")]
+            fields = line[:-1].replace('"', "").split(",")
+            if all(fields):
+                yield cast("list[str | None]", fields)
+            else:
+                yield [field.strip('"') if field else None for field in line[:-1].split(",")]
             continue
         pending_lines.append(line)
         if line.count('"') % 2:
@@ -381,12 +395,16 @@ def build_insert_statements(
     rows: list[Sequence[str | None]] = []
     size = 0
     most_rows = count_rows_per_insert(table)
-    positions = [
-        (number, str if is_bare else quote_literal) for (number, _column), is_bare in zip(stored, bare, strict=True)
-    ]
-    for row in values:
-        constants = ["NULL" if (value := row[number]) is None else to_sql(value) for number, to_sql in positions]
-        texts.append(f"({', '.join(constants)})")
+    positions = [(number, is_bare) for (number, _column), is_bare in zip(stored, bare, strict=True)]
+
+    def format_rows() -> Iterator[tuple[str, Sequence[str | None]]]:
+        for batch in split_into_batches(table, values):
+            by_column = list(zip(*batch, strict=True))
+            constants = [_format_constants(by_column[number], is_bare=is_bare) for number, is_bare in positions]
+            yield from zip(map(", ".join, zip(*constants, strict=True)), batch, strict=True)
+
+    for text, row in format_rows():
+        texts.append(f"({text})")
         rows.append(row)
         size += len(texts[-1])
         if len(texts) >= most_rows or size >= _MOST_INSERTED_BYTES:
@@ -396,3 +414,9 @@ def build_insert_statements(
             size = 0
     if texts:
         yield f"{head}{', '.join(texts)}{end}", rows
+
+
+def _format_constants(values: Sequence[str | None], *, is_bare: bool) -> Sequence[str]:
+    if is_bare:
+        return cast("Sequence[str]", values) if all(values) else [value or "NULL" for value in values]
+    return ["NULL" if value is None else quote_literal(value) for value in values]

@@ -13,6 +13,7 @@ from __future__ import annotations
 import ctypes
 import re
 import typing as t
+from array import array
 from collections import Counter
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -26,6 +27,7 @@ from ..schema.items import Item
 Row = t.Sequence["str | None"]
 
 _MAX_EXAMPLE_KEYS = 3
+_BUCKETS = 64
 _FLOAT4_TYPE = re.compile(r"(FLOAT4|REAL)(\[\])?", re.IGNORECASE)
 _TIME_TYPE = re.compile(r"TIME(?:STAMP)?(?:TZ)?(?:\((\d)\))?", re.IGNORECASE)
 _TIME = re.compile(r"(?:(\d{4}-\d\d-\d\d) )?(\d\d):(\d\d):(\d\d(?:\.\d+)?)(.*)")
@@ -96,19 +98,34 @@ def compare_rows(table: Item, saved_rows: t.Iterable[Row], table_rows: t.Iterabl
         for position in computed:
             values[position] = None
         row_hash = hash(tuple(values))
-        return (tuple(values[position] for position in key_positions) or (str(row_hash),), row_hash)
+        return (tuple(values[position] for position in key_positions), row_hash)
 
+    if not key_positions:
+        return _compare_hashes(*((compute_key_and_hash(row)[1] for row in rows) for rows in (saved_rows, table_rows)))
     balance.update(map(compute_key_and_hash, saved_rows))
     balance.subtract(map(compute_key_and_hash, table_rows))
     only_saved = {key for (key, _hash), count in balance.items() if count > 0}
     only_in_table = {key for (key, _hash), count in balance.items() if count < 0}
-    example_keys = sorted(only_saved, key=str)[:_MAX_EXAMPLE_KEYS] if key_positions else []
+    example_keys = sorted(only_saved, key=str)[:_MAX_EXAMPLE_KEYS]
     examples = tuple(
         ", ".join(f"{name} {value}" for name, value in zip(table.key, key, strict=True)) for key in example_keys
     )
     return Differences(
         len(only_saved - only_in_table), len(only_saved & only_in_table), len(only_in_table - only_saved), examples
     )
+
+
+def _compare_hashes(saved: t.Iterable[int], found: t.Iterable[int]) -> Differences:
+    """Compare the hashes of rows. They wait in arrays, with eight bytes each, and are counted bucket by bucket."""
+    buckets = [(array("q"), array("q")) for _number in range(_BUCKETS)]
+    for side, hashes in enumerate((saved, found)):
+        for value in hashes:
+            buckets[value % _BUCKETS][side].append(value)
+    differences = Differences()
+    for bucket in buckets:
+        in_backup, in_table = map(Counter, bucket)
+        differences += Differences(missing=len(in_backup - in_table), added=len(in_table - in_backup))
+    return differences
 
 
 def _choose_normalizer(column_type: str, is_series: bool) -> t.Callable[[str], str] | None:

@@ -5,12 +5,14 @@
 from __future__ import annotations
 
 import itertools
+import marshal
 import threading
 import time
 import typing as t
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field, replace
 from functools import partial
+from operator import itemgetter
 
 from ..._common.errors import Reason, TaskError
 from ..._common.parallel import TaskQueue
@@ -33,8 +35,9 @@ from .table_parts import NumberedParts, TablePart, list_table_parts
 
 T = t.TypeVar("T")
 Devices = dict[Row, Row]  # all tags of each device, by its primary tags
-_ROWS_AT_A_TIME = 1000  # rows that are converted to text at a time
-_MOST_GROUPED_VALUES = 1_000_000  # values that a session keeps in memory to group their rows by device
+_MOST_GROUPED_BYTES = 40 << 20  # that a session keeps in memory to group rows by device
+_BYTES_OF_ROW = 48  # beside its values
+_BYTES_OF_DEVICE = 250  # beside its rows
 
 
 @dataclass(frozen=True)
@@ -225,7 +228,7 @@ class TableLoader:
         if not item.series:
             return item, rows
         positions = [item.columns.index(column) for column in primary]
-        rows = _group_by_device(rows, positions, _MOST_GROUPED_VALUES // len(item.columns))
+        rows = _group_by_device(rows, positions)
         if not required:
             return item, rows
         if item.id not in self.required_tags:
@@ -320,15 +323,26 @@ class TableLoader:
         return saved_rows.read_device_tags(self.destination, self.backup, table.item)
 
 
-def _group_by_device(rows: t.Iterator[Row], tag_positions: t.Sequence[int], most_rows: int) -> t.Iterator[Row]:
-    """Yield the rows so that those of a device are adjacent, and in their order, among `most_rows` at a time.
+def _group_by_device(rows: t.Iterator[Row], tag_positions: t.Sequence[int]) -> t.Iterator[Row]:
+    """Yield the rows so that those of a device are adjacent, and in their order, as far as the memory allows.
 
-    A cluster with `durability=sync` syncs its disks for each device in a statement.
+    A cluster with `durability=sync` syncs its disks for each device in a statement. The rows wait as bytes, which need
+    a fifth of the memory of their lists.
     """
-    while chunk := list(itertools.islice(rows, most_rows)):
-        chunk.sort(key=lambda row: [row[position] or "" for position in tag_positions])
-        yield from chunk
-        chunk.clear()  # before the next one is read
+    device_of = itemgetter(*tag_positions)
+    while True:
+        groups = defaultdict[object, list[bytes]](list)
+        size = 0
+        for row in rows:
+            packed = marshal.dumps(row)
+            groups[device_of(row)].append(packed)
+            size += len(packed) + _BYTES_OF_ROW
+            if size + len(groups) * _BYTES_OF_DEVICE > _MOST_GROUPED_BYTES:
+                break
+        if not groups:
+            return
+        for device in sorted(groups, key=str):
+            yield from map(marshal.loads, groups.pop(device))
 
 
 def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, explanation: str) -> TableComparison:
@@ -369,5 +383,5 @@ def _insert_or_return_error(session: RetryingSession, table: RestoredItem, state
 
 
 def convert_rows_to_backup_format(item: Item, values: TextRows) -> t.Iterator[Row]:
-    while rows := list(itertools.islice(values, _ROWS_AT_A_TIME)):
+    for rows in table_csv.split_into_batches(item, values):
         yield from zip(*table_csv.convert_rows_to_text(item, rows), strict=True)

@@ -8,8 +8,6 @@ Nothing is read if the slice has not changed since an older backup, and only the
 from __future__ import annotations
 
 import gzip
-import io
-import itertools
 import threading
 import typing as t
 import zlib
@@ -33,8 +31,7 @@ from .nearest_node import find_node_storing_rows
 
 Key = tuple[str, ...]
 
-_LINES_AT_A_TIME = 1000  # lines that are compressed at a time
-_MAX_BYTES_IN_MEMORY = 32 << 20  # a larger compressed part is written to a temporary file
+_MAX_BYTES_IN_MEMORY = 8 << 20  # a larger compressed part is written to a temporary file
 _MOST_CHANGED_GROUPS = 0.25  # fraction of a slice's groups; if more have changed, the whole slice is read
 # Files with changes for one slice; with more, the whole slice is read again. The limit varies by slice up to twice this
 # number, so that not all slices are read in the same backup.
@@ -179,12 +176,12 @@ class SliceReader:
         )
         if last != slice.until:
             self._queue_remaining_rows(session, replace(slice, ahead=estimate), last)
-        window = series.read_time_window_with_retries(
-            session, slice.table, slice.after, last, aggregates, self._add_series_rows_to_progress
-        )
-        part = replace(
-            self._save_series_rows(slice, window.rows), last=last, seen=window.aggregates, read=self.backup.name
-        )
+        with _open_temporary_file() as file:
+            window = series.read_time_window_with_retries(
+                session, slice.table, slice.after, last, aggregates, self._add_series_rows_to_progress, file
+            )
+            part = self._save_series_rows(slice, window.rows, file)
+        part = replace(part, last=last, seen=window.aggregates, read=self.backup.name)
         if window.missing:
             with self.lock:
                 self.missing[slice.table.display_name] += window.missing
@@ -199,15 +196,18 @@ class SliceReader:
 
     def save_device_tags(self, session: RetryingSession, slice: Slice) -> None:
         """Save the tags of each device of a time series. Call it last, so that no saved row lacks its device's tags."""
-        rows = read_rows_of_time_window(session, slice.table, slice.table.sql_name, None, None)
-        self._record_finished_part(slice, replace(self._save_series_rows(slice, rows), rows=0, devices=rows.number))
+        with _open_temporary_file() as file:
+            rows = read_rows_of_time_window(session, slice.table, slice.table.sql_name, None, None, file=file)
+            part = self._save_series_rows(slice, rows, file)
+        self._record_finished_part(slice, replace(part, rows=0, devices=rows.number))
 
-    def _save_series_rows(self, slice: Slice, rows: SeriesRows) -> Part:
+    def _save_series_rows(self, slice: Slice, rows: SeriesRows, file: t.BinaryIO) -> Part:
         """Write rows of a time series to a file, unless the older backup has the same rows. Return their part."""
         checksum, older = rows.checksum, slice.older
         if older and older.has_files and older.mark == checksum:
             return older
-        saved = part_files.save_data_file(self.destination, self.backup, slice, io.BytesIO(rows.compressed_csv))
+        file.seek(0)
+        saved = part_files.save_data_file(self.destination, self.backup, slice, file)
         return Part(saved.file, rows.number, UNKNOWN, saved.size, saved.sha256, mark=checksum)
 
     def _add_series_rows_to_progress(self, row_count: int, byte_count: int) -> None:
@@ -286,14 +286,14 @@ class SliceReader:
 
     def _compress_rows_as_csv(self, table: Item, result_rows: TextRows) -> CompressedRows:
         """Write the rows of a query to a temporary file as compressed CSV, and compute their checksums."""
-        content = t.cast(t.BinaryIO, SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY))  # noqa: SIM115  the caller closes it
+        content = _open_temporary_file()  # the caller closes it
         rows = crc_sum = size = 0
         collector = changed_rows.ChecksumCollector()
         try:
             # Omit file name and time, so that equal rows result in equal files.
             with gzip.GzipFile("", "wb", 1, content, mtime=0) as gzip_file:
                 gzip_file.write(table_csv.format_csv_header(table).encode() + b"\n")
-                while values := list(itertools.islice(result_rows, _LINES_AT_A_TIME)):
+                for values in table_csv.split_into_batches(table, result_rows):
                     texts = table_csv.convert_rows_to_text(table, values)
                     lines = [line.encode() for line in table_csv.format_csv_lines(table, texts)]
                     chunk = b"\n".join(lines) + b"\n"
@@ -316,6 +316,10 @@ class SliceReader:
             raise
         content.seek(0)
         return CompressedRows(content, rows, crc_sum, *collector.compute_group_checksums())
+
+
+def _open_temporary_file() -> t.BinaryIO:
+    return t.cast(t.BinaryIO, SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY))
 
 
 def _have_too_many_groups_changed(changed_groups: t.Sized, all_groups: t.Sized) -> bool:

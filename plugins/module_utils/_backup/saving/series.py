@@ -195,14 +195,15 @@ def read_time_window_with_retries(
     last: Key | None,
     aggregates: WindowAggregates | None,
     on_progress: t.Callable[[int, int], None],
+    file: t.BinaryIO,
 ) -> WindowContent:
-    """Read a time window, and retry a few times if it returns fewer rows than the database counts.
+    """Read a time window into a file, and retry a few times if it returns fewer rows than the database counts.
 
     `aggregates` are those of the window if they were just queried.
     """
     before = aggregates or query_aggregates(session, table, after, last)
     for attempt in itertools.count(1):
-        rows = read_rows_of_time_window(session, table, table.sql_name, after, last, on_progress)
+        rows = read_rows_of_time_window(session, table, table.sql_name, after, last, on_progress, file=file)
         current = query_aggregates(session, table, after, last)
         missing = max(0, min(before.rows, current.rows) - rows.number)
         if not missing or attempt == _ATTEMPTS:

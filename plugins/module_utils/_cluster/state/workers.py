@@ -102,7 +102,9 @@ def _get_share(pod: Object) -> int:
 
 def is_on_lost_node(pod: Object) -> bool:
     """Return whether a pod only seems to run. Without its kubelet, Kubernetes changes just one of these conditions."""
-    return [find_condition(pod, name).get("status") for name in ("ContainersReady", "Ready")] == ["True", "False"]
+    ready = find_condition(pod, "Ready")
+    has_no_cause = ready.get("status") == "False" and ready.get("reason") != "ReadinessGatesNotReady"
+    return has_no_cause and find_condition(pod, "ContainersReady").get("status") == "True"
 
 
 def _get_report(pod: Object) -> Object:

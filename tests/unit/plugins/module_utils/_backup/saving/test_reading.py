@@ -217,7 +217,7 @@ def test_slice_reader_does_not_count_the_rows_of_an_interrupted_query(shop, monk
         yield "1", "c1", "a"
         raise SqlError("connection", "lost")
 
-    monkeypatch.setattr(reading, "_LINES_AT_A_TIME", 1)
+    monkeypatch.setattr(reading.table_csv, "split_into_batches", lambda _table, rows: ([row] for row in rows))
     reader = shop.back_up()
     progress = reader.rows, reader.size
     with pytest.raises(SqlError):
