@@ -154,7 +154,9 @@ def choose_time_window_end(
     aggregates, max_rows, previous_end = None, (2 if until else 1) * slice_rows, until
     if remaining_rows is None or remaining_rows.rows <= 2 * max_rows:
         aggregates = query_aggregates(session, table, after, until)
-        seconds = (aggregates.last - aggregates.first) * slice_rows / max(1, aggregates.rows)
+        # A device with a wrong clock must not stretch the estimate.
+        newest = min(aggregates.last, backup_start) if aggregates.first < backup_start else aggregates.last
+        seconds = (newest - aggregates.first) * slice_rows / max(1, aggregates.rows)
         remaining_rows = RowEstimate(aggregates.rows, aggregates.first, aggregates.last, seconds)
     if until is None and remaining_rows.rows:
         # All windows end at a whole second. Otherwise one could end where it begins.
@@ -166,7 +168,12 @@ def choose_time_window_end(
     while True:  # rows may be distributed unevenly
         end_time = math.floor(remaining_rows.first) + max(1, math.ceil(seconds))
         if until and (format_utc(end_time),) >= until:
-            return WindowEnd(until)
+            window = query_aggregates(session, table, after, until)
+            length = parse_time(until[0]).timestamp() - math.floor(remaining_rows.first)
+            if length <= 1 or window.rows <= 2 * slice_rows:
+                return WindowEnd(until, window)
+            seconds = length / 2
+            continue
         window = query_aggregates(session, table, after, (format_utc(end_time),))
         if not window.rows and aggregates is None:  # a gap in the data: the estimate is not usable
             return choose_time_window_end(session, table, after, previous_end, backup_start)

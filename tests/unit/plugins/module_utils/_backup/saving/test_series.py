@@ -17,6 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format 
     part_files,
     saved_rows,
     slices,
+    sorted_lines,
     table_csv,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import RetryingSession
@@ -173,6 +174,26 @@ def test_time_windows_have_a_similar_number_of_rows(database, monkeypatch, secon
 def test_rows_with_timestamps_in_the_future_are_in_the_last_time_window(database):
     database.rows = {(second, 1): 0 for second in (1000, 1699, 1700, 5000, 9000)}
     assert list_window_sizes(database, now=2000) == [2, 3]
+
+
+@pytest.mark.parametrize("until", [None, 5 * 10**9])
+@pytest.mark.parametrize("wrong", [[4 * 10**9], [0], [0, 10**6, 4 * 10**9], range(600_000, 600_050)])
+def test_wrong_clocks_make_no_time_window_too_large(monkeypatch, database, wrong, until):
+    monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
+    database.rows = {(second, 1): 0 for second in (*range(100_000, 101_000, 5), *wrong)}
+    sizes = list_window_sizes(database, until, now=101_000)
+    assert sum(sizes) == len(database.rows)
+    assert max(sizes) <= 20
+    assert database.count_statements("GROUP BY") < 70
+
+
+def test_window_that_exceeds_the_memory_gives_the_same_file(monkeypatch, directory, database):
+    database.rows = {(60, device): device * 7919 % 1000 for device in range(2500)}
+    in_memory = back_up(directory, database, 48)
+    monkeypatch.setattr(sorted_lines, "_MOST_BYTES", 60_000)
+    on_disk = back_up(directory, database, 49)
+    assert [part.sha256 for part in on_disk.parts[80]] == [part.sha256 for part in in_memory.parts[80]]
+    assert read_saved_rows(directory, on_disk) == database.rows
 
 
 def test_rows_are_not_counted_again_for_each_time_window(monkeypatch, database):
