@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restori
     worker,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import quote_literal
 
 from tests.support.backup.contents import create_time_series
 from tests.support.backup.factories import read_all_backups, unpack_backups
@@ -185,3 +186,18 @@ def test_full_disk_fails_a_restore_and_ends_a_sample(other, place, name, plan, m
     ).tables
     assert table.same
     assert 0 < table.rows < 240
+
+
+@pytest.mark.parametrize("device", ["a,b", "a\nb", "o'b\\", "泵 (1)/a-b.c:d@e#f=g+[h]"])
+def test_rows_of_clients_are_found_and_kept_whatever_their_device_is_called(other, place, name, device):
+    other.require_product("search in tags")
+    tag = quote_literal(device)
+    other.run(
+        f"CREATE TS DATABASE {name}",
+        f"CREATE TABLE {name}.m (ts TIMESTAMPTZ NOT NULL, v INT) TAGS (d VARCHAR(40) NOT NULL, e INT NOT NULL) PRIMARY TAGS (d, e)",
+        f"INSERT INTO {name}.m VALUES (1000, 1, {tag}, -1), (2000, 2, {tag}, -1), (1000, 3, 'plain', 2)",
+    )
+    opened = other.open_without_history(place, other.back_up(place, databases=(name,)), **{name: f"{name}_new"})
+    other.run(f"INSERT INTO {name}_new.m VALUES (1000, 9, {tag}, -1)")
+    assert not other.load_history(place, opened).failed
+    assert sorted(row["v"] for row in other.run(f"SELECT v FROM {name}_new.m")) == [2, 3, 9]

@@ -21,7 +21,7 @@ from ..._common.times import format_utc, to_unix_time
 from ..._common.wording import pluralize
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..format import part_files, table_csv
-from ..reconnecting_session import REFUSAL_REASONS, RetryingSession, run_in_parallel_sessions
+from ..reconnecting_session import REFUSAL_REASONS, RetryingSession, TextRows, run_in_parallel_sessions
 from ..schema import tags
 from ..schema.items import Item
 from ..storage.destination import Destination
@@ -183,12 +183,22 @@ def _is_until(row: Row, seconds: float) -> bool:
 
 
 def _read_rows_in_period_of(session: RetryingSession, table: RestoredItem, rows: t.Sequence[Row]) -> list[Row]:
-    """Return the table's rows from the earliest to the latest time of these rows."""
+    """Return the table's rows that have the devices of these rows, from their earliest to their latest time."""
     item = table.item
-    times = sorted({row[0] or "" for row in rows})
-    until = f"{quote_identifier(item.key[0])} <= {quote_literal(times[-1])}:::{item.columns[0].type}"
-    query = table_csv.build_slice_query(item, "", (times[0],), None, until, table.final_sql_name)
-    return session.stream_query_result(query, lambda found: list(loading.convert_rows_to_backup_format(item, found)))
+    times = {row[0] or "" for row in rows}
+    positions = list(map(item.columns.index, tags.parse_tag_columns(item).primary))
+    device_of = itemgetter(*positions)
+    devices = set(map(device_of, rows))
+    until = f"{quote_identifier(item.key[0])} <= {quote_literal(max(times))}:::{item.columns[0].type}"
+    of_devices = table_csv.build_tag_conditions({item.columns[n]: {row[n] for row in rows} for n in positions})
+    query = table_csv.build_slice_query(
+        item, "", (min(times),), None, " AND ".join((until, *of_devices)), table.final_sql_name
+    )
+
+    def select_devices(found: TextRows) -> list[Row]:
+        return [row for row in loading.convert_rows_to_backup_format(item, found) if device_of(row) in devices]
+
+    return session.stream_query_result(query, select_devices)
 
 
 def _count_missing(item: Item, saved: t.Sequence[Row], found: t.Sequence[Row]) -> int:
