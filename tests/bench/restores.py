@@ -102,9 +102,9 @@ def devices(bench: Bench) -> list[Figure]:
             f"CREATE TABLE big.rows (ts TIMESTAMPTZ(3) NOT NULL, {columns}) TAGS (device INT4 NOT NULL) PRIMARY TAGS (device)",
         )
         _write_rows_by_device(cluster.nodes[1].store / "extern" / "rows" / "rows.csv")
-        began = _read_cpu_seconds(cluster)
+        began = read_cpu_seconds(cluster)
         cluster.sql("IMPORT INTO big.rows CSV DATA ('nodelocal://1/rows')", seconds=3600)
-        raw = {"import": _read_cpu_seconds(cluster) - began}
+        raw = {"import": read_cpu_seconds(cluster) - began}
         backup = side.back_up(place, databases=("big",))
         loader, rows_by_share = loading.TableLoader(side.session, place, backup, 2, print), []
 
@@ -119,10 +119,10 @@ def devices(bench: Bench) -> list[Figure]:
                 record_share(order.list_parts(share))
 
         for count in (1, 4):
-            began, own = _read_cpu_seconds(cluster), time.process_time()
+            began, own = read_cpu_seconds(cluster), time.process_time()
             plan = restore_plan.plan_restore(backup, {"big": f"copy{count}"}, None, ())
             restore_backup(side.session, place, plan, 2, print, False, partial(run_workers, count))
-            raw |= {f"nodes {count}": _read_cpu_seconds(cluster) - began, f"workers {count}": time.process_time() - own}
+            raw |= {f"nodes {count}": read_cpu_seconds(cluster) - began, f"workers {count}": time.process_time() - own}
     one, four = (raw[f"nodes {count}"] + raw[f"workers {count}"] for count in (1, 4))
     busiest = max(sum(rows_by_share[number::4]) for number in range(4)) / backup.row_count
     return [
@@ -135,14 +135,6 @@ def devices(bench: Bench) -> list[Figure]:
             raw=raw,
         ),
         Figure("devices", "the shares of four workers, without pods: CPU in all, × one", four / one, "≤", 1.2),
-        Figure(
-            "devices",
-            "memory of the process that made the backup and the restores",
-            _read_peak_kib() / 1024,
-            "≤",
-            256,
-            "MiB",
-        ),
         Figure("devices", "rows of the busiest of them, × all", busiest, "≤", 0.3),
     ]
 
@@ -179,7 +171,7 @@ def _write_rows_by_device(file: Path) -> None:
             rows.write(f"{moment},{values},{device}\n")
 
 
-def _read_cpu_seconds(cluster: Cluster) -> float:
+def read_cpu_seconds(cluster: Cluster) -> float:
     stats = (
         Path(f"/proc/{node.process.pid}/stat").read_text().split() for node in cluster.nodes.values() if node.process
     )

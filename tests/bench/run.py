@@ -13,12 +13,20 @@ import signal
 import sys
 import time
 
-from tests.bench import backups, migrations, restores, with_pods, without_pods, writes
+from tests.bench import backups, migrations, rates, restores, with_pods, without_pods, writes
 from tests.bench.bench import Bench
 from tests.bench.table import Figure, render
 from tests.lab.runner import workspace as ws
 
-ROWS = {**without_pods.ROWS, **with_pods.ROWS, **backups.ROWS, **restores.ROWS, **writes.ROWS, **migrations.ROWS}
+ROWS = {
+    **without_pods.ROWS,
+    **with_pods.ROWS,
+    **backups.ROWS,
+    **rates.ROWS,
+    **restores.ROWS,
+    **writes.ROWS,
+    **migrations.ROWS,
+}
 
 
 def main(names: list[str]) -> int:

@@ -17,6 +17,7 @@ import sysconfig
 from pathlib import Path
 
 from tests.support.background import output_of
+from tests.support.backup import default_image
 from tests.support.kind.kindlab import REPO
 
 PYTHON = Path(sys.executable).resolve()
@@ -34,8 +35,10 @@ def build_python_image(name: str, root: Path, *packages: str) -> None:
     _copy_python(root)
     found, known = ctypes.util.find_library("pq"), output_of("/sbin/ldconfig", "-p")
     library = Path(re.findall(rf"{re.escape(str(found))} .* => (\S+)", known)[0])  # Debian: libpq5
-    for path in (library, *_find_libraries([library]), Path("/sbin/ldconfig"), Path("/etc/ld.so.cache")):
+    for path in (*_find_libraries([default_image.find_libpq()]), Path("/sbin/ldconfig"), Path("/etc/ld.so.cache")):
         _copy(path, root)
+    shutil.copytree(default_image.BUNDLED, root / library.parent.relative_to("/"), dirs_exist_ok=True)
+    _copy(default_image.find_libpq(), root, library.relative_to("/"))
     (root / "bin" / "python3").symlink_to(PYTHON)
     if packages:
         _install_packages(root, *packages)
