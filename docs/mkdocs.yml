@@ -78,6 +78,7 @@ nav:
           - docs/en/sizing.md
           - docs/en/cloud.md
           - docs/en/how-it-works.md
+          - docs/en/move-in.md
           - docs/en/from-kubectl.md
           - docs/en/alternatives.md
       - Reference:
@@ -120,6 +121,7 @@ nav:
           - docs/zh/sizing.md
           - docs/zh/cloud.md
           - docs/zh/how-it-works.md
+          - docs/zh/move-in.md
           - docs/zh/from-kubectl.md
           - docs/zh/alternatives.md
       - 参考:

@@ -367,6 +367,9 @@ sections:
       kaiwudb_backup_workers:
         option: kaiwudb_backup.workers
         zh: 在 Kubernetes 内读取时序数据的 Pod 数，执行中断后它们继续工作；`0` 表示由本次执行自己读取。默认：新增 5000 万个值以上为 4，否则为 0。
+      kaiwudb_source:
+        option: kaiwudb_backup.source
+        zh: Kubernetes 之外的 KWDB 的地址和登录信息。备份会读取这个数据库而不是集群，也不需要 Kubernetes。如果备份之后仍有人向它写入，重建会失败。两者都不会修改它的数据。
       kaiwudb_backup_passwords:
         option: kaiwudb_backup.passwords
         zh: 备份密码的哈希值，不加密。建议改用 `kaiwudb_backup_key`。

@@ -13,6 +13,7 @@
     keep: "{{ kaiwudb_backup_keep | default(omit, true) }}"
     max_age: "{{ kaiwudb_backup_max_age | default(omit, true) }}"
     keep_for: "{{ kaiwudb_backup_keep_for | default(omit, true) }}"
+    source: "{{ kaiwudb_source | default(omit, true) }}"
     key: "{{ kaiwudb_backup_key | default(omit, true) }}"
     workers: "{{ omit if kaiwudb_backup_workers | default('') in ('', none) else kaiwudb_backup_workers }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"

@@ -8,6 +8,7 @@
     backup: "{{ kaiwudb_restore_backup | default(omit, true) }}"
     cluster: "{{ kaiwudb_restore_cluster | default(omit, true) }}"
     accept_differences: "{{ kaiwudb_restore_accept_differences | default(omit, true) }}"
+    source: "{{ kaiwudb_source | default(omit, true) }}"
     key: "{{ kaiwudb_backup_key | default(omit, true) }}"
     workers: "{{ omit if kaiwudb_restore_workers | default('') in ('', none) else kaiwudb_restore_workers }}"
     parallel: "{{ kaiwudb_backup_parallel | default(omit, true) }}"

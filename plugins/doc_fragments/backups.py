@@ -93,3 +93,43 @@ options:
     type: str
     version_added: 1.3.0
 """
+
+    SOURCE = r"""
+options:
+  source:
+    description:
+      - Address and login of a KWDB outside Kubernetes. A backup reads this database instead of the cluster, and needs no Kubernetes. A rebuild fails if
+        somebody has written to it since the backup. Neither changes its data.
+    type: dict
+    version_added: 1.5.0
+    suboptions:
+      login_host:
+        description: Name or IP address of a node.
+        type: str
+        required: true
+      login_port:
+        description: Its port for SQL.
+        type: int
+        default: 26257
+      login_user:
+        description: User for the login. It must be a member of the role C(admin).
+        type: str
+        default: root
+      login_password:
+        description: Password of that user.
+        type: str
+      ssl_mode:
+        description: V(verify-full) checks the server's certificate and its name, V(verify-ca) only the certificate. An insecure database needs V(disable).
+        type: str
+        default: verify-full
+        choices: [disable, require, verify-ca, verify-full]
+      ca_cert:
+        description: Path of the certificate of the database's CA.
+        type: path
+      ssl_cert:
+        description: Path of the user's certificate, for a login without a password.
+        type: path
+      ssl_key:
+        description: Path of the key of that certificate. Only its owner may be able to read it.
+        type: path
+"""

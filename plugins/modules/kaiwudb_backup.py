@@ -80,6 +80,7 @@ extends_documentation_fragment:
   - kaiwudb.kubernetes.backups.store
   - kaiwudb.kubernetes.backups.parallel
   - kaiwudb.kubernetes.backups.key
+  - kaiwudb.kubernetes.backups.source
   - kaiwudb.kubernetes.attributes
   - kaiwudb.kubernetes.attributes.actiongroup_kaiwudb
 attributes:
@@ -194,7 +195,7 @@ took:
   type: str
   sample: 1 min 17 s
 server:
-  description: URL of the Kubernetes API server.
+  description: URL of the Kubernetes API server, or the address of O(source).
   returned: success
   type: str
 reason:

@@ -42,6 +42,12 @@ options:
     description:
       - User of the test cluster's pods, as for M(kaiwudb.kubernetes.kaiwudb_cluster). By default that of the live cluster.
     type: str
+  fallback:
+    description:
+      - Image, storage and placement of the test cluster if the live one does not exist, as options of M(kaiwudb.kubernetes.kaiwudb_cluster).
+      - It needs at least C(image).
+    type: dict
+    version_added: 1.5.0
   workers:
     description:
       - Number of pods that load the time series from a bucket, as for M(kaiwudb.kubernetes.kaiwudb_restore). With O(time_limit) there are none.

@@ -53,6 +53,7 @@ extends_documentation_fragment:
   - kaiwudb.kubernetes.backups.store
   - kaiwudb.kubernetes.backups.parallel
   - kaiwudb.kubernetes.backups.key
+  - kaiwudb.kubernetes.backups.source
   - kaiwudb.kubernetes.attributes
   - kaiwudb.kubernetes.attributes.actiongroup_kaiwudb
 attributes:

@@ -196,6 +196,7 @@ KNOWN = frozenset(
         "kaiwudb_size_sync_time",
         "kaiwudb_size_values",
         "kaiwudb_soak",
+        "kaiwudb_source",
         "kaiwudb_sql_clients",
         "kaiwudb_sql_csv_file",
         "kaiwudb_sql_file",

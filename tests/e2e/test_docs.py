@@ -32,6 +32,7 @@ ELSEWHERE = {
     "awx.md": "test_real_awx.py",
     "devices.md": "make devices, which has a broker and Telegraf",
     "maintenance.md": "test_maintain_node.py, which has the Kubernetes nodes to itself",
+    "move-in.md": "test_move_in.py, which has a database outside Kubernetes",
     "monitoring.md": "test_monitoring.py",
 }
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, fields
 
+from .source import Source
 from .storage.bucket import S3_ARGS
 from .storage.destination import Destination, open_destination
 
@@ -23,11 +24,14 @@ class CommonOptions:
     parallel: int = 2
     workers: int | None = None
     worker_env: t.Mapping[str, str] | None = None  # `env` among the options of scheduled backups
+    source: Source | None = None
 
     @classmethod
     def from_arguments(cls, arguments: t.Mapping[str, t.Any]) -> t.Self:
         """Select the options from a module's arguments or a pod's settings, whose types are checked already."""
         given = {item.name: arguments[item.name] for item in fields(cls) if item.name in arguments}
+        if given.get("source"):
+            given["source"] = Source.from_option(given["source"])
         return cls(**given, s3={name: arguments[name] for name in S3_ARGS if arguments.get(name) is not None})
 
     def open_location(self) -> Destination:
@@ -58,6 +62,7 @@ class VerificationOptions(RestoreOptions):
     test_namespace: str | None = None
     storage_size: str | None = None
     run_as: str | None = None
+    fallback: t.Mapping[str, t.Any] | None = None
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)

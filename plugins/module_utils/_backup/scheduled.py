@@ -11,7 +11,6 @@ from __future__ import annotations
 import json
 import os
 import signal
-import socket
 import ssl
 import sys
 import time
@@ -28,6 +27,7 @@ from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
 from .._kube.client import Client
+from .._sql.direct import DirectClient
 from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
 from .._sql.psycopg_session import WireSession, can_fetch_chunks
@@ -57,36 +57,13 @@ _MAX_MESSAGE_BYTES = 4000  # Kubernetes truncates longer termination messages
 MESHES = ((15020, "/quitquitquit"), (4191, "/shutdown"))
 
 
-class PodAddress(AbstractContextManager["tuple[str, int]"]):
-    """The address of a pod, used in place of a port-forward."""
-
-    error = None
-
-    def __init__(self, host: str, port: int) -> None:
-        self._host, self._port = host, port
-
-    def __enter__(self) -> tuple[str, int]:
-        with suppress(OSError):
-            return str(socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM)[0][4][0]), self._port
-        return self._host, self._port  # the session then reports the unknown host
-
-    def __exit__(self, *_exc: object) -> None: ...
-
-    def close_all_connections(self) -> None:
-        """Do nothing: there is no port-forward to close, and the session closes its own socket."""
-
-
-class InClusterClient:
+class InClusterClient(DirectClient):
     """A replacement for the Kubernetes client that gives sessions the addresses of pods and the certificates."""
 
     certificates = ""  # no Secret is read
 
     def __init__(self, namespace: str) -> None:
         self.namespace = namespace
-
-    def port_forward(self, namespace: str, pod: str, port: int, **_how: t.Any) -> PodAddress:
-        """Return the address of the pod, which needs no port-forward inside the cluster."""
-        return PodAddress(pod, port)
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> dict[str, t.Any]:
         """Return the mounted certificates in the form of a Secret."""

@@ -70,6 +70,7 @@ class Reason(StrEnum):
     INPUT = "input"
     INTERRUPTED = "interrupted"
     INVALID_OPTION = "invalid_option"
+    LATER_WRITES = "later_writes"
     LIBRARY_MISSING = "library_missing"
     LOCK_LOST = "lock_lost"
     LOCKED = "locked"

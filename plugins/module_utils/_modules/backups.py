@@ -10,6 +10,7 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
+from .._backup import source
 from .._backup.options import CommonOptions
 from .._backup.reconnecting_session import STATEMENT_TIMEOUT, OpenSession
 from .._backup.storage.bucket import S3_ARGS
@@ -29,6 +30,7 @@ from .kaiwudb_sql import list_running_pods_or_fail
 LOCATION: dict[str, dict[str, t.Any]] = {"location": {"type": "str", "required": True}, **S3_ARGS}
 CLUSTER: dict[str, dict[str, t.Any]] = {**sql_objects.LOGIN_ARGUMENTS, "parallel": {"type": "int", "default": 2}}
 KEY: dict[str, dict[str, t.Any]] = {"key": {"type": "str", "no_log": True}}
+SOURCE = {"source": source.ARGUMENT}
 _MAX_PARALLEL = 32
 _Options = t.TypeVar("_Options", bound=CommonOptions)
 

@@ -16,6 +16,7 @@ from .._backup.options import BackupOptions
 from .._backup.saving import run
 from .._backup.saving.as_of import explain_assumed_time_zone
 from .._backup.saving.run import describe_cluster_hidden_by, parse_backup_request
+from .._backup.source import Source
 from .._cluster.spec import manifests
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
@@ -29,13 +30,14 @@ from .._common.log import suppress
 from .._common.paths import refuse_path_in_installed_collection
 from .._common.quantities import format_bytes
 from .._common.times import format_duration
-from .._common.wording import pluralize
+from .._common.wording import pluralize, user_option_name
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
+from .._recovery.task import BackupTask
 from .._recovery.workers import prepare_saving
-from .backups import CLUSTER, KEY, LOCATION, build_backup_task
+from .backups import CLUSTER, KEY, LOCATION, SOURCE, build_backup_task, refuse_invalid_session_count
 from .module import ArgumentSpec, Module, Result
 
 ARGUMENTS: ArgumentSpec = {
@@ -58,7 +60,28 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     max_age = parse_duration_option("max_age", module.params["max_age"])
     if note := explain_assumed_time_zone(options.as_of):
         module.warn(note)  # before the work, because this often explains why it fails
-    task = build_backup_task(module, call, options)
+    if options.source:
+        result = _back_up_source(options, options.source, call)
+    else:
+        result = _back_up_cluster(build_backup_task(module, call, options), max_age)
+    return result | {"took": format_duration(time.monotonic() - began)}
+
+
+def _back_up_source(options: BackupOptions, source: Source, call: ModuleCall) -> Result:
+    refuse_invalid_session_count(options.parallel)
+    location = options.open_location()
+    refuse_path_in_installed_collection("location", location.url)
+    source.read_cluster_id()
+    call.show(f"{user_option_name('source')} is set, so this run reads {source.address}, and no cluster in Kubernetes")
+    saved = run.make_backup(location, source.open_session, options, call.show, check_mode=call.check)
+    if not (options.key or options.passwords or source.login.tls_mode == "disable"):
+        saved.warnings.append(f"this backup has no passwords. Set {user_option_name('key')}, so that users keep them.")
+    result = _build_result(options.name, saved, location.url)
+    return result | {"did": f"{source.address}: {result['did']}", "server": source.address}
+
+
+def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> Result:
+    options, call = task.options, task.call
     location, client, names = task.location, task.client, task.names
     refuse_path_in_installed_collection("location", location.url)
     if not (options.tables or options.as_of):  # these are for recovering a table, which must not wait
@@ -66,31 +89,35 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         _refuse_during_rollback(client, names)
     open_session = task.connect(names)
     secrets = read_identity_secrets(client, names) if options.key else {}
-    backup, was_continued, removed, warnings = run.make_backup(
+    saved = run.make_backup(
         location,
         open_session,
         options,
         call.show,
         secrets=secrets,
-        check_mode=module.check_mode,
+        check_mode=call.check,
         workers=prepare_saving(task),
     )
+    backup = saved.backup
     url = f"{location.url}/{backup.folder}"
-    if not module.check_mode and backup_files.find_newest_backup_of_whole_databases([backup]):
+    if not call.check and backup_files.find_newest_backup_of_whole_databases([backup]):
         _record_backup_in_lease(client, backup, url, max_age, identity_secrets.fingerprint(secrets))
     if hidden := describe_cluster_hidden_by(location, backup):
-        warnings.append(f"{names.name}: {predecessors.explain_hidden_cluster(hidden)}")
+        saved.warnings.append(f"{names.name}: {predecessors.explain_hidden_cluster(hidden)}")
+    return _build_result(options.name, saved, location.url) | {"server": client.server}
+
+
+def _build_result(name: str, saved: run.BackupResult, url: str) -> Result:
+    backup, was_continued, removed, warnings = saved
     return {
         "changed": True,
         "backup": backup_to_dict(backup.summary),
-        "location": url,
+        "location": f"{url}/{backup.folder}",
         "continued": was_continued,
         "removed": removed,
         "did": _summarize(backup, removed),
-        "took": format_duration(time.monotonic() - began),
-        "msg": f"{options.name}: {format_result_message(backup, location.url, removed)}",
+        "msg": f"{name}: {format_result_message(backup, url, removed)}",
         "warnings": [*backup.catalogue.left_out_warnings, *warnings],
-        "server": client.server,
     }
 
 
@@ -164,7 +191,7 @@ def format_result_message(backup: Backup, url: str, removed_backups: t.Sequence[
 
 
 MODULE = Module(
-    {**AUTH_ARGS, **CLUSTER, **LOCATION, **KEY, **ARGUMENTS},
+    {**AUTH_ARGS, **CLUSTER, **LOCATION, **KEY, **SOURCE, **ARGUMENTS},
     run_module,
     rules={"mutually_exclusive": [("databases", "tables")]},
 )

@@ -25,6 +25,7 @@ ARGUMENTS: ArgumentSpec = {
     "test_namespace": {"type": "str"},
     "storage_size": {"type": "str"},
     "run_as": {"type": "str"},
+    "fallback": {"type": "dict"},
 }
 
 

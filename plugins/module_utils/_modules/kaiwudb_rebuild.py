@@ -26,6 +26,7 @@ from .schedule_options import prepare_options_for_backup_pods
 ARGUMENTS: ArgumentSpec = {
     **backups.LOCATION,
     **backups.KEY,
+    **backups.SOURCE,
     **{name: kaiwudb_restore.ARGUMENTS[name] for name in ("backup", "cluster", "accept_differences", "workers")},
     "parallel": backups.CLUSTER["parallel"],
 }

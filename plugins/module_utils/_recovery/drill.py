@@ -144,10 +144,12 @@ class Drill:
         return result | {"took": format_duration(time.monotonic() - began)}
 
     def _read_live_cluster(self) -> tuple[Options, str]:
-        """Return the options and the id of the live cluster."""
+        """Return the options and the id of the live cluster; without one, the options that it is going to have."""
         client, names = self.task.client, self.task.names
         observed = look.read_cluster_objects(client, names, needs_volumes=False)
         if observed.statefulset is None:
+            if (fallback := self.task.options.fallback) and fallback.get("image"):
+                return dict(fallback), ""
             raise Refusal(explain_missing_cluster(client, names), Reason.NO_CLUSTER, resumable=False)
         spec = resolve_spec({"name": names.name, "namespace": names.namespace}, observed.options_in_force)
         return {**spec.options_to_record(), "image": observed.image}, observed.journal.cluster_id or ""

@@ -49,7 +49,8 @@ def plan_logins(
         changes.append(f"the CA is new: clients need ca.crt of Secret {names.app}.")
     if APP_USER not in with_password or "password" not in texts.get("app", {}):
         texts.pop("app", None)
-        changes.append(f"user {APP_USER} has a new password, in Secret {names.app}.")
+        if "address" not in backup.cluster or any(user["name"] == APP_USER for user in users):
+            changes.append(f"user {APP_USER} has a new password, in Secret {names.app}.")
     declared = parse_declared_objects(requested).users
     known = {APP_USER, *texts.get("users", {})}
     # A login Secret needs the password itself, which a hash does not give.

@@ -30,7 +30,7 @@ from .._common.wording import pluralize, user_option_name
 from .._engine.durability import AUTO, WAL_LEVEL, Mode, find_mode_of_level
 from .._kube.deletion import delete_if_own
 from .._sql.objects.declared import parse_declared_objects
-from . import old_cluster, workers
+from . import migration, old_cluster, workers
 from .logins import plan_logins
 from .run import RebuildRun
 from .task import BackupTask, ChangeCluster, Result
@@ -44,6 +44,8 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
     if state:
         _refuse_other_backup(state, options)
     if state and state.phase is Phase.DONE:
+        if options.source:
+            call.show(migration.check_no_later_writes(options.source, _choose_backup(task, state)))
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
     guard = Guard(client, names, call)
     ends_pause = bool(observed.paused_by) and requested.get("paused") is False
@@ -51,7 +53,10 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         guard.check()
     task = task.guarded_by(guard.check_cheaply)
     backup = _choose_backup(task, state)
-    if state is None:
+    source = migration.choose_source(task, backup)
+    if state is None and source:  # it still answers, perhaps at the address that is to move
+        migration.refuse_later_writes(source, backup)
+    elif state is None:
         old_cluster.refuse_answering_old_cluster(client, backup, requested)
     if observed.statefulset is None:
         requested = keep_former_durability(requested, backup.catalogue.settings)
@@ -99,7 +104,14 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
             delete_if_own(client, configmaps[name], partial(is_own, names))
         if ends_pause:
             run.deploy()
-        return _run_phases(run, task.warn)
+        result = _run_phases(run, task.warn)
+    if source:
+        try:
+            call.show(migration.check_no_later_writes(source, backup))
+        except TaskError as error:
+            error.facts.update(changed=True, warnings=result["warnings"])
+            raise
+    return result
 
 
 def keep_former_durability(requested: Options, saved_settings: t.Sequence[t.Mapping[str, t.Any]]) -> Options:

@@ -130,6 +130,7 @@ PARTS = (
     marked("roles"),
     marked("conformance"),
     marked("sql-client", note=REAL),
+    marked("move-in", "-s", note=REAL),
 )
 
 

@@ -25,11 +25,12 @@ from ..reconnecting_session import RetryingSession, execute_sql
 from ..refusals import catch_and_record_refusal, ignore_failures
 from ..schema import functions_and_triggers
 from ..schema.functions_and_triggers import PASSIVE_KINDS, StoredProgram
-from ..schema.items import Item
+from ..schema.items import Item, Rows
 from .restore_plan import RestorePlan, parse_first_identifier, replace_database_names
 
 _UNQUOTED_TIME = re.compile(r"(?<=^ts_merge\.days = )(\w.*)$")
 _PLACEMENT = re.compile(r"(constraints|lease_preferences) = (e?')(.*)")
+_ONE_REPLICA = "\tnum_replicas = 1,\n"
 INCLUDE = ("users", "grants", "zones", "settings")
 # The engine allows this one only while there is no time series table (KWDB/KWDB, set_cluster_setting.go of V3.2.1).
 _BEFORE_TABLES = "ts.raftlog_combine_wal.enabled"
@@ -70,7 +71,7 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
         left_out |= grant_privileges(session, plan, existing | {"public"})
     left_out |= _apply_cluster_settings(session, _list_settings_to_restore(plan))
     if "zones" in plan.include:
-        for row in catalogue.zones:
+        for row in _list_zones_to_restore(catalogue.zones):
             if sql := correct_zone_statement(_build_zone_statement(row, plan.databases)):
                 with catch_and_record_refusal(left_out, f"zone of {row['target']}"):
                     session.run_sql(sql)
@@ -97,6 +98,16 @@ def _apply_cluster_settings(session: RetryingSession, desired: t.Sequence[Settin
     if refused and len(refused) < len(desired):
         return _apply_cluster_settings(session, [setting for setting in desired if setting.name in refused])
     return {f"cluster setting {name}": error_message for name, error_message in refused.items()}
+
+
+def _list_zones_to_restore(zones: Rows) -> Rows:
+    """Omit the single replica that a single node has set for itself, so that a larger cluster keeps its own default."""
+    if not any(zone["target"] == "DATABASE system" and _ONE_REPLICA in zone["sql"] for zone in zones):
+        return zones
+    return [
+        {**zone, "sql": zone["sql"].replace(_ONE_REPLICA, "")} if zone["target"] == "RANGE default" else zone
+        for zone in zones
+    ]
 
 
 def _build_zone_statement(zone: t.Mapping[str, str], databases: t.Mapping[str, str]) -> str:

@@ -41,7 +41,7 @@ _DELETE_ORPHANED_COMMENTS = (
 class BackupRequest:
     """What to back up."""
 
-    cluster: dict[str, str]  # name and namespace
+    cluster: dict[str, str]  # name and namespace; outside Kubernetes also the address
     databases: tuple[str, ...] | None = None  # names; None: all
     tables: tuple[str, ...] | None = None  # back up only these, written as `DATABASE.TABLE`
     as_of: str | None = None  # the result of `parse_past_moment`; None: now

@@ -63,8 +63,9 @@ def parse_backup_request(options: BackupOptions) -> planning.BackupRequest:
             )
     parse_backup_limits(keep=options.keep, keep_for=options.keep_for)
     refuse_short_key("key", options.key)
+    outside = {"address": options.source.address} if options.source else {}
     return planning.BackupRequest(
-        {"name": options.name, "namespace": options.namespace},
+        {"name": options.name, "namespace": options.namespace, **outside},
         tuple(options.databases) if options.databases else None,
         tuple(map(normalize_table_name, options.tables)) if options.tables else None,
         parse_past_moment("as_of", options.as_of, time.time()),

@@ -1,0 +1,70 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Makes sure that a rebuild leaves no writes behind in the database outside Kubernetes from which its backup comes."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from .._backup.format.backup_files import Backup
+from .._backup.options import RebuildOptions
+from .._backup.reconnecting_session import RetryingSession
+from .._backup.rollback.last_writes import list_unsaved_tables
+from .._backup.saving import later_writes
+from .._backup.source import Source
+from .._common.errors import Reason, Refusal, TaskError
+from .._common.wording import join_first_few, user_option_name
+from .task import BackupTask
+
+
+def choose_source(task: BackupTask[RebuildOptions], backup: Backup) -> Source | None:
+    """Return the source to compare with the backup. Warn if the options and the backup do not fit each other."""
+    source, option = task.options.source, user_option_name("source")
+    address = backup.cluster.get("address")
+    if address and not source:
+        task.warn_at_once(
+            f"without {option}, this run cannot tell whether somebody wrote to {address} after the backup."
+        )
+    if source and not address:
+        problem = f"{option} is set, but backup {backup.folder} is of a cluster in Kubernetes"
+        remedy = f"Leave it out, or choose the backups of {source.address} with {user_option_name('cluster')}."
+        raise Refusal(problem, Reason.INVALID_OPTION, remedy, resumable=False)
+    return source
+
+
+def refuse_later_writes(source: Source, backup: Backup) -> None:
+    if problem := _describe_later_writes(source, backup):
+        raise Refusal(
+            problem, Reason.LATER_WRITES, "Stop all clients that write to it, back it up again, and run again."
+        )
+
+
+def check_no_later_writes(source: Source, backup: Backup) -> str:
+    """Compare again when the cluster is complete. Return a line for the user, or raise TaskError."""
+    try:
+        problem = _describe_later_writes(source, backup)
+    except TaskError as error:
+        error.why = f"the cluster is rebuilt, but the old database cannot be checked for later writes: {error.why}"
+        raise
+    if problem:
+        remedy = (
+            "The cluster is rebuilt without these changes. Stop that client, back up the old database again, restore "
+            "these tables under other names, and copy what is missing."
+        )
+        raise TaskError(problem, Reason.LATER_WRITES, remedy, resumable=False)
+    return f"{source.address} shows no writes since the backup of {backup.formatted_time}"
+
+
+def _describe_later_writes(source: Source, backup: Backup) -> str:
+    if source.read_cluster_id() != backup.cluster["id"]:
+        problem = f"the database at {source.address} is not that of backup {backup.folder}"
+        raise TaskError(problem, Reason.INVALID_OPTION, "Set login_host to an address of the old machine itself.")
+    with RetryingSession(source.open_session) as session:
+        changed = later_writes.list_changed_definitions(session, backup)
+        same = backup.catalogue.leave_out({item: "" for item in backup.catalogue.items if item.display_name in changed})
+        changed += list_unsaved_tables(session, replace(backup, catalogue=same))
+        time_series = (item for item in same.tables if item.series)
+        changed += [item.display_name for item in time_series if later_writes.has_series_changed(session, backup, item)]
+    if not changed:
+        return ""
+    return f"somebody has changed {join_first_few(changed, 50)} at {source.address} since the backup of {backup.formatted_time}"
