@@ -41,7 +41,15 @@ SECRET = {
     "api_key", "backup_options", "ca_key", "connection", "env", "kubeconfig", "login_password", "named_args", "password",
     "placeholders", "positional_args", "s3_secret_key", "s3_session_token", "settings", "users",
 }  # fmt: skip
-HARMLESS = {"certificates_secret", "client_key", "image_pull_secrets", "login_secrets", "s3_access_key", "s3_kms_key"}
+HARMLESS = {
+    "certificates_secret",
+    "client_key",
+    "image_pull_secrets",
+    "login_secrets",
+    "s3_access_key",
+    "s3_kms_key",
+    "ssl_key",
+}
 
 
 def flatten(arguments, prefix=""):

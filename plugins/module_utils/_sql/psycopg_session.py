@@ -10,6 +10,7 @@ import re
 import selectors
 import socket
 import sys
+from collections import deque
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
@@ -160,7 +161,8 @@ class WireSession:
                 while (result := next(results)).status == status.TUPLES_CHUNK:
                     yield result
             except GeneratorExit:
-                self._close_connection()  # nobody reads the rest
+                with suppress(self._psycopg.Error):  # the next statement reports it
+                    deque(results, maxlen=0)  # the session is free only after the last result
                 raise
             for last in (result, *results):
                 if last.status != status.TUPLES_OK:

@@ -24,7 +24,7 @@ def cluster(alone, monkeypatch):
     def here(host, *where, **how):
         return resolve("127.0.0.1" if str(host).endswith(".svc.lab") else host, *where, **how)
 
-    monkeypatch.setattr(scheduled.socket, "getaddrinfo", here)
+    monkeypatch.setattr(socket, "getaddrinfo", here)
     port = int(alone.cluster.nodes[1].sql.rpartition(":")[2])
     options = {"keep": 1}
     return {"name": "orders", "namespace": "shop", "port": port, "domain": "lab", "secure": False, "options": options}
