@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Takes rows out of libpq's results, for psycopg without its compiled part, as the default backup image has it.
 
-That psycopg calls several Python functions for each value. Here, `map` calls libpq for a whole column, with the pointer
-that psycopg offers for this purpose. Protocol, TLS and login stay with psycopg and libpq.
+That psycopg makes several slow calls for each value. Here, libpq prints a whole result in one call, with the pointer
+that psycopg offers for such purposes. Protocol, TLS and login stay with psycopg and libpq.
 """
 
 from __future__ import annotations
@@ -16,40 +16,69 @@ from itertools import repeat
 
 # Booleans, integers, floats and timestamps. Their texts are never empty, and have no NUL.
 _PLAIN_TYPES = (16, 20, 21, 23, 700, 701, 1114, 1184)
-_VALUES_AT_A_TIME = 20_000
+
+
+class _PrintOptions(ctypes.Structure):
+    """libpq's PQprintOpt."""
+
+    _fields_ = (
+        *((name, ctypes.c_char) for name in ("header", "align", "standard", "html3", "expanded", "pager")),
+        *((name, ctypes.c_char_p) for name in ("fieldSep", "tableOpt", "caption", "fieldName")),
+    )
 
 
 @cache
 def load_libpq(version: int) -> ctypes.CDLL | None:
-    """Return the library that psycopg has loaded, which has this version; None if it cannot be found."""
+    """Return the library that psycopg has loaded, which has this version; None if it cannot be found.
+
+    It also gives the functions of its C library.
+    """
     if not (name := ctypes.util.find_library("pq")):
         return None
-    library = ctypes.PyDLL(name)  # keeps Python's lock, which costs more than these calls
-    library.PQgetvalue.restype = ctypes.c_char_p
-    return library if library.PQlibVersion() == version else None
+    library = ctypes.PyDLL(name)  # keeps Python's lock, which costs more than most of these calls
+    if library.PQlibVersion() != version or not all(hasattr(library, each) for each in ("PQprint", "open_memstream")):
+        return None
+    library.open_memstream.restype = ctypes.c_void_p
+    return library
 
 
 def read_text_rows(library: ctypes.CDLL, result: t.Any) -> t.Iterator[tuple[str | None, ...]]:
-    step = max(1, _VALUES_AT_A_TIME // result.nfields)
-    for first in range(0, result.ntuples, step):
-        rows = range(result.ntuples)[first : first + step]
-        yield from zip(*(_read_column(library, result, rows, column) for column in range(result.nfields)), strict=True)
+    width = result.nfields
+    texts = _print_one_value_per_line(library, result).split("\n")[:-1]
+    if len(texts) == width * result.ntuples:
+        columns = [_restore_nulls(library, result, column, texts[column::width]) for column in range(width)]
+    else:  # a value has a line break
+        columns = [_read_column_slowly(result, column) for column in range(width)]
+    return zip(*columns, strict=True)
 
 
-def _read_column(library: ctypes.CDLL, result: t.Any, rows: range, column: int) -> t.Sequence[str | None]:
-    pointer = ctypes.c_void_p(result.pgresult_ptr)
+def _print_one_value_per_line(library: ctypes.CDLL, result: t.Any) -> str:
+    buffer, size = ctypes.c_void_p(), ctypes.c_size_t()
+    stream = ctypes.c_void_p(library.open_memstream(ctypes.byref(buffer), ctypes.byref(size)))
+    if not stream:
+        raise MemoryError
+    try:
+        library.PQprint(stream, ctypes.c_void_p(result.pgresult_ptr), ctypes.byref(_PrintOptions(fieldSep=b"\n")))
+        if library.fflush(stream) or library.ferror(stream):
+            raise MemoryError
+        return ctypes.string_at(buffer, size.value).decode()
+    finally:
+        library.fclose(stream)
+        ctypes.CDLL(None).free(buffer)  # that of the process, which may have another allocator
 
-    def call_for_each_row(function: t.Any) -> t.Iterator[t.Any]:
-        return map(function, repeat(pointer), rows, repeat(column))
 
-    joined = b"\0".join(call_for_each_row(library.PQgetvalue))
-    texts = joined.decode().split("\0")
+def _restore_nulls(library: ctypes.CDLL, result: t.Any, column: int, texts: list[str]) -> t.Sequence[str | None]:
+    """Return the values of a column. libpq prints NULL as an empty text, and ends a text at its first NUL."""
     if result.ftype(column) in _PLAIN_TYPES:
         return texts if all(texts) else [text or None for text in texts]
-    if sum(call_for_each_row(library.PQgetlength)) + len(rows) - 1 != len(joined):  # a NUL has cut a text short
-        values = (result.get_value(row, column) for row in rows)
-        return [None if value is None else value.decode() for value in values]
+    cells = (repeat(ctypes.c_void_p(result.pgresult_ptr)), range(len(texts)), repeat(column))
+    if sum(map(library.PQgetlength, *cells)) != len("".join(texts).encode()):
+        return _read_column_slowly(result, column)
     if all(texts):
         return texts
-    are_null = call_for_each_row(library.PQgetisnull)
-    return [None if is_null else text for text, is_null in zip(texts, are_null, strict=True)]
+    return [None if is_null else text for text, is_null in zip(texts, map(library.PQgetisnull, *cells), strict=True)]
+
+
+def _read_column_slowly(result: t.Any, column: int) -> t.Sequence[str | None]:
+    values = (result.get_value(row, column) for row in range(result.ntuples))
+    return [None if value is None else value.decode() for value in values]

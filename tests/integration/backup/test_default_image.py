@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.statements
 from tests.support.backup import default_image
 
 pytestmark = pytest.mark.subjects("buckets", "backups")
-ODD = {"NULL": None, "''": "", "'泵,'": "泵,", r"e'a\nb'": "a\nb", r"e'a\x00b'": "a\0b", r"e'\x00'": "\0"}
+ODD = {"NULL": None, "''": "", "'泵,'": "泵,", r"e'a\x00b'": "a\0b", r"e'\x00'": "\0", r"e'a\nb'": "a\nb"}
 
 
 def test_every_value_arrives_and_no_result_is_cut_short_in_silence(request, tmp_path):
