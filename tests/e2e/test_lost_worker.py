@@ -5,18 +5,18 @@
 A Kubernetes node is lost by stopping its container.
 """
 
-import subprocess
 from contextlib import contextmanager
 
 import pytest
 
-from tests.support.kind.kindlab import is_ready, kubectl, on_node, read, start_worker, until
+from tests.support.kind.kindlab import kubectl, on_node
 from tests.support.kind.lostnodes import (
     NAME,
     assert_all_rows_exist,
     assert_node_was_replaced,
     expect_refused_replacement,
     replace_node,
+    stopped_worker,
 )
 
 pytestmark = [pytest.mark.subjects("replacement"), pytest.mark.part("nodes"), pytest.mark.needs("alone", "docker")]
@@ -25,17 +25,6 @@ pytestmark = [pytest.mark.subjects("replacement"), pytest.mark.part("nodes"), py
 @pytest.fixture
 def place(bank):
     return bank
-
-
-@contextmanager
-def stopped_worker(worker):
-    """Stop the worker, and wait until Kubernetes has noticed. Start it again afterwards."""
-    subprocess.run(["docker", "stop", "-t", "1", worker], check=True, capture_output=True, timeout=60)
-    try:
-        until(f"{worker} is NotReady", lambda: not is_ready(read(f"/api/v1/nodes/{worker}")), 120, 1)
-        yield
-    finally:
-        start_worker(worker)
 
 
 @contextmanager

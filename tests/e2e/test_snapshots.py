@@ -186,6 +186,18 @@ def test_run_that_is_killed_in_each_stage_continues_or_is_given_up(method, tmp_p
 @pytest.mark.thorough
 @pytest.mark.needs("csi")
 @pytest.mark.part("snapshots-driver")
+def test_rollback_completes_after_somebody_has_deleted_the_restored_snapshot(tmp_path):
+    with plant_with_devices(tmp_path, STORAGE["VolumeSnapshots"], **SINGLE_NODE) as (plant, devices):
+        plant.play("upgrade", **UPGRADE)
+        kill_at(plant, "returning", **ROLL_BACK)
+        plant.place.kubectl("delete", "volumesnapshots", "--all")
+        plant.play("upgrade", **ROLL_BACK)
+        assert_serves_with_all_values(plant, devices, OLD)
+
+
+@pytest.mark.thorough
+@pytest.mark.needs("csi")
+@pytest.mark.part("snapshots-driver")
 def test_rollback_completes_after_somebody_has_deleted_the_replaced_volume(tmp_path):
     with plant_with_devices(tmp_path, STORAGE["VolumeSnapshots"], **SINGLE_NODE) as (plant, devices):
         place = plant.place

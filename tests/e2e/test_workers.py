@@ -5,12 +5,16 @@
 import ipaddress
 import re
 import socket
+import threading
+from contextlib import ExitStack, contextmanager
+from unittest.mock import patch
 
 import pytest
 
 from tests.support.backup.company_bucket import CompanyBucket
 from tests.support.kind.controller_image import build_python_image
-from tests.support.kind.kindlab import until, workers
+from tests.support.kind.kindlab import is_ready, kubectl, until, workers
+from tests.support.kind.lostnodes import stopped_worker
 from tests.support.kind.plant import JOB, NAME, Plant, has_job_succeeded, list_workers
 
 pytestmark = [
@@ -142,6 +146,53 @@ def test_run_loads_the_rows_itself_if_a_quota_forbids_the_job(plant, place):
     assert read_rows(plant, "alone") == plant.rows
 
 
+@contextmanager
+def hold_back_rows(bucket):
+    """Let readers of the files with rows wait until the end of the block."""
+    released, get = threading.Event(), bucket.get
+
+    def get_later(name):
+        if re.search(r"/\d{14}\.\w+\.csv\.gz", name):
+            released.wait(600)
+        return get(name)
+
+    try:
+        with patch.object(bucket, "get", get_later):
+            yield
+    finally:
+        released.set()
+
+
+def wait_for_two_workers(place):
+    until("two workers run", lambda: sum(map(is_ready, list_workers(place))) == 2, 300, 1)
+    return list_workers(place)
+
+
+@pytest.mark.needs("alone", "docker")
+def test_share_of_a_worker_on_a_dead_machine_is_taken_over(plant, place, bucket):
+    with ExitStack() as stack:
+        with hold_back_rows(bucket):
+            run = stack.enter_context(plant.playing("restore", restore_databases={NAME: "taken"}, restore_workers=2))
+            pods = {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in wait_for_two_workers(place)}
+            machine = max(pods.keys() - {place.kube_node_of_volume(NAME, 0)})
+            stack.enter_context(stopped_worker(machine))
+            place.kubectl("delete", "pod", pods[machine], "--wait=false")  # as Kubernetes does after five minutes
+        said = run.wait(400).output
+        assert "moves rows itself" not in said
+        assert read_rows(plant, "taken") == plant.rows
+        assert not list_workers(place)
+
+
+def test_workers_without_their_image_are_given_up_within_a_minute(plant, place):
+    plant.play("deploy", backup_image="localhost:1/python:3.13")  # no server listens there
+    with plant.playing("restore", restore_databases={NAME: "no_image"}, restore_workers=2) as run:
+        until("a worker exists", lambda: list_workers(place), 180, 1)
+        until("the workers are given up", lambda: not list_workers(place), 60, 1)
+        assert "Set kaiwudb_backup_image" in run.wait(400).output
+    plant.play("deploy", backup_image=IMAGE)
+    assert read_rows(plant, "no_image") == plant.rows
+
+
 def test_history_of_a_rebuild_loads_without_the_lock(plant, place):
     plant.lose_everything()
     with plant.playing("rebuild", restore_workers=2):
@@ -154,3 +205,11 @@ def test_history_of_a_rebuild_loads_without_the_lock(plant, place):
     plant.sql(f"DELETE FROM {NAME}.measurements WHERE device = 'pump'")
     assert read_rows(plant, NAME) == plant.rows
     assert plant.read_record()["percent"] == 100
+
+
+def test_namespace_can_be_deleted_while_workers_run(plant, place, bucket):
+    with hold_back_rows(bucket):
+        with plant.playing("restore", restore_databases={NAME: "deleted"}, restore_workers=2):
+            wait_for_two_workers(place)
+        place.kubectl("delete", "pod", f"{NAME}-0", "--grace-period=1", "--wait=false")
+        kubectl("delete", "namespace", place.namespace, "--timeout=180s", seconds=200)

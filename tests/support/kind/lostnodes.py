@@ -4,9 +4,11 @@
 
 from __future__ import annotations
 
+import subprocess
+from contextlib import contextmanager
 from typing import Any
 
-from tests.support.kind.kindlab import REPLACE, Place, Result
+from tests.support.kind.kindlab import REPLACE, Place, Result, is_ready, read, start_worker, until
 
 NAME = "kw"
 ROWS = 200
@@ -44,3 +46,14 @@ def assert_node_was_replaced(place: Place, ordinal: int, before: int) -> None:
     assert place.run(NAME, module=REPLACE, node=str(ordinal)).writes == []
     assert place.good(NAME).writes == []
     assert_all_rows_exist(place)
+
+
+@contextmanager
+def stopped_worker(worker):
+    """Stop the worker, and wait until Kubernetes has noticed. Start it again afterwards."""
+    subprocess.run(["docker", "stop", "-t", "1", worker], check=True, capture_output=True, timeout=60)
+    try:
+        until(f"{worker} is NotReady", lambda: not is_ready(read(f"/api/v1/nodes/{worker}")), 120, 1)
+        yield
+    finally:
+        start_worker(worker)
