@@ -13,7 +13,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from hashlib import md5
 from itertools import islice
-from typing import TypeVar, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 from ..._sql.json_values import format_time_like_string_cast
 from ..._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
@@ -24,7 +24,7 @@ from . import changed_rows
 T = TypeVar("T")
 ROWS_PER_SLICE = 100_000  # rows; the engine's own EXPORT writes as many to a file
 _MOST_VALUES_PER_SLICE = 5_000_000  # a slice of a time series is sorted in memory
-_VALUES_AT_A_TIME = 12_000  # that are converted together
+_ROWS_AT_A_TIME, _VALUES_AT_A_TIME = 200, 12_000  # that are converted together
 _MOST_INSERTED_ROWS = 500  # most rows in an INSERT into a relational table; more are not faster
 _MOST_INSERTED_VALUES = 70_000  # the same for time series, where each device in a statement has a cost of its own
 _MOST_INSERTED_BYTES = 1 << 20  # approximate limit of its size in bytes
@@ -82,7 +82,7 @@ def count_rows_per_insert(table: Item) -> int:
 def split_into_batches(table: Item, rows: Iterable[T]) -> Iterator[list[T]]:
     """Yield so many rows at a time that a conversion by column is fast, and needs little memory."""
     remaining = iter(rows)
-    while batch := list(islice(remaining, min(1000, max(20, _VALUES_AT_A_TIME // len(table.columns))))):
+    while batch := list(islice(remaining, min(_ROWS_AT_A_TIME, max(20, _VALUES_AT_A_TIME // len(table.columns))))):
         yield batch
 
 
@@ -344,23 +344,28 @@ def parse_csv_rows(lines: Iterable[str]) -> Iterator[list[str | None]]:
 
     An empty field without quotes is None. Raise ValueError for invalid CSV.
     """
-    pending_lines: list[str] = []
-    is_quoted = False  # whether the text so far ends inside a quoted value
-    for line in lines:
-        if not is_quoted and _SIMPLE_LINE.fullmatch(line):
-            fields = line[:-1].replace('"', "").split(",")
-            if all(fields):
-                yield cast("list[str | None]", fields)
-            else:
-                yield [field.strip('"') if field else None for field in line[:-1].split(",")]
+    for line in join_lines_of_rows(lines):
+        is_bare = '"' not in line and "\r" not in line and line.endswith("\n")
+        if not (is_bare or _SIMPLE_LINE.fullmatch(line)):
+            yield from _parse_complete_csv_lines(line)
             continue
-        pending_lines.append(line)
-        if line.count('"') % 2:
-            is_quoted = not is_quoted
-        if not is_quoted:
-            yield from _parse_complete_csv_lines("".join(pending_lines))
-            pending_lines = []
-    if pending_lines:
+        fields: list[Any] = line[:-1].replace('"', "").split(",")
+        yield fields if all(fields) else [field.strip('"') if field else None for field in line[:-1].split(",")]
+
+
+def join_lines_of_rows(lines: Iterable[str]) -> Iterator[str]:
+    """Yield the text of each row of a CSV file, which has several lines if a value has a line break."""
+    pending: list[str] = []  # the lines so far, while a value is open
+    for line in lines:
+        opens_or_closes = '"' in line and line.count('"') % 2
+        if pending and opens_or_closes:
+            yield "".join((*pending, line))
+            pending = []
+        elif pending or opens_or_closes:
+            pending.append(line)
+        else:
+            yield line
+    if pending:
         raise ValueError("the CSV file ends within a value")
 
 
@@ -392,10 +397,24 @@ def build_tag_update(devices: Item, table_name: str, row: Sequence[str | None]) 
     return f"UPDATE {table_name} SET {', '.join(terms[primary:])} WHERE {' AND '.join(terms[:primary])}"
 
 
-def build_insert_statements(
-    table: Item, table_name: str, values: Iterable[Sequence[str | None]]
-) -> Iterator[tuple[str, list[Sequence[str | None]]]]:
-    """Yield INSERT statements for batches of rows, each together with its rows.
+class Insert(NamedTuple):
+    """An INSERT statement."""
+
+    head: str
+    rows: list[str]  # the constants of each
+    end: str
+
+    @property
+    def sql(self) -> str:
+        return f"{self.head}({'), ('.join(self.rows)}){self.end}"
+
+    def halve(self) -> list[Insert]:
+        middle = len(self.rows) // 2
+        return [self._replace(rows=self.rows[:middle]), self._replace(rows=self.rows[middle:])]
+
+
+def build_insert_statements(table: Item, table_name: str, values: Iterable[Sequence[str | None]]) -> Iterator[Insert]:
+    """Yield INSERT statements for batches of rows.
 
     They never replace a row, except in a time series: of two rows with the same timestamp and primary tags, it keeps
     the later one.
@@ -411,32 +430,28 @@ def build_insert_statements(
         head = f"INSERT INTO {table_name} ({columns}) VALUES "
         end = ""
         bare = [_NUMBER.fullmatch(column.type) is not None for _number, column in stored]
-    texts: list[str] = []
-    rows: list[Sequence[str | None]] = []
-    size = 0
-    most_rows = count_rows_per_insert(table)
     positions = [(number, is_bare) for (number, _column), is_bare in zip(stored, bare, strict=True)]
-
-    def format_rows() -> Iterator[tuple[str, Sequence[str | None]]]:
-        for batch in split_into_batches(table, values):
-            by_column = list(zip(*batch, strict=True))
-            constants = [_format_constants(by_column[number], is_bare=is_bare) for number, is_bare in positions]
-            yield from zip(map(", ".join, zip(*constants, strict=True)), batch, strict=True)
-
-    for text, row in format_rows():
-        texts.append(f"({text})")
-        rows.append(row)
-        size += len(texts[-1])
-        if len(texts) >= most_rows or size >= _MOST_INSERTED_BYTES:
-            yield f"{head}{', '.join(texts)}{end}", rows
-            texts = []
-            rows = []
-            size = 0
+    most_rows = count_rows_per_insert(table)
+    texts: list[str] = []
+    size = 0
+    for batch in split_into_batches(table, values):
+        by_column = list(zip(*batch, strict=True))
+        constants = [_format_constants(by_column[number], is_bare=is_bare) for number, is_bare in positions]
+        for text in map(", ".join, zip(*constants, strict=True)):
+            texts.append(text)
+            size += len(text) + 2
+            if len(texts) >= most_rows or size >= _MOST_INSERTED_BYTES:
+                yield Insert(head, texts, end)
+                texts = []
+                size = 0
     if texts:
-        yield f"{head}{', '.join(texts)}{end}", rows
+        yield Insert(head, texts, end)
 
 
 def _format_constants(values: Sequence[str | None], *, is_bare: bool) -> Sequence[str]:
     if is_bare:
         return cast("Sequence[str]", values) if all(values) else [value or "NULL" for value in values]
-    return ["NULL" if value is None else quote_literal(value) for value in values]
+    quoted = {
+        value: "NULL" if value is None else quote_literal(value) for value in set(values)
+    }  # times and tags repeat
+    return [quoted[value] for value in values]

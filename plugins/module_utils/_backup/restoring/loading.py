@@ -5,14 +5,12 @@
 from __future__ import annotations
 
 import itertools
-import marshal
 import threading
 import time
 import typing as t
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field, replace
 from functools import partial
-from operator import itemgetter
 
 from ..._common.errors import Reason, TaskError
 from ..._common.parallel import TaskQueue
@@ -35,9 +33,6 @@ from .table_parts import NumberedParts, TablePart, list_table_parts
 
 T = t.TypeVar("T")
 Devices = dict[Row, Row]  # all tags of each device, by its primary tags
-_MOST_GROUPED_BYTES = 40 << 20  # that a session keeps in memory to group rows by device
-_BYTES_OF_ROW = 48  # beside its values
-_BYTES_OF_DEVICE = 250  # beside its rows
 
 
 @dataclass(frozen=True)
@@ -223,12 +218,12 @@ class TableLoader:
 
     def read_rows_to_insert(self, table_part: TablePart) -> tuple[Item, t.Iterator[Row]]:
         """Return the columns and the rows of a part. Those of a time series come by device, with its NOT NULL tags."""
-        item, rows = table_part.without_secondary_tags, self._read_saved_rows(table_part)
+        item = table_part.without_secondary_tags
+        rows = saved_rows.read_rows_of_part(self.destination, self.backup, item, table_part.part, by_device=item.series)
         primary, _secondary, required = tags.parse_tag_columns(table_part.table.item)
         if not item.series:
             return item, rows
         positions = [item.columns.index(column) for column in primary]
-        rows = _group_by_device(rows, positions)
         if not required:
             return item, rows
         if item.id not in self.required_tags:
@@ -255,14 +250,17 @@ class TableLoader:
         count_rows: t.Callable[[int], None] = lambda _count: None,
     ) -> None:
         """Insert rows. If the database refuses some of them, insert the others, and record the reason in refused."""
-        for statement, batch in table_csv.build_insert_statements(table.item, table.temporary_sql_name, rows):
-            error_message = _insert_or_return_error(session, table, statement)
-            if error_message and len(batch) == 1:
-                self.refused.setdefault(table.item.id, error_message)
-            elif error_message:
-                self.insert_rows(session, table, batch[: len(batch) // 2])
-                self.insert_rows(session, table, batch[len(batch) // 2 :])
-            count_rows(len(batch))
+        for insert in table_csv.build_insert_statements(table.item, table.temporary_sql_name, rows):
+            self._insert_or_halve(session, table, insert)
+            count_rows(len(insert.rows))
+
+    def _insert_or_halve(self, session: RetryingSession, table: RestoredItem, insert: table_csv.Insert) -> None:
+        error_message = _insert_or_return_error(session, table, insert.sql)
+        if error_message and len(insert.rows) == 1:
+            self.refused.setdefault(table.item.id, error_message)
+        elif error_message:
+            for half in insert.halve():
+                self._insert_or_halve(session, table, half)
 
     def _compare_parts(self, parts: t.Iterable[TablePart], count: int) -> dict[int, Differences]:
         progress = Progress(self.say, count, "part", "compared")
@@ -321,28 +319,6 @@ class TableLoader:
 
     def _read_device_tags(self, table: RestoredItem) -> t.Iterator[Row]:
         return saved_rows.read_device_tags(self.destination, self.backup, table.item)
-
-
-def _group_by_device(rows: t.Iterator[Row], tag_positions: t.Sequence[int]) -> t.Iterator[Row]:
-    """Yield the rows so that those of a device are adjacent, and in their order, as far as the memory allows.
-
-    A cluster with `durability=sync` syncs its disks for each device in a statement. The rows wait as bytes, which need
-    a fifth of the memory of their lists.
-    """
-    device_of = itemgetter(*tag_positions)
-    while True:
-        groups = defaultdict[object, list[bytes]](list)
-        size = 0
-        for row in rows:
-            packed = marshal.dumps(row)
-            groups[device_of(row)].append(packed)
-            size += len(packed) + _BYTES_OF_ROW
-            if size + len(groups) * _BYTES_OF_DEVICE > _MOST_GROUPED_BYTES:
-                break
-        if not groups:
-            return
-        for device in sorted(groups, key=str):
-            yield from map(marshal.loads, groups.pop(device))
 
 
 def build_comparison_of_refused_table(backup: Backup, table: RestoredItem, explanation: str) -> TableComparison:

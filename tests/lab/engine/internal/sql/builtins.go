@@ -97,6 +97,9 @@ func init() {
 	session("current_schema", func(backend) string { return "public" })
 	session("kwdb_internal.node_executable_version", backend.execVersion)
 	for _, schema := range []string{"kwdb_internal", "crdb_internal"} {
+		define(schema+".is_admin", none, over(types.Bool, func(*tree.EvalContext, tree.Datums) (tree.Datum, error) {
+			return nil, refuse("is_admin")
+		}))
 		define(schema+".cluster_id", none, over(types.Uuid, func(c *tree.EvalContext, _ tree.Datums) (tree.Datum, error) {
 			return tree.ParseDUuidFromString(back(c).clusterID())
 		}))

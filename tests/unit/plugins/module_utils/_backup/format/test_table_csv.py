@@ -105,9 +105,9 @@ def test_row_checksum_distinguishes_empty_text_from_null():
 )
 def test_query_that_inserts_csv_rows_ends_after_500_rows_or_one_mebibyte(text, row_count, sizes):
     statements = list(table_csv.build_insert_statements(build_table(), "orders", [["0", text]] * row_count))
-    assert [len(rows) for _statement, rows in statements] == sizes
+    assert [len(insert.rows) for insert in statements] == sizes
     beginning = """INSERT INTO orders ("id", "text") SELECT c0::INT8, c1::STRING FROM (VALUES ('0', """
-    assert statements[0][0].startswith(beginning)
+    assert statements[0].sql.startswith(beginning)
 
 
 def test_query_that_reads_rows_selects_few_groups_by_key_range_and_many_by_group_number():
