@@ -7,7 +7,7 @@ One ConfigMap has the order and owns all others. So deleting it stops the work, 
 
 from __future__ import annotations
 
-from ..._backup.restoring.shares import WorkOrder
+from ..._backup.restoring.shares import Work, WorkOrder
 from . import backup_schedule
 from .names import Manifest
 from .options import Options
@@ -15,6 +15,7 @@ from .spec import Spec
 
 CONTAINER, ORDER_KEY = "worker", "order"
 _RETRIES = 10  # for each share; evictions count too
+_RETRIES_BEFORE_SKIPPING = 4
 
 
 def build_order_configmap(spec: Spec, order: WorkOrder) -> Manifest:
@@ -45,9 +46,12 @@ def build_worker_objects(
         "completionMode": "Indexed",
         "completions": order.shares,
         "parallelism": worker_count,
-        # With a podFailurePolicy, a pod on a dead machine would never be replaced. With backoffLimitPerIndex, a pod
-        # keeps its finalizer until it has a successor, which blocks the deletion of its namespace.
+        # No podFailurePolicy, because with one, a pod on a dead machine would never be replaced.
         "backoffLimit": _RETRIES * order.shares,
         "template": template,
     }
+    if order.work is Work.REBUILD:
+        # A damaged share must not stop the others. But then a pod keeps its finalizer until it has a successor, so the
+        # namespace cannot be deleted before the Job.
+        job["backoffLimitPerIndex"] = _RETRIES_BEFORE_SKIPPING
     return [*objects, names.build_manifest("Job", names.workers, spec=job)]

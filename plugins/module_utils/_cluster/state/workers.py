@@ -14,7 +14,7 @@ from ..._common.log import suppress
 from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._kube.client import Client
-from ..._kube.errors import KubeError
+from ..._kube.errors import KubeError, fallback_if_forbidden
 from ..spec.names import Names, annotations_of
 from ..spec.workers import CONTAINER, ORDER_KEY
 from . import backups
@@ -121,11 +121,13 @@ def _list_failing_shares(pods: t.Iterable[Object]) -> set[int]:
 
 
 def _has_ended(job: Object, order: WorkOrder, whole: frozenset[int], failing: set[int]) -> bool:
-    """Return whether the Job will complete no further share. It retries failing ones before it begins others."""
+    """Return whether the Job will complete no further share. Unless it skips failing ones, they take up its pods."""
     status = job.get("status") or {}
-    abandoned = _parse_indexes(status.get("failedIndexes") or "")  # only in Jobs of release 1.4
+    abandoned = _parse_indexes(status.get("failedIndexes") or "")
     conditions = {each["type"] for each in status.get("conditions") or () if each["status"] == "True"}
-    is_blocked = bool(failing) and len(failing - abandoned) >= job["spec"]["parallelism"]
+    is_blocked = (
+        bool(failing) and "backoffLimitPerIndex" not in job["spec"] and len(failing) >= job["spec"]["parallelism"]
+    )
     is_tried = whole.union(failing, abandoned).issuperset(range(order.needed_shares))
     return is_blocked or is_tried or bool(conditions & {"Complete", "Failed"})
 
@@ -137,9 +139,10 @@ def _explain_pending_pod(client: Client, names: Names, pod: Object) -> tuple[str
         return f"{why}. Set kaiwudb_backup_image to a Python image that the nodes can pull, and run deploy", True
     if why.startswith("Unschedulable"):  # an autoscaler may add a node
         return f"{why}. Make room, or lower kaiwudb_backup_resources and run deploy", False
-    events = client.events(names.namespace, pod["metadata"]["name"])
+    events = fallback_if_forbidden(lambda: client.events(names.namespace, pod["metadata"]["name"]), ())
     why = why or next((event["message"] for event in reversed(events) if event.get("type") == "Warning"), "")
-    return why and f"{why}. See kubectl describe pod -n {names.namespace} {pod['metadata']['name']}", False
+    advice = f"See kubectl describe pod -n {names.namespace} {pod['metadata']['name']}"
+    return why and f"{why}. {advice}", why.startswith("CreateContainer")
 
 
 def _parse_indexes(text: str) -> frozenset[int]:
