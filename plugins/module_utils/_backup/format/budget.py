@@ -19,7 +19,6 @@ _MOST_CHECKED = 8000  # they are in memory together
 REREAD_PER_HOUR = 100  # parts whose rows are read again, if they are due
 _MOST_REREAD = 2400
 _DAYS_UNTIL_DUE = 14
-_QUICKLY_CHECKED = 200  # parts that take only seconds
 
 
 class Budget(t.NamedTuple):
@@ -36,10 +35,10 @@ def calculate_budget(seconds: float, previous_backup_name: str, parts: int, *, i
     While the database is read-only, clients wait for the backup, so it does not go on with the round.
     """
     hours = (seconds - parse_backup_time(previous_backup_name)) / 3600 if previous_backup_name else 1
+    whole = CHECKED_PER_HOUR if parts <= CHECKED_PER_HOUR else 0
     if is_read_only:
-        return Budget(_QUICKLY_CHECKED if parts <= _QUICKLY_CHECKED else 0, 0, hours)
-    least = CHECKED_PER_HOUR if parts <= CHECKED_PER_HOUR else 1
-    checked = min(_MOST_CHECKED, max(least, round(CHECKED_PER_HOUR * hours)))
+        return Budget(whole, 0, hours)
+    checked = min(_MOST_CHECKED, max(1, whole, round(CHECKED_PER_HOUR * hours)))
     return Budget(checked, min(_MOST_REREAD, max(1, round(REREAD_PER_HOUR * hours))), hours)
 
 

@@ -202,7 +202,8 @@ def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
         tables = rollback.open_newer_rows(ctx).list_changed_tables(snapshot.seconds)
         changed = f"changed or new: {join_first_few(tables, _MOST_NAMED_TABLES) or 'none'}"
     return (
-        f"Time series keep their rows, names and columns. Back to {moment} go: relational tables ({changed}), and the "
+        "Time series keep their rows, names and columns, but corrections of old values only if backups notice them. "
+        f"Back to {moment} go: relational tables ({changed}), and the "
         "users, grants, settings and streams that the inventory does not declare. Dropped tables and deleted rows come "
         "back, and the longer retention holds. A backup will have the newer state of all databases, also of excluded "
         f"ones; backups of a selection never delete it. {_describe_unguarded_writes(ctx)} Stop such clients first, or "

@@ -12,8 +12,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.
         (60, 50_000, False, (2000, 100)),
         (1, 50_000, False, (33, 2)),
         (1, 2000, False, (2000, 2)),
-        (60, 201, True, (0, 0)),
-        (60, 200, True, (200, 0)),
+        (60, 2001, True, (0, 0)),
+        (60, 2000, True, (2000, 0)),
     ],
 )
 def test_budget_follows_the_time_and_rests_while_clients_wait(minutes, parts, is_read_only, expected):
