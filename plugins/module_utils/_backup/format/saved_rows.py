@@ -21,7 +21,6 @@ from .parts import ChangedRows, Part
 
 _ROWS_AT_A_TIME = 1000  # rows that are processed at a time
 _MOST_GROUPED_BYTES = 40 << 20  # that a session keeps in memory to group rows by device
-_BYTES_OF_ROW = 64  # beside its text
 _BYTES_OF_DEVICE = 250  # beside its rows
 
 
@@ -105,7 +104,7 @@ def _group_by_device(lines: t.Iterator[str], width: int, tag_positions: list[int
                 [row] = table_csv.parse_csv_rows([record])
                 device = device_of([(value or "").replace('"', "") for value in row])
             groups[device].append(record)
-            size += len(record) + _BYTES_OF_ROW
+            size += record.__sizeof__()
             if size + len(groups) * _BYTES_OF_DEVICE > _MOST_GROUPED_BYTES:
                 break
         if not groups:

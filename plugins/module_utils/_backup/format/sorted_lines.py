@@ -12,7 +12,6 @@ from contextlib import ExitStack
 from tempfile import TemporaryFile
 
 _MOST_BYTES = 40 << 20  # in memory; enough for a usual part
-_BYTES_OF_EMPTY_LINE = 64
 _LINES_AT_A_TIME = 200
 
 
@@ -24,7 +23,7 @@ def sort_lines(batches: t.Iterable[list[str]]) -> t.Iterator[list[str]]:
         size = 0
         for batch in batches:
             lines += batch
-            size += sum(map(len, batch)) + _BYTES_OF_EMPTY_LINE * len(batch)
+            size += sum(map(str.__sizeof__, batch))
             if size > _MOST_BYTES:
                 file = stack.enter_context(TemporaryFile("w+", encoding="ascii"))
                 file.writelines(json.dumps(part) + "\n" for part in _split(sorted(lines)))

@@ -183,7 +183,7 @@ def _is_until(row: Row, seconds: float) -> bool:
 
 
 def _read_rows_in_period_of(session: RetryingSession, table: RestoredItem, rows: t.Sequence[Row]) -> list[Row]:
-    """Return the table's rows that have the devices of these rows, from their earliest to their latest time."""
+    """Return the table's rows that have the devices and times of these rows."""
     item = table.item
     times = {row[0] or "" for row in rows}
     positions = list(map(item.columns.index, tags.parse_tag_columns(item).primary))
@@ -196,7 +196,10 @@ def _read_rows_in_period_of(session: RetryingSession, table: RestoredItem, rows:
     )
 
     def select_devices(found: TextRows) -> list[Row]:
-        return [row for row in loading.convert_rows_to_backup_format(item, found) if device_of(row) in devices]
+        converted = loading.convert_rows_to_backup_format(
+            item, found
+        )  # with a wrong clock, all that clients have added
+        return [row for row in converted if row[0] in times and device_of(row) in devices]
 
     return session.stream_query_result(query, select_devices)
 

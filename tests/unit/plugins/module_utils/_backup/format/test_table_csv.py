@@ -49,9 +49,9 @@ def test_csv_row_of_a_backup_with_a_value_of_many_lines_is_parsed_in_linear_time
 
         looks = 0
 
-        def count(self, *what):
+        def __contains__(self, what):
             Counted.looks += 1
-            return super().count(*what)
+            return super().__contains__(what)
 
     lines = [Counted(line) for line in ('1,"begins\n', *["goes on\n"] * 1000, 'ends"\n')]
     [row] = table_csv.parse_csv_rows(lines)
