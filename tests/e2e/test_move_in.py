@@ -26,6 +26,7 @@ pytestmark = [
 DEVICES = 300
 WRITER = ("writer", "Old-pass-1")
 SCHEMA = (
+    "SET CLUSTER SETTING server.sql_connections.max_limit = 300",
     "CREATE TS DATABASE plant",
     "CREATE TABLE plant.m (ts TIMESTAMPTZ NOT NULL, v FLOAT8) TAGS (device VARCHAR(20) NOT NULL) PRIMARY TAGS (device)",
     "CREATE TABLE defaultdb.halls (id INT PRIMARY KEY)",
@@ -112,7 +113,9 @@ def move_in(binary, folder, minutes):
         play(last_backup)
         meters.address = source | {"login_host": plant.host, "login_port": plant.port}
         with in_background(meters.keep_writing):
-            assert "clients need no change" in play(rebuild)
+            said = play(rebuild)
+            assert "clients need no change" in said
+            assert "durability is fast" not in said
             until("the devices write", lambda: meters.first_write)
 
         assert len(meters.ledger ^ meters.read()) == 0

@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 import os
 import signal
+import socket
 import ssl
 import sys
 import time
@@ -27,7 +28,7 @@ from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
 from .._kube.client import Client
-from .._sql.direct import DirectClient
+from .._sql.direct import Address
 from .._sql.login import open_logged_in_session
 from .._sql.pods import DatabasePod
 from .._sql.psycopg_session import WireSession, can_fetch_chunks
@@ -57,13 +58,19 @@ _MAX_MESSAGE_BYTES = 4000  # Kubernetes truncates longer termination messages
 MESHES = ((15020, "/quitquitquit"), (4191, "/shutdown"))
 
 
-class InClusterClient(DirectClient):
+class InClusterClient:
     """A replacement for the Kubernetes client that gives sessions the addresses of pods and the certificates."""
 
     certificates = ""  # no Secret is read
 
     def __init__(self, namespace: str) -> None:
         self.namespace = namespace
+
+    def port_forward(self, namespace: str, pod: str, port: int, **_how: t.Any) -> Address:
+        """Return the IP address of the pod, because its certificate is verified under another name."""
+        with suppress(OSError):
+            return Address(str(socket.getaddrinfo(pod, port, type=socket.SOCK_STREAM)[0][4][0]), port)
+        return Address(pod, port)  # the session then reports the unknown host
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> dict[str, t.Any]:
         """Return the mounted certificates in the form of a Secret."""

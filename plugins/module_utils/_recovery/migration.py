@@ -49,7 +49,7 @@ def check_no_later_writes(source: Source, backup: Backup) -> str:
     if problem:
         remedy = (
             "The cluster is rebuilt without these changes. Stop that client, back up the old database again, restore "
-            "these tables under other names, and copy what is missing."
+            f"these tables under other names with {user_option_name('cluster')}={backup.cluster_folder}, and copy what is missing."
         )
         raise TaskError(problem, Reason.LATER_WRITES, remedy, resumable=False)
     return f"{source.address} shows no writes since the backup of {backup.formatted_time}"

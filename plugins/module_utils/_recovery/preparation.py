@@ -58,7 +58,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         migration.refuse_later_writes(source, backup)
     elif state is None:
         old_cluster.refuse_answering_old_cluster(client, backup, requested)
-    if observed.statefulset is None:
+    if observed.statefulset is None and "address" not in backup.cluster:  # outside Kubernetes, nobody has chosen one
         requested = keep_former_durability(requested, backup.catalogue.settings)
     saved_identity = _open_identity(location, backup, options)
     if saved_identity:

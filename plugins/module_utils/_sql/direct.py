@@ -4,11 +4,8 @@
 
 from __future__ import annotations
 
-import socket
 import typing as t
 from contextlib import AbstractContextManager
-
-from .._common.log import suppress
 
 
 class Address(AbstractContextManager["tuple[str, int]"]):
@@ -20,9 +17,7 @@ class Address(AbstractContextManager["tuple[str, int]"]):
         self._host, self._port = host, port
 
     def __enter__(self) -> tuple[str, int]:
-        with suppress(OSError):
-            return str(socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM)[0][4][0]), self._port
-        return self._host, self._port  # the session then reports the unknown host
+        return self._host, self._port
 
     def __exit__(self, *_exc: object) -> None: ...
 

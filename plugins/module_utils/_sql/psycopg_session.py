@@ -306,7 +306,8 @@ class WireSession:
         if login.password is not None:
             options["password"] = login.password
         if not self._target.insecure:
-            options |= {"hostaddr": host, "host": login.tls_name or self._target.tls_name}
+            if (name := login.tls_name or self._target.tls_name) != host:
+                options |= {"hostaddr": host, "host": name}
             files = {"sslrootcert": login.tls_ca, "sslcert": login.tls_cert, "sslkey": login.tls_key}
             options |= {key: value for key, value in files.items() if value}
         if any("\0" in str(value) for value in options.values()):  # libpq would cut the options off there
