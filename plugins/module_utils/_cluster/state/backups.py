@@ -208,7 +208,7 @@ def format_backup_state(backups: BackupState, now: float) -> list[str]:
         activity = f"one has been {'waiting' if backups.waits else 'running'} for {format_age(backups.running)}"
         lines.append(": ".join(filter(None, (f"  backup   {activity}", backups.waits or backups.progress))))
     if last and last.slow:
-        lines.append("  backup   the pods' image lacks psycopg[binary], which reads faster: see examples/backup-image")
+        lines.append("  backup   with psycopg[binary], the pods would read faster: see examples/backup-image")
     return lines
 
 
