@@ -201,3 +201,23 @@ def test_rows_of_clients_are_found_and_kept_whatever_their_device_is_called(othe
     other.run(f"INSERT INTO {name}_new.m VALUES (1000, 9, {tag}, -1)")
     assert not other.load_history(place, opened).failed
     assert sorted(row["v"] for row in other.run(f"SELECT v FROM {name}_new.m")) == [2, 3, 9]
+
+
+def test_row_that_a_client_writes_between_two_batches_is_kept(other, place, name, monkeypatch):
+    other.run(
+        f"CREATE TS DATABASE {name}",
+        f"CREATE TABLE {name}.m (ts TIMESTAMPTZ NOT NULL, v INT) TAGS (d INT NOT NULL) PRIMARY TAGS (d)",
+        f"INSERT INTO {name}.m VALUES {', '.join(str(('2026-01-01 00:00:00', n, n)) for n in range(6))}",
+    )
+    opened = other.open_without_history(place, other.back_up(place, databases=(name,)), **{name: f"{name}_new"})
+    insert_rows = loading.TableLoader.insert_rows
+
+    def insert_and_correct(*arguments):
+        insert_rows(*arguments)
+        other.run(f"INSERT INTO {name}_new.m VALUES ('2026-01-01 00:00:00', 9, 5)")
+        monkeypatch.setattr(loading.TableLoader, "insert_rows", insert_rows)
+
+    monkeypatch.setattr(loading.TableLoader, "insert_rows", insert_and_correct)
+    monkeypatch.setattr(history.table_csv, "count_rows_per_insert", lambda _table: 2)
+    assert not other.load_history(place, opened).failed
+    assert sorted(row["v"] for row in other.run(f"SELECT v FROM {name}_new.m")) == [0, 1, 2, 3, 4, 9]

@@ -10,7 +10,7 @@ the same checksums.
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from hashlib import md5
 from itertools import islice
 from typing import Any, NamedTuple, TypeVar, cast
@@ -41,10 +41,6 @@ _SENT_AS_TEXT = re.compile(
 # Types whose texts are never empty, and contain no quote, comma or line break.
 _PLAIN = re.compile(r"(INT|FLOAT|DECIMAL|NUMERIC|REAL|DOUBLE|BOOL|DATE|TIME|UUID|BYTES|INTERVAL)[^\[]*", re.I)
 _NUMBER = re.compile(r"(INT|FLOAT)\d?", re.I)
-_SEARCHED_TAG = re.compile(r"INT\d?|(VAR|N)?CHAR(\(\d+\))?", re.I)
-# With several primary tags, IN finds no text that has a comma or a line break (KWDB 3.2.1).
-_SEARCHED_TEXT = re.compile(r"[\w .:/@#=+()\[\]-]*")
-_MOST_SEARCHED_DEVICES = 30_000  # combinations of tags in a condition
 _TIME = re.compile(r"TIMESTAMP(TZ)?(\(\d+\))?")
 _UTC = "+00:00"  # the end of a timestamp with a time zone
 _BOOLS = {"t": "true", "f": "false"}  # as `::STRING` writes them
@@ -179,22 +175,6 @@ def build_condition_for_row_groups(table: Item, groups: Sequence[int], shift_bit
         return f"{_build_sql_for_group_number(table, shift_bits)} IN ({', '.join(map(str, groups))})"
     column = quote_identifier(table.key[0])
     return f"({' OR '.join(f'({column} >= {first} AND {column} <= {last})' for first, last in ranges)})"
-
-
-def build_tag_conditions(values_by_tag: Mapping[Column, Collection[str | None]]) -> list[str]:
-    """Return conditions that select all devices with these values of their primary tags, and perhaps some more.
-
-    The engine needs a hundred times as long to plan a chain of OR (KWDB 3.2.1).
-    """
-    conditions = []
-    combinations = 1
-    for tag, values in sorted(values_by_tag.items(), key=lambda each: -len(each[1])):
-        is_found = _SEARCHED_TAG.fullmatch(tag.type) and _SEARCHED_TEXT.fullmatch("".join(filter(None, values)))
-        if is_found and combinations * len(values) <= _MOST_SEARCHED_DEVICES:
-            combinations *= len(values)
-            constants = _format_constants(list(values), is_bare=bool(_NUMBER.fullmatch(tag.type)))
-            conditions.append(f"{quote_identifier(tag.name)} IN ({', '.join(sorted(constants))})")
-    return conditions
 
 
 def _build_sql_for_group_number(table: Item, shift_bits: int) -> str:

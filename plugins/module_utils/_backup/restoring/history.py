@@ -3,7 +3,10 @@
 """Loads the rows of time series into tables that devices already write to, from the newest values to the oldest.
 
 In a time series, a row replaces one with the same time and device, and INSERT has no ON CONFLICT. So each batch of rows
-is inserted without those that the table has a moment before.
+is inserted without those that the table has a moment before. As long as the period has only the rows that were just
+inserted, a count is enough to know that.
+
+Queries select by time alone, because IN on primary tags misses rows (KWDB 3.2.1).
 """
 
 from __future__ import annotations
@@ -20,7 +23,7 @@ from ..._common.parallel import TaskQueue
 from ..._common.times import format_utc, to_unix_time
 from ..._common.wording import pluralize
 from ..._sql.objects.change import quote_identifier, quote_literal
-from ..format import part_files, table_csv
+from ..format import part_files, series_rows, table_csv
 from ..reconnecting_session import REFUSAL_REASONS, RetryingSession, TextRows, run_in_parallel_sessions
 from ..schema import tags
 from ..schema.items import Item
@@ -153,16 +156,30 @@ def load_missing_rows(
         return f"the index {loader.backup.path_of_data_file(table_part.part)} is missing, archived or changed"
     if damage := part_files.describe_damaged_files(loader.destination, loader.backup, table_part.part):
         return damage
-    item, saved = loader.read_rows_to_insert(table_part)
-    if expired_until is not None:
-        saved = (row for row in saved if not _is_until(row, expired_until))
+
+    def count_rows() -> int:
+        return series_rows.count_rows(session, table.item, table.final_sql_name, table_part.after, table_part.part.last)
+
+    def read_saved_rows() -> tuple[Item, t.Iterator[Row]]:
+        item, rows = loader.read_rows_to_insert(table_part)
+        return item, rows if expired_until is None else (row for row in rows if not _is_until(row, expired_until))
+
+    item, saved = read_saved_rows()
     table = replace(table_part.table, item=item)
+    if count_rows() == table_part.part.rows and loading.has_same_rows_as_backup(session, table_part):
+        return ""
     primary_tags = tags.parse_tag_columns(item).primary
     key_of = itemgetter(0, *map(item.columns.index, primary_tags))  # the time is always the first column
     inserted: set[Row] = set()  # with ts.dedup.rule keep, the next batch can have the same keys again
-    missing = 0
+    is_alone = True  # whether nobody else has written into this period
+    unread = missing = 0
     while batch := list(itertools.islice(saved, table_csv.count_rows_per_insert(item))):
-        found = _read_rows_in_period_of(session, table, batch)
+        if is_alone := is_alone and count_rows() == unread:
+            loader.insert_rows(session, table, batch)
+            inserted = {key_of(batch[-1])}
+            unread += len(batch)
+            continue
+        found = _read_rows_with_keys_of(session, table, batch, key_of)
         existing = set(map(key_of, found)) - inserted
         new_rows = [row for row in batch if key_of(row) not in existing]
         if replaces_until is not None:
@@ -172,7 +189,9 @@ def load_missing_rows(
         inserted = set(map(key_of, new_rows))
         if new_rows:
             loader.insert_rows(session, table, new_rows)
-            missing += _count_missing(item, new_rows, _read_rows_in_period_of(session, table, new_rows))
+            missing += _count_missing(item, new_rows, _read_rows_with_keys_of(session, table, new_rows, key_of))
+    if unread and not (is_alone and loading.has_same_rows_as_backup(session, table_part)):
+        missing += _count_missing_in_period(session, table_part, lambda: itertools.islice(read_saved_rows()[1], unread))
     if not missing:
         return ""
     return f"{pluralize(missing, 'row')} not as saved ({loader.refused.get(item.id, 'a client may have changed them')})"
@@ -182,26 +201,35 @@ def _is_until(row: Row, seconds: float) -> bool:
     return (to_unix_time(row[0]) or 0.0) <= seconds
 
 
-def _read_rows_in_period_of(session: RetryingSession, table: RestoredItem, rows: t.Sequence[Row]) -> list[Row]:
-    """Return the table's rows that have the devices and times of these rows."""
+def _read_rows_with_keys_of(
+    session: RetryingSession, table: RestoredItem, rows: t.Sequence[Row], key_of: t.Callable[[Row], object]
+) -> list[Row]:
+    """Return the table's rows with the times and devices of these rows."""
     item = table.item
+    keys = set(map(key_of, rows))
     times = {row[0] or "" for row in rows}
-    positions = list(map(item.columns.index, tags.parse_tag_columns(item).primary))
-    device_of = itemgetter(*positions)
-    devices = set(map(device_of, rows))
     until = f"{quote_identifier(item.key[0])} <= {quote_literal(max(times))}:::{item.columns[0].type}"
-    of_devices = table_csv.build_tag_conditions({item.columns[n]: {row[n] for row in rows} for n in positions})
+    query = table_csv.build_slice_query(item, "", (min(times),), None, until, table.final_sql_name)
+
+    def select(found: TextRows) -> list[Row]:
+        return [row for row in loading.convert_rows_to_backup_format(item, found) if key_of(row) in keys]
+
+    return session.stream_query_result(query, select)
+
+
+def _count_missing_in_period(
+    session: RetryingSession, table_part: TablePart, read_saved_rows: t.Callable[[], t.Iterable[Row]]
+) -> int:
+    item = table_part.without_secondary_tags
     query = table_csv.build_slice_query(
-        item, "", (min(times),), None, " AND ".join((until, *of_devices)), table.final_sql_name
+        item, "", table_part.after, table_part.part.last, "", table_part.table.final_sql_name
     )
 
-    def select_devices(found: TextRows) -> list[Row]:
-        converted = loading.convert_rows_to_backup_format(
-            item, found
-        )  # with a wrong clock, all that clients have added
-        return [row for row in converted if row[0] in times and device_of(row) in devices]
+    def compare(found: TextRows) -> int:
+        saved = (row[: len(item.columns)] for row in read_saved_rows())
+        return comparison.compare_rows(item, saved, loading.convert_rows_to_backup_format(item, found)).missing
 
-    return session.stream_query_result(query, select_devices)
+    return session.stream_query_result(query, compare)
 
 
 def _count_missing(item: Item, saved: t.Sequence[Row], found: t.Sequence[Row]) -> int:
