@@ -18,6 +18,7 @@ from .._backup.saving.as_of import explain_assumed_time_zone
 from .._backup.saving.run import describe_cluster_hidden_by, parse_backup_request
 from .._backup.source import Source
 from .._cluster.spec import manifests
+from .._cluster.spec.certificates import APP_USER
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.state import backups
 from .._cluster.state.journal import Journal
@@ -76,6 +77,8 @@ def _back_up_source(options: BackupOptions, source: Source, call: ModuleCall) ->
     saved = run.make_backup(location, source.open_session, options, call.show, check_mode=call.check)
     if not (options.key or options.passwords or source.login.tls_mode == "disable"):
         saved.warnings.append(f"this backup has no passwords. Set {user_option_name('key')}, so that users keep them.")
+    if any(user["name"] == APP_USER for user in saved.backup.catalogue.users):
+        saved.warnings.append(f"in a secure cluster, user {APP_USER} gets a new password, and all rights in defaultdb.")
     result = _build_result(options.name, saved, location.url)
     return result | {"did": f"{source.address}: {result['did']}", "server": source.address}
 

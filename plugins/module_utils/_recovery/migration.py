@@ -4,16 +4,15 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
+from .._backup.format import backup_files
 from .._backup.format.backup_files import Backup
 from .._backup.options import RebuildOptions
 from .._backup.reconnecting_session import RetryingSession
-from .._backup.rollback.last_writes import list_unsaved_tables
-from .._backup.saving import later_writes
 from .._backup.source import Source
+from .._backup.storage.destination import Destination
 from .._common.errors import Reason, Refusal, TaskError
 from .._common.wording import join_first_few, user_option_name
+from . import later_writes
 from .task import BackupTask
 
 
@@ -32,17 +31,17 @@ def choose_source(task: BackupTask[RebuildOptions], backup: Backup) -> Source | 
     return source
 
 
-def refuse_later_writes(source: Source, backup: Backup) -> None:
-    if problem := _describe_later_writes(source, backup):
+def refuse_later_writes(source: Source, location: Destination, backup: Backup) -> None:
+    if problem := _describe_later_writes(source, location, backup):
         raise Refusal(
             problem, Reason.LATER_WRITES, "Stop all clients that write to it, back it up again, and run again."
         )
 
 
-def check_no_later_writes(source: Source, backup: Backup) -> str:
+def check_no_later_writes(source: Source, location: Destination, backup: Backup) -> str:
     """Compare again when the cluster is complete. Return a line for the user, or raise TaskError."""
     try:
-        problem = _describe_later_writes(source, backup)
+        problem = _describe_later_writes(source, location, backup)
     except TaskError as error:
         error.why = f"the cluster is rebuilt, but the old database cannot be checked for later writes: {error.why}"
         raise
@@ -51,20 +50,28 @@ def check_no_later_writes(source: Source, backup: Backup) -> str:
             "The cluster is rebuilt without these changes. Stop that client, back up the old database again, restore "
             f"these tables under other names with {user_option_name('cluster')}={backup.cluster_folder}, and copy what is missing."
         )
+        if newer := _find_backup_with_all_writes(source, location, backup):
+            remedy = (
+                f"The cluster is rebuilt without these changes. Backup {newer} has them, and no write has followed it. "
+                "Once you have copied them from there, the migration is complete."
+            )
         raise TaskError(problem, Reason.LATER_WRITES, remedy, resumable=False)
     return f"{source.address} shows no writes since the backup of {backup.formatted_time}"
 
 
-def _describe_later_writes(source: Source, backup: Backup) -> str:
+def _find_backup_with_all_writes(source: Source, location: Destination, used: Backup) -> str:
+    backups = backup_files.list_backups(location, used.cluster_folder).backups
+    newer = (each for each in backups if each.finished and each.seconds > used.seconds and each.asked == used.asked)
+    newest = next((backup_files.read_backup(location, each.folder) for each in newer), None)
+    return newest.folder if newest and not _describe_later_writes(source, location, newest) else ""
+
+
+def _describe_later_writes(source: Source, location: Destination, backup: Backup) -> str:
     if source.read_cluster_id() != backup.cluster["id"]:
         problem = f"the database at {source.address} is not that of backup {backup.folder}"
         raise TaskError(problem, Reason.INVALID_OPTION, "Set login_host to an address of the old machine itself.")
     with RetryingSession(source.open_session) as session:
-        changed = later_writes.list_changed_definitions(session, backup)
-        same = backup.catalogue.leave_out({item: "" for item in backup.catalogue.items if item.display_name in changed})
-        changed += list_unsaved_tables(session, replace(backup, catalogue=same))
-        time_series = (item for item in same.tables if item.series)
-        changed += [item.display_name for item in time_series if later_writes.has_series_changed(session, backup, item)]
+        changed = later_writes.list_changes(session, location, backup)
     if not changed:
         return ""
     return f"somebody has changed {join_first_few(changed, 50)} at {source.address} since the backup of {backup.formatted_time}"

@@ -45,7 +45,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         _refuse_other_backup(state, options)
     if state and state.phase is Phase.DONE:
         if options.source:
-            call.show(migration.check_no_later_writes(options.source, _choose_backup(task, state)))
+            call.show(migration.check_no_later_writes(options.source, location, _choose_backup(task, state)))
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
     guard = Guard(client, names, call)
     ends_pause = bool(observed.paused_by) and requested.get("paused") is False
@@ -55,7 +55,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
     backup = _choose_backup(task, state)
     source = migration.choose_source(task, backup)
     if state is None and source:  # it still answers, perhaps at the address that is to move
-        migration.refuse_later_writes(source, backup)
+        migration.refuse_later_writes(source, location, backup)
     elif state is None:
         old_cluster.refuse_answering_old_cluster(client, backup, requested)
     if observed.statefulset is None and "address" not in backup.cluster:  # outside Kubernetes, nobody has chosen one
@@ -107,7 +107,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         result = _run_phases(run, task.warn)
     if source:
         try:
-            call.show(migration.check_no_later_writes(source, backup))
+            call.show(migration.check_no_later_writes(source, location, backup))
         except TaskError as error:
             error.facts.update(changed=True, warnings=result["warnings"])
             raise
@@ -204,6 +204,8 @@ def _choose_backup(task: BackupTask[RebuildOptions], state: Rebuild | None) -> B
     cluster, name = choice.choose_cluster_and_backup(task.options)
     if state:
         cluster, _slash, name = state.backup.partition("/")
+    elif task.options.source and cluster == task.names.name:  # a rehearsal may have left backups of this name
+        cluster = f"{cluster}-{task.options.source.read_cluster_id()[:8]}"
     return choice.read_chosen_backup(task.location, cluster, name, task.warn_at_once, "")
 
 

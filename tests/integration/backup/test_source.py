@@ -2,13 +2,16 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Backups of a secure database outside Kubernetes, and the search for writes that have followed them."""
 
+import time
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.source import Source
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery import migration
 
 from tests.support.backup.factories import read_all_backups
-from tests.support.backup.outside_node import run_outside_node, run_sql
+from tests.support.backup.outside_node import connect, run_outside_node, run_sql
 from tests.support.failures import fails_with
+from tests.support.local_cluster import until
 
 pytestmark = [
     pytest.mark.thorough,
@@ -34,6 +37,11 @@ def source(kwbase, tmp_path_factory):
             f"INSERT INTO plant.m VALUES {', '.join(str((60_000 * n, n, 1, 1)) for n in range(1, 401))}",
         )
         yield given
+
+
+@pytest.fixture
+def parsed(source):
+    return Source.from_option(source | {"login_user": "root", "login_password": None, "ssl_mode": "verify-full"})
 
 
 @pytest.fixture
@@ -78,14 +86,36 @@ def test_wrong_login_is_refused_before_a_file_is_written(back_up, place, changes
         ("UPDATE plant.m SET hall = 2 WHERE d = 1", "plant.m"),
         ("UPDATE halls SET name = 'south' WHERE id = 1", "defaultdb.halls"),
         ("ALTER TABLE halls RENAME TO rooms", "defaultdb.rooms"),
+        ("CREATE DATABASE late", "database late"),
         ("CREATE USER newcomer", "user newcomer"),
     ],
 )
-def test_write_after_the_last_backup_is_named(back_up, source, place, statement, name):
+def test_write_after_the_last_backup_is_named(back_up, source, parsed, place, statement, name):
     back_up()
     [backup] = read_all_backups(place)
-    parsed = Source.from_option(source | {"login_user": "root", "login_password": None, "ssl_mode": "verify-full"})
-    migration.refuse_later_writes(parsed, backup)
+    migration.refuse_later_writes(parsed, place, backup)
     run_sql(source, statement)
     with fails_with("later_writes", name):
-        migration.refuse_later_writes(parsed, backup)
+        migration.refuse_later_writes(parsed, place, backup)
+
+
+def test_expired_rows_are_no_writes_and_hide_none(back_up, source, parsed, place):
+    run_sql(
+        source,
+        "CREATE TABLE plant.e (ts TIMESTAMPTZ NOT NULL, v INT) TAGS (d INT NOT NULL) PRIMARY TAGS (d) RETENTIONS 1h",
+    )
+    oldest = (int(time.time()) - 3590) * 1000
+    run_sql(source, f"INSERT INTO plant.e VALUES {', '.join(str((oldest + 5000 * n, n, 1)) for n in range(700))}")
+    back_up()
+    [backup] = read_all_backups(place)
+    with connect(source) as root:
+        query = "SELECT v FROM plant.e"
+        rows = root.execute(query).rowcount
+        until("two more rows have expired", lambda: root.execute(query).rowcount <= rows - 2, pause=1)
+    migration.refuse_later_writes(parsed, place, backup)
+    run_sql(source, f"INSERT INTO plant.e VALUES ({oldest + 240_001}, 0, 1)")
+    with fails_with("later_writes", "back up the old database again"):
+        migration.check_no_later_writes(parsed, place, backup)
+    back_up()
+    with fails_with("later_writes", "no write has followed it"):
+        migration.check_no_later_writes(parsed, place, backup)

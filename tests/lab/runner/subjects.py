@@ -29,7 +29,7 @@ SUBJECTS = {
     "pages": "page live ui report module_utils/_support support_bundle",
     "playbooks": "playbooks",
     "providers": "autoscaler openshift zone_forecast",
-    "rebuilds": "recovery rebuild later_writes _backup/source predecessors lost_cluster restoring/history identity_secrets",
+    "rebuilds": "recovery rebuild _backup/source predecessors lost_cluster restoring/history identity_secrets",
     "releases": "updates older_formats stored_format fixtures/released fixtures/backups",
     "removal": "remove deletion deletions wipe ownership foreign_objects additions",
     "replacement": "replace lost_node lost_majority damaged_stores kube_nodes",
