@@ -28,12 +28,10 @@ ROWS_PER_CORE = 8_000
 SYNCED_ROWS_PER_CORE = 800  # in mode `sync`
 # Of backups, for rows of ten values (docs/en/backup.md).
 BACKUP_BYTES_PER_VALUE = 3.2
-BACKUP_ROWS_PER_SECOND = {
-    "default": 25_000,
-    "binary": 68_000,
-}  # by psycopg; with the latter, two sessions set the limit
-RESTORE_ROWS_PER_CORE = 16_000
-RESTORE_ROWS_OF_A_DEVICE = 17  # in one statement
+BACKUP_ROWS_PER_SECOND = 100_000  # of one pod
+LOADED_ROWS_PER_SECOND = 4 * 45_000  # of the usual four workers
+LOADED_ROWS_PER_CORE = 35_000  # of a single node; each further copy is assumed to cost the same
+LOADED_ROWS_AT_A_TIME = 100_000  # of these, all that belong to one device are synced together
 # Assumptions.
 ORDINARY_SYNC = "2ms"
 SYNC_SHARE = 0.5  # share of the possible syncs that writes use; the rest is for catching up
@@ -192,21 +190,14 @@ def _format_backup_costs(load: Load, cluster_size: Size) -> list[str]:
     rows = load.rows_per_second * load.retention
     work = rows * (load.columns + 2) / 12  # as rows of ten values; time and device count as values
     bucket = format_bytes(work * 10 * BACKUP_BYTES_PER_VALUE)
-    default, binary = (work / rate for rate in BACKUP_ROWS_PER_SECOND.values())
-    restore_seconds = work / RESTORE_ROWS_PER_CORE / (cluster_size.nodes * cluster_size.cores / 2)
+    backup = format_rounded_duration(work / BACKUP_ROWS_PER_SECOND)
+    cores = cluster_size.nodes * cluster_size.cores * (1 - WRITE_SHARE)
+    restore_seconds = work / min(LOADED_ROWS_PER_SECOND, cores * LOADED_ROWS_PER_CORE / REPLICAS)
     if load.durability is Mode.SYNC:
-        restore_seconds = max(
-            restore_seconds, rows / RESTORE_ROWS_OF_A_DEVICE / _calculate_sync_limit(load, cluster_size)
-        )
+        syncs = rows / max(1, LOADED_ROWS_AT_A_TIME / load.devices)
+        restore_seconds = max(restore_seconds, syncs / _calculate_sync_limit(load, cluster_size))
     restore = format_rounded_duration(restore_seconds)
-    lines = [
-        f"# Backups need about {bucket}. The first takes {format_rounded_duration(default)}, a restore {restore} (calculated)."
-    ]
-    if default > 3600:
-        lines.append(
-            f"# With the image of examples/backup-image, the first backup takes {format_rounded_duration(binary)}."
-        )
-    return lines
+    return [f"# Backups need about {bucket}. The first takes {backup}, a restore {restore} (calculated)."]
 
 
 def _format_partition_advice(load: Load) -> list[str]:

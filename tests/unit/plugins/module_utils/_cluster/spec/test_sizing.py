@@ -37,8 +37,8 @@ def propose_for_plant(*arguments):
     [
         ((), ["kaiwudb_durability: journal", "At 2 ms", "about 500 single rows", "data=journal"]),
         (("auto", "0.1ms"), ["kaiwudb_durability: sync", "about 9,600 single rows"]),
-        (("sync",), ["send 12 rows of a device together", "a restore 32 days"]),
-        (("sync", "4 ms"), ["send 24 rows of a device together", "a restore 64 days"]),
+        (("sync",), ["send 12 rows of a device together", "a restore 16 days"]),
+        (("sync", "4 ms"), ["send 24 rows of a device together", "a restore 32 days"]),
         (("fast",), ["power failure can lose"]),
     ],
 )
