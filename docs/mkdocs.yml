@@ -48,6 +48,7 @@ nav:
       - Getting started:
           - docs/en/prerequisites.md
           - docs/en/first-cluster.md
+          - docs/en/production.md
           - docs/en/devices.md
           - docs/en/connect.md
           - docs/en/certificates.md
@@ -66,6 +67,7 @@ nav:
           - docs/en/high-availability.md
           - docs/en/durability.md
           - docs/en/backup.md
+          - docs/en/restore.md
           - docs/en/rebuild.md
           - docs/en/lost-node.md
           - docs/en/troubleshooting.md
@@ -86,11 +88,14 @@ nav:
           - docs/en/playbooks.md
           - docs/en/steps.md
           - docs/en/gates.md
+          - docs/en/benchmarks.md
+          - docs/en/glossary.md
   - 中文:
       - 概述: README.zh.md
       - 入门:
           - docs/zh/prerequisites.md
           - docs/zh/first-cluster.md
+          - docs/zh/production.md
           - docs/zh/devices.md
           - docs/zh/connect.md
           - docs/zh/certificates.md
@@ -109,6 +114,7 @@ nav:
           - docs/zh/high-availability.md
           - docs/zh/durability.md
           - docs/zh/backup.md
+          - docs/zh/restore.md
           - docs/zh/rebuild.md
           - docs/zh/lost-node.md
           - docs/zh/troubleshooting.md
@@ -129,3 +135,5 @@ nav:
           - docs/zh/playbooks.md
           - docs/zh/steps.md
           - docs/zh/gates.md
+          - docs/zh/benchmarks.md
+          - docs/zh/glossary.md
