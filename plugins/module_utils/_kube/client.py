@@ -70,9 +70,9 @@ class Client:
         try:
             return self._send_and_parse_json("get", kind, name, namespace)
         except KubeError as error:
-            if error.status != 404:  # that is an answer, which the log has already
-                raise
-            return None
+            if error.status == 404:  # that is an answer, which the log has already
+                return None
+            raise
 
     def list(
         self,

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from .._backup.format import periods, saved_rows, series_rows, table_csv
 from .._backup.format.backup_files import Backup
@@ -45,16 +45,14 @@ def _list_definitions(catalogue: Catalogue) -> set[tuple[str, str]]:
     }
 
 
-@dataclass
 class _Series:
     """A time series, which is compared from its oldest part to its newest."""
 
-    session: RetryingSession
-    location: Destination
-    backup: Backup
-    item: Item
-
-    def __post_init__(self) -> None:
+    def __init__(self, session: RetryingSession, location: Destination, backup: Backup, item: Item) -> None:
+        self.session = session
+        self.location = location
+        self.backup = backup
+        self.item = item
         self._table = tags.remove_secondary_tags(self.item)
         self._may_have_expired = "retentions 0s" not in self.item.create  # until the first row that is left
 
