@@ -148,16 +148,15 @@ def test_run_loads_the_rows_itself_if_a_quota_forbids_the_job(plant, place):
 
 @contextmanager
 def hold_back_rows(bucket):
-    """Let readers of the files with rows wait until the end of the block."""
-    released, get = threading.Event(), bucket.get
+    """Let pods that read files with rows wait until the end of the block."""
+    released = threading.Event()
 
-    def get_later(name):
+    def wait(name):
         if re.search(r"/\d{14}\.\w+\.csv\.gz", name):
             released.wait(600)
-        return get(name)
 
     try:
-        with patch.object(bucket, "get", get_later):
+        with patch.object(bucket, "before_request_of_pod", wait):
             yield
     finally:
         released.set()
@@ -177,8 +176,9 @@ def test_share_of_a_worker_on_a_dead_machine_is_taken_over(plant, place, bucket)
             machine = max(pods.keys() - {place.kube_node_of_volume(NAME, 0)})
             stack.enter_context(stopped_worker(machine))
             place.kubectl("delete", "pod", pods[machine], "--wait=false")  # as Kubernetes does after five minutes
-        said = run.wait(400).output
-        assert "moves rows itself" not in said
+        until("the restore has ended", lambda: not run.running, 400, 1)
+        assert "failed=0" in run.output
+        assert "moves rows itself" not in run.output
         assert read_rows(plant, "taken") == plant.rows
         assert not list_workers(place)
 
@@ -188,7 +188,8 @@ def test_workers_without_their_image_are_given_up_within_a_minute(plant, place):
     with plant.playing("restore", restore_databases={NAME: "no_image"}, restore_workers=2) as run:
         until("a worker exists", lambda: list_workers(place), 180, 1)
         until("the workers are given up", lambda: not list_workers(place), 60, 1)
-        assert "Set kaiwudb_backup_image" in run.wait(400).output
+        until("the restore has ended", lambda: not run.running, 400, 1)
+        assert "Set kaiwudb_backup_image" in run.output
     plant.play("deploy", backup_image=IMAGE)
     assert read_rows(plant, "no_image") == plant.rows
 

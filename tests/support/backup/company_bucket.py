@@ -27,6 +27,9 @@ class CompanyBucket:
     files: dict[str, bytes] = field(default_factory=dict)  # the oldest first
     classes: dict[str, str] = field(default_factory=dict)
 
+    def before_request_of_pod(self, name):
+        """Do nothing. A test replaces this to delay pods."""
+
     def put(self, name, content):
         if name in self.files and "no overwrite" in self.rules:
             return _refuse(409, "FileImmutable")
@@ -73,6 +76,8 @@ class CompanyBucket:
             def answer(self):
                 url, content = urlsplit(self.path), self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 name = unquote(url.path).removeprefix("/lab").lstrip("/")
+                if self.client_address[0] != address:
+                    bucket.before_request_of_pod(name)
                 with lock:
                     if self.command == "GET":
                         status, body = bucket.get(name) if name else bucket.list(**dict(parse_qsl(url.query)))
