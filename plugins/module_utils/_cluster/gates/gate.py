@@ -4,12 +4,14 @@
 
 from __future__ import annotations
 
+import textwrap
 import typing as t
 from dataclasses import asdict, dataclass, replace
 
 from ..spec.gate_catalog import BY_NAME, WAIVABLE
 
 UNKNOWN = "unknown"  # the value of a gate that cannot be measured at present
+_LINE_WIDTH = 76  # with the indentation of a plan, a line fits a terminal of 80 columns
 
 
 @dataclass(frozen=True)
@@ -55,12 +57,26 @@ class Gate:
         holds = self.holds or self.waived
         return {"name": self.name, "holds": holds, "text": f"{self.value} ({self.limit})" if holds else self.sentence}
 
-    def format_gate_line(self) -> str:
-        """Return the gate for a list in the plan, such as `nodes_live 2 of 3 (all) REFUSES`."""
-        failure = " waited for" if self.makes_run_wait else " REFUSES"
+    @property
+    def outcome(self) -> str:
+        """The word with which a plan shows what the gate means for the run."""
+        if self.holds:
+            return "ok"
         if self.waived:
-            failure = " (waived)"
-        return f"{self.name} {self.value} ({self.limit}){'' if self.holds else failure}"
+            return "waived"
+        return "waits" if self.makes_run_wait else "REFUSES"
+
+
+def format_gate_lines(gates: t.Sequence[Gate]) -> list[str]:
+    """Return the gates as a table for the plan. A limit is shown only beside a value that misses it."""
+    outcome_width = max((len(gate.outcome) for gate in gates), default=0)
+    name_width = max((len(gate.name) for gate in gates), default=0)
+    rows = []
+    for gate in gates:
+        label = f"{gate.outcome:<{outcome_width}}  {gate.name:<{name_width}}  "
+        value = gate.value if gate.holds or gate.value == UNKNOWN else f"{gate.value} (required: {gate.limit})"
+        rows.append(textwrap.fill(label + value, _LINE_WIDTH, subsequent_indent=" " * len(label)))
+    return [line for row in dict.fromkeys(rows) for line in row.splitlines()]
 
 
 def build_gate_that_fails_if_any(name: str, affected: t.Sequence[object], explanation: str) -> Gate:

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from ..._common.errors import Reason, Refusal
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
-from ..gates.gate import Gate
+from ..gates.gate import Gate, format_gate_lines
 from ..spec.spec import Spec
 from ..state.lost_node import Replacement
 from ..state.observed import Observed
@@ -96,7 +96,7 @@ class Plan:
             lines.append(f"zones  {self.zones}")
         lines += kept_options.format_options_kept_from_earlier_runs(self.kept)
         if self.gates:
-            lines.append("gates  " + " · ".join(dict.fromkeys(gate.format_gate_line() for gate in self.gates)))
+            lines += ["gates:", *(f"  {line}" for line in format_gate_lines(self.gates))]
         if self.remaining:
             summary = "left for a later run" if self.held or self.paused else "not allowed in this run"
             lines.append(f"{summary}: {', '.join(step.id for step in self.remaining)}")

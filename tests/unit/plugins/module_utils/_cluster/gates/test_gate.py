@@ -8,6 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import remove as removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import (
     Gate,
+    format_gate_lines,
     mark_waived_gates,
     select_failed_gates,
 )
@@ -27,12 +28,28 @@ def test_only_failed_and_waivable_gates_are_waived():
     assert mark_waived_gates([passed], ["space"]) == [passed]
 
 
-def test_gate_is_formatted_for_the_plan_and_for_the_module_result():
-    found, recovers = Gate("space", "3", "≤ 2", False, "too little"), Gate("jobs_running", "1", "≤ 0", False)
-    assert found.format_gate_line() == "space 3 (≤ 2) REFUSES"
-    assert recovers.format_gate_line() == "jobs_running 1 (≤ 0) waited for"
-    assert replace(recovers, waived=True).format_gate_line() == "jobs_running 1 (≤ 0) (waived)"
-    assert replace(recovers, holds=True).format_gate_line() == "jobs_running 1 (≤ 0)"
+def test_plan_shows_each_gate_once_and_only_the_limits_that_are_missed():
+    holds = Gate("nodes_live", "3 of 3", "all", True)
+    jobs = Gate("jobs_running", "1", "≤ 0", False)
+    space = Gate("space", "3", "≤ 2", False)
+    gates = [holds, holds, jobs, replace(jobs, waived=True), space, replace(space, value="unknown")]
+    assert format_gate_lines(gates) == [
+        "ok       nodes_live    3 of 3",
+        "waits    jobs_running  1 (required: ≤ 0)",
+        "waived   jobs_running  1 (required: ≤ 0)",
+        "REFUSES  space         3 (required: ≤ 2)",
+        "waits    space         unknown",
+    ]
+
+
+def test_long_value_of_a_gate_continues_in_its_column():
+    first, second = format_gate_lines([Gate("space", "word " * 20, "", True)])
+    assert len(first) <= 76
+    assert second.index("word") == first.index("word")
+
+
+def test_gate_is_formatted_for_the_module_result():
+    found = Gate("space", "3", "≤ 2", False, "too little")
     fields = {"name": "space", "value": "3", "limit": "≤ 2", "holds": False, "sentence": "too little", "waived": False}
     assert found.to_module_result() == {**fields, "waits": False}
     assert found.to_progress_entry() == {"name": "space", "holds": False, "text": "too little"}

@@ -139,7 +139,8 @@ def test_plan_is_available_as_text_diff_and_data():
     assert made.format_plan_lines() == [
         "kw: upgrade",
         "  1  upgrade/kw-2  node 3",
-        "  gates  space 1 B (≤ 2 B)",
+        "  gates:",
+        "    ok  space  1 B",
         "  not allowed in this run: initialize",
     ]
     assert made.build_ansible_diff() == {"before": "b: 1\nc: 4\n", "after": "a: 3\nb: 2\n"}
