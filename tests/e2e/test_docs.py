@@ -33,6 +33,7 @@ ELSEWHERE = {
     "devices.md": "make devices, which has a broker and Telegraf",
     "maintenance.md": "test_maintain_node.py, which has the Kubernetes nodes to itself",
     "move-in.md": "test_move_in.py, which has a database outside Kubernetes",
+    "production.md": "test_production.py, which has disks and a bucket",
     "monitoring.md": "test_monitoring.py",
 }
 

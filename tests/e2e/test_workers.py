@@ -4,7 +4,6 @@
 
 import ipaddress
 import re
-import socket
 import threading
 from contextlib import ExitStack, contextmanager
 from unittest.mock import patch
@@ -13,7 +12,7 @@ import pytest
 
 from tests.support.backup.company_bucket import CompanyBucket
 from tests.support.kind.controller_image import build_python_image
-from tests.support.kind.kindlab import is_ready, kubectl, until, workers
+from tests.support.kind.kindlab import find_own_address, is_ready, kubectl, until
 from tests.support.kind.lostnodes import stopped_worker
 from tests.support.kind.plant import JOB, NAME, Plant, has_job_succeeded, list_workers
 
@@ -35,9 +34,7 @@ def bucket():
 @pytest.fixture(scope="module")
 def plant(place, bucket):
     build_python_image(IMAGE, place.home / "root")
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:  # sends nothing
-        probe.connect((min(workers().values()), 9))
-        address = probe.getsockname()[0]  # of this machine, as the pods reach it
+    address = find_own_address()
     with bucket.served(address) as options:
         location = options.pop("location")
         clients = [{"ipBlock": {"cidr": str(ipaddress.ip_network(f"{address}/16", strict=False))}}]  # no pods

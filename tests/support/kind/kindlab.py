@@ -17,6 +17,7 @@ import os
 import re
 import secrets
 import shutil
+import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -468,6 +469,13 @@ def workers() -> dict[str, str]:
         for item in reversed(node["status"]["addresses"])  # the first one wins
         if item["type"] == "InternalIP"
     }
+
+
+def find_own_address() -> str:
+    """Return the address at which pods reach this machine."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:  # sends nothing
+        probe.connect((min(workers().values()), 9))
+        return str(probe.getsockname()[0])
 
 
 def is_ready(item: Object) -> bool:

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Deploys the inventory of the production checklist, and runs the commands of that page."""
+
+import shlex
+import subprocess
+
+import pytest
+
+from tests.lab.apiserver.custom_kinds import PROMETHEUS_OPERATOR, custom_kinds
+from tests.lab.runner import database
+from tests.support.backup.company_bucket import CompanyBucket
+from tests.support.kind.controller_image import build_python_image
+from tests.support.kind.kindlab import REPO, find_own_address, kubectl, until, workers
+from tests.support.kind.manual import BLOCK, adapt_to_lab
+from tests.support.kind.power import disks_for_volumes
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("manual"),
+    pytest.mark.part("manual"),
+    pytest.mark.needs("busybox", "docker", "pair", "psql"),
+]
+KEY = "the backup key of the checklist"
+
+
+@pytest.fixture
+def bucket(place):
+    """Provide the disks, the kinds of the Prometheus Operator and the bucket. Yield the bucket's options."""
+    build_python_image("python:3.13", place.home / "root")
+    kinds = custom_kinds(*PROMETHEUS_OPERATOR)
+    kubectl("apply", "--server-side", "--filename=-", stdin=kinds)
+    with disks_for_volumes(place.local_path, "data=journal"), CompanyBucket().served(find_own_address()) as options:
+        yield options
+        place.kubectl("delete", "statefulset,cronjob,pod", "--all", "--grace-period=1", seconds=180)
+    kubectl("delete", "--ignore-not-found", "--filename=-", stdin=kinds)
+
+
+def read_blocks(place, bucket):
+    """Return the blocks of the page, with the names and the sizes of the lab."""
+    text = (REPO / "docs/en/production.md").read_text(encoding="utf-8")
+    for theirs, ours in {
+        "docker.io/kwdb/kwdb:3.2.2": database.list_pair()[1],
+        "cpu: 4": "cpu: 1",
+        "8Gi": "3Gi",
+        "500Gi": "1Gi",
+        "/data/kaiwudb": place.local_path,
+        "w1, w2, w3": ", ".join(list(workers())[:3]),
+        "s3://backups/kaiwudb": bucket["location"],
+        "https://minio.example.com": bucket["s3_endpoint"],
+        "YOUR-ACCESS-KEY": bucket["s3_access_key"],
+        "YOUR-SECRET-KEY": bucket["s3_secret_key"],
+        "YOUR-KEY": KEY,
+    }.items():
+        text = text.replace(theirs, ours)
+    return BLOCK.findall(adapt_to_lab(text, place))
+
+
+def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(place, bucket):
+    blocks = read_blocks(place, bucket)
+    (place.home / "host_vars").mkdir()
+    for _language, title, block in blocks:
+        if title:
+            (place.home / title).write_text(block, encoding="utf-8")
+    (place.home / "password").write_text("of the vault")
+    password = "--vault-password-file=password"
+    subprocess.run(["ansible-vault", "encrypt", password, "host_vars/orders.yml"], cwd=place.home, check=True)
+    deployment, verification, daily_job = (block for language, _title, block in blocks if language == "bash")
+
+    def run(block):
+        output = "".join(place.playbook(*shlex.split(line)[1:], password, seconds=900) for line in block.splitlines())
+        print(output)
+        assert KEY not in output
+        return output
+
+    assert "acknowledges them (journal)" in run(deployment)
+    assert place.get("podmonitor", selector="release=kube-prometheus-stack")
+    until("a backup has succeeded", lambda: any(job["status"].get("succeeded") for job in place.get("job")), 300, 2)
+    assert "identity" in run(verification)
+    place.await_full_replication("orders")
+    assert run(daily_job).count("changed=0") == 2
