@@ -19,7 +19,7 @@ pytestmark = [
     pytest.mark.thorough,
     pytest.mark.subjects("manual"),
     pytest.mark.part("manual"),
-    pytest.mark.needs("busybox", "docker", "pair", "psql"),
+    pytest.mark.needs("busybox", "docker", "go", "pair", "psql"),
 ]
 KEY = "the backup key of the checklist"
 
