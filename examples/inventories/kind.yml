@@ -11,7 +11,8 @@ all:
       kaiwudb_namespace: kaiwudb-demo
       kaiwudb_create_namespace: true
       kaiwudb_image: "{{ lookup('ansible.builtin.env', 'KAIWUDB_IMAGE') | default('kwdb-standin:3.2.2', true) }}"
-      kaiwudb_security: insecure # no TLS and no passwords
+      kaiwudb_security: generated # TLS and passwords
+      kaiwudb_outside: nodeport # opens the SQL port to the writers of the demo
       # kaiwudb_replicas is not given: a new cluster has three nodes, and later runs keep their number.
       kaiwudb_storage_size: 1Gi
       kaiwudb_resources: {} # requests nothing, because all nodes of kind share one machine

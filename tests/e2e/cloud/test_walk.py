@@ -58,6 +58,7 @@ def test_every_step_of_the_demo_holds_in_a_cloud(machines, tmp_path):
         "ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}",
         "kaiwudb_namespace": "kaiwudb-cloud", "kaiwudb_image": IMAGE, "kaiwudb_security": "insecure",
         "kaiwudb_storage_class": CLASS, "kaiwudb_storage_size": "1Gi", "kaiwudb_resources": {},
+        "kaiwudb_service_type": "NodePort",
     }  # fmt: skip
     inventory = tmp_path / "inventory.yml"
     inventory.write_text(json.dumps({"all": {"hosts": {"orders": host}}}))

@@ -64,7 +64,7 @@ def write_inventory(place: Place, home: Path) -> None:
     """Write the inventory. It has resource limits, because of the quota."""
     host = {
         "kaiwudb_namespace": place.namespace, "kaiwudb_image": os.environ["KAIWUDB_IMAGE"], "kaiwudb_security": "insecure",
-        "kaiwudb_storage_size": "1Gi", "kaiwudb_local_path": place.directory,
+        "kaiwudb_storage_size": "1Gi", "kaiwudb_local_path": place.directory, "kaiwudb_service_type": "NodePort",
         "kaiwudb_resources": {"requests": {"cpu": "50m", "memory": "256Mi"}, "limits": {"cpu": "2", "memory": "1Gi"}},
     }  # fmt: skip
     own = {"ansible_connection": "local", "ansible_python_interpreter": "{{ ansible_playbook_python }}"}

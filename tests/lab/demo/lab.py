@@ -7,14 +7,17 @@ Nothing here uses the collection, so that errors in the playbooks are found.
 
 from __future__ import annotations
 
+import base64
 import csv
 import json
+import ssl
 import subprocess
 import time
 import urllib.error
 import urllib.request
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from tests import REPO
@@ -57,12 +60,19 @@ class Place:
         name: its host in the inventory.
         directory: directory of its volumes on the Kubernetes nodes.
         inventory: the inventory file.
+        is_secure: whether the inventory turns TLS on.
     """
 
     name: str
     namespace: str
     directory: str
     inventory: str
+    is_secure: bool = False
+
+    @property
+    def certificates(self) -> Path:
+        """The local directory for the certificates of clients."""
+        return LAB / f"{self.namespace}-certificates"
 
     @property
     def play(self) -> str:
@@ -123,6 +133,14 @@ class Kubernetes:
         ports = json.loads(self("get", "service", service, "--output=json"))["spec"]["ports"]
         return next(entry["nodePort"] for entry in ports if entry["name"] == port)
 
+    def save_secret(self, name: str, keys: Iterable[str], directory: Path) -> None:
+        """Save these keys of a Secret as files that only their owner can read."""
+        data = json.loads(self("get", "secret", name, "--output=json"))["data"]
+        directory.mkdir(parents=True, exist_ok=True)
+        for key in keys:
+            (directory / key).touch(mode=0o600)
+            (directory / key).write_bytes(base64.b64decode(data[key]))
+
     def on_nodes(self, *command: str) -> dict[str, str] | None:
         """Run a command on every node and return its output.
 
@@ -161,12 +179,13 @@ class Kubernetes:
 class Engine:
     """Runs the engine's command line in a pod."""
 
-    def __init__(self, kubernetes: Kubernetes, pod: str) -> None:
+    def __init__(self, kubernetes: Kubernetes, pod: str, *, is_secure: bool) -> None:
         self.kubernetes, self.pod = kubernetes, pod
+        self.login = "--certs-dir=/kaiwudb/certs" if is_secure else "--insecure"
 
     def table(self, *command: str) -> list[dict[str, str]]:
         """Run a command and return the rows of its CSV output."""
-        shell = ["timeout", "-s", "KILL", "300", "/kaiwudb/bin/kwbase", *command, "--insecure", "--format=csv"]
+        shell = ["timeout", "-s", "KILL", "300", "/kaiwudb/bin/kwbase", *command, self.login, "--format=csv"]
         said = self.kubernetes("exec", self.pod, f"--container={CONTAINER}", "--", *shell)
         return list(csv.DictReader(said.splitlines()))
 
@@ -183,9 +202,13 @@ class Engine:
         return next(row for row in self.table("node", "status", "--all") if row["id"] == node)
 
 
-def fetch(url: str) -> tuple[int, str]:
+def fetch(url: str, ca_file: Path) -> tuple[int, str]:
     """Return the status and text of a web page. Raise OSError if there is no answer."""
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False  # the certificate does not name the Kubernetes nodes
+    if url.startswith("https:"):
+        context.load_verify_locations(ca_file)
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
     try:
         with opener.open(url, timeout=60) as answer:
             return answer.status, answer.read().decode("utf-8", "replace")

@@ -26,7 +26,7 @@ from tests.lab.demo.walk import Walk
 from tests.support.devices import Devices
 from tests.support.workload.client import Session, describe_error
 
-PLACE = Place("bini", "kaiwudb-demo", "/var/lib/kaiwudb/demo", "examples/inventories/kind.yml")
+PLACE = Place("bini", "kaiwudb-demo", "/var/lib/kaiwudb/demo", "tests/lab/demo/pair.yml")
 RELEASE_GATES = ("version_path", "rolling_proven", "series_readable")
 WAYS = ("rolling", "offline", "rolling back", "offline back", "back by snapshot")
 COLUMNS = "(ts TIMESTAMPTZ NOT NULL, reading FLOAT8"

@@ -20,7 +20,7 @@ from tests.lab.runner import database, needs, preflight, stages
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.job import Job
 
-PLACE = Place("bini", "kaiwudb-demo", "/var/lib/kaiwudb/demo", "examples/inventories/kind.yml")
+PLACE = Place("bini", "kaiwudb-demo", "/var/lib/kaiwudb/demo", "examples/inventories/kind.yml", is_secure=True)
 PLAY = PLACE.play
 
 BEGIN = f"""\

@@ -11,6 +11,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from urllib.parse import quote
 
 import psycopg
 
@@ -31,6 +32,7 @@ from tests.support.devices import DEVICES, Devices
 from tests.support.workload import Options, Workload
 
 SQL = "kaiwudb.kubernetes.sql"
+CLIENT_FILES = {"sslrootcert": "ca.crt", "sslcert": "client.root.crt", "sslkey": "client.root.key"}
 
 
 @dataclass
@@ -54,7 +56,7 @@ class Walk:
     def __post_init__(self) -> None:
         self.name, self.pods_of, self.volumes_of = self.place.name, self.place.pods, self.place.volumes
         self.kubernetes = Kubernetes(self.place.namespace)
-        self.engine = Engine(self.kubernetes, f"{self.name}-0")
+        self.engine = Engine(self.kubernetes, f"{self.name}-0", is_secure=self.place.is_secure)
 
     def play(self, playbook: str, *variables: str, each_line: Callable[[str], None] | None = None) -> None:
         """Run a playbook by the command that a user would type. Raise Failed if it fails.
@@ -93,7 +95,7 @@ class Walk:
 
     def pods(self) -> None:
         """Create the StatefulSet: three pods run and wait for the initialisation"""
-        self.play("examples/steps/statefulset.yml", "kaiwudb_service_type=NodePort")
+        self.play("examples/steps/statefulset.yml")
         self.show_pods()
         self.kubernetes.show("get", "persistentvolumeclaims")
         states = [
@@ -108,6 +110,8 @@ class Walk:
         self.play("examples/steps/init.yml")
         self.show_pods()
         self.ready(3)
+        if self.place.is_secure:
+            self.kubernetes.save_secret(f"{self.name}-certificates", CLIENT_FILES.values(), self.place.certificates)
 
     def bank(self) -> None:
         """Create a database with three accounts by SQL"""
@@ -133,21 +137,29 @@ class Walk:
         wait_for(lambda: self.devices.moments, "measurements of the devices")
 
     def address(self) -> str:
-        """Return where clients outside of Kubernetes reach the database."""
-        return f"{self.kubernetes.address()}:{self.kubernetes.node_port(f'{self.name}-public', 'sql')}"
+        """Return where clients outside of Kubernetes reach the database; with TLS, as a URL with root's certificate."""
+        host = self.kubernetes.address()
+        if not self.place.is_secure:
+            return f"{host}:{self.kubernetes.node_port(f'{self.name}-public', 'sql')}"
+        port = self.kubernetes.node_port(f"{self.name}-outside", "sql")
+        directory = quote(str(self.place.certificates))
+        files = "&".join(f"{option}={directory}/{name}" for option, name in CLIENT_FILES.items())
+        return f"postgresql://root@{host}:{port}/defaultdb?sslmode=verify-ca&{files}"
 
     def node_port(self) -> None:
-        """Open the HTTP port by a NodePort"""
+        """Open the HTTP port by a NodePort, and close it again"""
         self.play("kaiwudb.kubernetes.ui", "kaiwudb_ui=nodeport")
         [host, *_others] = [pod["status"]["hostIP"] for pod in self.kubernetes.items("pods", self.pods_of)]
-        self.page(f"http://{host}:{self.kubernetes.node_port(f'{self.name}-ui', 'http')}")
+        self.page(f"{host}:{self.kubernetes.node_port(f'{self.name}-ui', 'http')}")
+        self.play("kaiwudb.kubernetes.ui", "kaiwudb_ui=none")
+        check(not self.kubernetes("get", "service", f"{self.name}-ui", "--ignore-not-found"), "the port is still open")
 
     def port_forward(self) -> None:
         """Open the HTTP port by a port-forward for some time"""
         seen: list[str] = []
 
         def fetch_forwarded_page(line: str) -> None:
-            if address := re.search(r"http://127\.0\.0\.1:\d+(?= leads to)", line):
+            if address := re.search(r"127\.0\.0\.1:\d+(?= leads to)", line):
                 with contextlib.suppress(OSError, Failed):
                     self.page(address[0])
                     seen.append(line)
@@ -158,10 +170,12 @@ class Walk:
                 return
         raise Failed("the forwarded port never answered")
 
-    def page(self, url: str) -> None:
-        status, _text = fetch(f"{url}/health")
+    def page(self, address: str) -> None:
+        url = f"https://{address}" if self.place.is_secure else f"http://{address}"
+        ca_file = self.place.certificates / "ca.crt"
+        status, _text = fetch(f"{url}/health", ca_file)
         check(status == 200, f"{url}/health answers {status}")
-        status, text = fetch(f"{url}/")
+        status, text = fetch(f"{url}/", ca_file)
         if status == 200 and "<html" in text.lower():
             print(f"{url}/ serves the Admin UI ({len(text)} bytes)", flush=True)
         else:
@@ -281,7 +295,7 @@ class Walk:
     def second_run(self) -> None:
         """Repeat the deployment: nothing changes"""
         before = self.read_resource_versions()
-        self.play("kaiwudb.kubernetes.deploy", f"kaiwudb_image={self.new}", "kaiwudb_ui=nodeport")
+        self.play("kaiwudb.kubernetes.deploy", f"kaiwudb_image={self.new}")
         check(self.read_resource_versions() == before, "an object was written")
 
     def read_resource_versions(self) -> dict[str, str]:

@@ -35,7 +35,8 @@ def _limit_time(descriptor: int, seconds: float) -> Iterator[None]:
 class Session:
     """A client with one connection in autocommit mode.
 
-    Each new connection goes to the next `host:port`. `seconds` is the timeout for connecting and for each statement.
+    Each new connection goes to the next address: a URL, or `host:port` of an insecure cluster.
+    `seconds` is the timeout for connecting and for each statement.
     """
 
     def __init__(self, addresses: Sequence[str], seconds: float, first: int = 0) -> None:
@@ -69,7 +70,7 @@ class Session:
     def _connect(self) -> psycopg.Connection[tuple[object, ...]]:
         address = self._addresses[self._next % len(self._addresses)]
         self._next += 1
-        url = f"postgresql://root@{address}/defaultdb?sslmode=disable"
+        url = address if "://" in address else f"postgresql://root@{address}/defaultdb?sslmode=disable"
         timeout = max(2, round(self._seconds))
         # prepare_threshold=None: like simple clients, use no prepared statements.
         return psycopg.connect(url, autocommit=True, connect_timeout=timeout, prepare_threshold=None)
