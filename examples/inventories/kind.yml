@@ -13,6 +13,7 @@ all:
       kaiwudb_image: "{{ lookup('ansible.builtin.env', 'KAIWUDB_IMAGE') | default('kwdb-standin:3.2.2', true) }}"
       kaiwudb_security: generated # TLS and passwords
       kaiwudb_outside: nodeport # opens the SQL port to the writers of the demo
+      kaiwudb_durability: fast # not safe from power failures; for production, see docs/en/durability.md
       # kaiwudb_replicas is not given: a new cluster has three nodes, and later runs keep their number.
       kaiwudb_storage_size: 1Gi
       kaiwudb_resources: {} # requests nothing, because all nodes of kind share one machine

@@ -25,7 +25,7 @@ PLAY = PLACE.play
 
 BEGIN = f"""\
 This runs a KaiwuDB cluster through its whole life on a Kubernetes of its own on this machine: volumes, first start, SQL,
-growing and shrinking, a rolling restart and an upgrade under load, removal. Every step is checked.
+a rolling upgrade under load, growing and shrinking, an offline upgrade with time series, removal. Every step is checked.
 The database is the real KWDB if Docker can get its image, and simulated otherwise. Namespace {PLACE.namespace} is emptied first.
 """
 END = f"""\

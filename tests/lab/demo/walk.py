@@ -51,6 +51,7 @@ class Walk:
     devices: Devices | None = None
     account: str = ""  # how many rows were written and lost
     first_id: str = ""
+    old: str = field(default_factory=lambda: os.environ["KAIWUDB_IMAGE"])
     new: str = field(default_factory=lambda: os.environ["KAIWUDB_UPGRADE_IMAGE"])
 
     def __post_init__(self) -> None:
@@ -115,26 +116,16 @@ class Walk:
 
     def bank(self) -> None:
         """Create a database with three accounts by SQL"""
-        self.play(SQL, "kaiwudb_query='CREATE DATABASE bank'")
-        self.play(SQL, "kaiwudb_query='CREATE TABLE bank.accounts (name VARCHAR(255), balance DECIMAL)'")
+        table = "bank.accounts (name VARCHAR(255), balance DECIMAL)"
+        self.play(SQL, f"kaiwudb_query='CREATE DATABASE bank; CREATE TABLE {table}'")
         insert = "INSERT INTO bank.accounts VALUES ('Andy',100),('Bob',200),('Chris',300)"
-        self.play(SQL, f'kaiwudb_query="{insert}"')
-        self.play(SQL, "kaiwudb_query='SELECT * FROM bank.accounts'")
+        self.play(SQL, f'kaiwudb_query="{insert}; SELECT * FROM bank.accounts"')
         self.accounts()
 
     def accounts(self) -> None:
         rows = self.engine.table("sql", "--execute=SELECT name, balance FROM bank.accounts ORDER BY name")
         found = [(row["name"], float(row["balance"])) for row in rows]
         check(found == [("Andy", 100), ("Bob", 200), ("Chris", 300)], found)
-
-    def measurements(self) -> None:
-        """Create a time series table; ten devices write to it until the end"""
-        self.play(SQL, "kaiwudb_query='CREATE TS DATABASE plant RETENTIONS 90d'")
-        table = "plant.meters (ts TIMESTAMPTZ NOT NULL, reading FLOAT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device) WITH HASH(10)"
-        self.play(SQL, f"kaiwudb_query='CREATE TABLE {table}'")
-        self.devices = Devices(self.address(), "plant.meters")
-        self.devices.start()
-        wait_for(lambda: self.devices.moments, "measurements of the devices")
 
     def address(self) -> str:
         """Return where clients outside of Kubernetes reach the database; with TLS, as a URL with root's certificate."""
@@ -181,11 +172,33 @@ class Walk:
         else:
             print(f"{url}/health answers 200; this build has no Admin UI (/ answers {status})", flush=True)
 
-    def four(self) -> None:
-        """Scale out to four nodes, under a workload that runs until the end"""
+    def rolling_upgrade(self) -> None:
+        """Upgrade the nodes one by one, under a workload that runs until the end"""
         options = Options([self.address()], setup_seconds=PATIENCE, verify_seconds=PATIENCE, max_seconds=36000)
         self.workload = Workload(options)
         self.workload.start()
+        self.begin_phase("rolling upgrade")
+        self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}")
+        self.ready(3)
+        self.check_image(self.new)
+
+    def downgrade(self) -> None:
+        """Downgrade with all nodes stopped, which is allowed as long as there are no time series"""
+        self.begin_phase("offline downgrade")
+        self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.old}", "kaiwudb_upgrade_offline=true")
+        self.ready(3)
+        self.check_image(self.old)
+
+    def measurements(self) -> None:
+        """Create a time series table; ten devices write to it until the end"""
+        table = "plant.meters (ts TIMESTAMPTZ NOT NULL, reading FLOAT8) TAGS (device INT NOT NULL) PRIMARY TAGS (device) WITH HASH(10)"
+        self.play(SQL, f"kaiwudb_query='CREATE TS DATABASE plant RETENTIONS 90d; CREATE TABLE {table}'")
+        self.devices = Devices(self.address(), "plant.meters")
+        self.devices.start()
+        wait_for(lambda: self.devices.moments, "measurements of the devices")
+
+    def four(self) -> None:
+        """Scale out to four nodes"""
         self.begin_phase("scale out")
         self.play("kaiwudb.kubernetes.scale", "kaiwudb_replicas=4")
         self.show_pods()
@@ -237,16 +250,8 @@ class Walk:
         print(f"{self.name}-3 was node {self.first_id} and is node {new}", flush=True)
         check(int(new) > int(self.first_id), f"{self.name}-3 is node {new}, and was {self.first_id}")
 
-    def restart(self) -> None:
-        """Restart the nodes one by one under the workload"""
-        self.begin_phase("restart")
-        before = self.read_pod_uids()
-        self.play("kaiwudb.kubernetes.restart")
-        self.ready(4)
-        check(before.isdisjoint(self.read_pod_uids()), "a pod was not restarted")
-
     def refused_upgrade(self) -> None:
-        """Ask for a rolling upgrade: it is refused, because it would harm the time series"""
+        """Ask for the rolling upgrade again: now it is refused, because it would harm the time series"""
         before, lines = self.read_pod_uids(), list[str]()
         with contextlib.suppress(Failed):
             self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}", each_line=lines.append)
@@ -264,8 +269,12 @@ class Walk:
         self.play("kaiwudb.kubernetes.status", f"kaiwudb_image={self.new}", each_line=lines.append)
         check("snapshot of" in "".join(lines), "status shows no snapshot")
         self.ready(4)
+        self.check_image(self.new)
+
+    def check_image(self, image: str) -> None:
+        """Check that all pods have this image, and that all nodes report the same build."""
         images = {find_database_container(pod)["image"] for pod in self.kubernetes.items("pods", self.pods_of)}
-        check(len(images) == 1 and images.pop().endswith(self.new), images)  # a policy may have added a registry
+        check(len(images) == 1 and images.pop().endswith(image), images)  # a policy may have added a registry
         builds = {row["build"] for row in self.engine.live().values()}
         check(len(builds) == 1, builds)
 
@@ -364,9 +373,9 @@ class Walk:
 
     def list_steps(self) -> list[Callable[[], None]]:
         return [
-            self.volumes, self.pods, self.init, self.bank, self.measurements, self.node_port, self.port_forward, self.four, self.status,
-            self.decommission, self.three, self.four_again, self.restart, self.refused_upgrade, self.upgrade, self.no_row_lost,
-            self.second_run, self.remove,
+            self.volumes, self.pods, self.init, self.bank, self.node_port, self.port_forward, self.rolling_upgrade,
+            self.downgrade, self.measurements, self.four, self.status, self.decommission, self.three, self.four_again,
+            self.refused_upgrade, self.upgrade, self.no_row_lost, self.second_run, self.remove,
         ]  # fmt: skip
 
     def whole(self) -> bool:
