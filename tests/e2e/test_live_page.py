@@ -103,7 +103,7 @@ def assert_page_matches_database(place, tab):
     time.sleep(12)  # longer than the page's interval between two readings
     after, now = read_statement_count(place)
     rate = (after - before) / (now - since)
-    assert read_chart_value(tab, "Statements a second") == pytest.approx(rate, rel=0.4) and rate > RATE / 2
+    assert read_chart_value(tab, "Statements per second") == pytest.approx(rate, rel=0.4) and rate > RATE / 2
 
 
 @pytest.mark.thorough
