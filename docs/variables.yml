@@ -24,7 +24,7 @@ sections:
       kaiwudb_namespace:
         zh: 集群所在的命名空间。
       kaiwudb_create_namespace:
-        zh: 命名空间不存在时自动创建。这样创建的命名空间会随集群一起删除。
+        zh: 命名空间不存在时自动创建。删除集群时，只有账号能确认这样创建的命名空间已经为空，才会删除它。
       kaiwudb_profile:
         zh: 创建集群时采用的一组默认值。`trial` 用于[试用环境](sizing.md#试用环境)。
   - en: Connection
@@ -124,7 +124,7 @@ sections:
       kaiwudb_durability:
         zh: 时序数据[何时落盘](durability.md)：`journal` 和 `sync` 先落盘再确认，`fast` 先确认。新建的生产集群为 `auto`：条件允许时用 `journal`，否则用 `sync`。其他集群为 `fast`。
       kaiwudb_cache:
-        zh: 数据库的 `--cache`：容量（`2GiB`）或内存占比（`.25`、`25%`）。新建的生产集群为 `auto`：Pod 内存上限的四分之一，没有上限时按申请值计算。
+        zh: 数据库的 `--cache`：容量（`2GiB`）或内存占比（`.25`、`25%`）。`auto` 为 Pod 内存上限的四分之一；没有上限时按申请值计算，两者都没有时按机器内存计算。试用集群为 `128MiB`，1.4 之前创建的集群保持 `.25`。
       kaiwudb_max_sql_memory:
         zh: 数据库的 `--max-sql-memory`，写法同上。
       kaiwudb_extra_args:
@@ -375,7 +375,7 @@ sections:
         zh: 备份密码的哈希值，不加密。建议改用 `kaiwudb_backup_key`。
       kaiwudb_backup_reread:
         option: kaiwudb_backup.reread
-        zh: 重新读取全部数据，即全量备份。
+        zh: 重新读取全部数据。从存储层的拷贝恢复卷之后，或者对历史时序数据做了不改变行数与总和的修正（修改文本等非数值、平移时间戳、互换取值、微调 FLOAT）之后，请使用一次。
       kaiwudb_backup_keep:
         option: kaiwudb_backup.keep
         zh: 保留的备份个数。最近一个通过校验的备份始终保留。
@@ -388,7 +388,7 @@ sections:
         zh: 最新备份超过此时长（如 `26h`）时，`backups` 失败，`status` 和告警也会提示。
       kaiwudb_backup_max_verified_age:
         option: kaiwudb_backup_info.max_verified_age
-        zh: 最近一个通过校验的备份超过此时长时，`backups` 失败。
+        zh: 最新的已验证备份超过这个时长（如 `8d`）时，`backups` 失败。抽样验证也算在内。
       kaiwudb_backup_schedule:
         zh: '[定时备份](backup.md#定时备份)的时间，如 `hourly`、`daily 02:30` 或 cron 格式。空值表示停止。'
       kaiwudb_backup_image:
@@ -400,8 +400,8 @@ sections:
       kaiwudb_backup_resources:
         zh: 备份容器的资源。默认申请 0.1 核、256Mi；数据库设有 limit 时，上限为 2 核、1Gi。
       kaiwudb_backup_env:
-        en: Environment variables for the pods of scheduled backups only.
-        zh: 只用于定时备份 Pod 的环境变量。
+        en: Environment variables for the pods of scheduled backups and for workers. The database's pods do not get them.
+        zh: 定时备份的 Pod 和 worker 的环境变量，不会传给数据库的 Pod。
   - en: S3
     zh: S3 对象存储
     rows:
@@ -564,11 +564,11 @@ sections:
         zh: 页面或端口转发的本机端口。`8080` 被占用时自动更换。
         default: '8080'
       kaiwudb_ui:
-        zh: '`nodeport` 通过 Service `NAME-ui` 在所有 Kubernetes 节点上开放 HTTP 端口。'
+        zh: '`nodeport` 通过 Service `NAME-ui` 在所有 Kubernetes 节点上开放 HTTP 端口，`none` 关闭它。新集群不开放此端口；role `ui` 则默认开放，除非选择 `none` 或端口转发。'
       kaiwudb_ui_node_port:
         zh: HTTP 的节点端口，默认自动分配。
       kaiwudb_ui_forward_seconds:
-        zh: 不开放 NodePort，改为转发 HTTP 端口这么多秒。
+        zh: 把 HTTP 端口转发到本机的秒数。设置后不会开放 NodePort。
       kaiwudb_ui_address:
         zh: 端口转发监听的地址。
   - en: Sizing

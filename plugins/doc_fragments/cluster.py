@@ -202,19 +202,21 @@ options:
         in each call that names them.
       - One of V(sync), V(fast), V(journal), V(auto).
       - A change restarts the nodes, one by one.
+      - 'Default for a new cluster: V(auto).'
     type: str
   cache:
     description:
       - 'C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).'
-      - 'A new production cluster gets V(auto): a quarter of the pod''s memory limit, or else of its request.'
+      - V(auto) is a quarter of the pod's memory limit, or else of its request, or else of the machine's memory.
+      - A trial cluster gets V(128MiB). Clusters from before release 1.4 keep V(.25).
       - A change restarts the nodes, one by one.
-      - 'Default for a new cluster: V(.25).'
+      - 'Default for a new cluster: V(auto).'
     type: str
   max_sql_memory:
     description:
       - C(--max-sql-memory) of the database, written like O(cache).
       - A change restarts the nodes, one by one.
-      - 'Default for a new cluster: V(.25).'
+      - 'Default for a new cluster: V(auto).'
     type: str
   extra_args:
     description:
@@ -361,7 +363,9 @@ options:
     type: str
   ui:
     description:
-      - 'V(nodeport): a separate Service, C(NAME-ui), opens the HTTP port (never SQL) on every Kubernetes node.'
+      - 'V(nodeport): a separate Service, C(NAME-ui), opens the HTTP port (never SQL) on every Kubernetes node.
+        V(none) closes it.'
+      - A new cluster has no such port. The role C(ui) opens it unless you choose V(none) or a port-forward.
       - One of V(none), V(nodeport).
       - 'Default for a new cluster: V(none).'
     type: str
@@ -473,7 +477,7 @@ options:
   create_namespace:
     description:
       - Create the namespace if it does not exist.
-      - If the cluster is removed, a namespace that was created this way is deleted too.
+      - When the cluster is removed, such a namespace is deleted only if the account can see that it is empty.
       - 'Default: V(false).'
     type: str
   ca_certificate:
@@ -703,7 +707,7 @@ options:
   create_namespace:
     description:
       - Create the namespace if it does not exist.
-      - If the cluster is removed, a namespace that was created this way is deleted too.
+      - When the cluster is removed, such a namespace is deleted only if the account can see that it is empty.
       - 'Default: V(false).'
     type: str
   image:

@@ -47,8 +47,10 @@ options:
     default: false
   reread:
     description:
-      - Whether to read everything from the database and take nothing from the last backup. You need this once after you exchanged old values of time series
-        with each other.
+      - Whether to read everything from the database and take nothing from the last backup.
+      - Use it once after you have restored the database's volumes from copies that the storage made.
+      - Also use it after a correction of old time series rows that leaves their counts and sums as they were. Examples are a changed text or other value
+        that is not a number, shifted timestamps, swapped values, and a tiny change of a FLOAT. Otherwise backups notice the correction only much later.
     type: bool
     default: false
   keep:

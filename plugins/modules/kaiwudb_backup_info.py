@@ -31,7 +31,8 @@ options:
     type: str
   max_verified_age:
     description:
-      - Greatest age of the newest verified backup. A backup is verified when it was restored as a whole and compared.
+      - Fail if the newest verified backup is older than this, such as V(8d).
+      - A backup is verified when it was restored and compared. A verification of a sample also counts.
     type: str
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection

@@ -159,7 +159,7 @@ UI_PORT = Variable(
 )
 UI_SECONDS = Variable(
     "ui_forward_seconds",
-    ("Seconds for which a port-forward stays open. The run lasts as long.", "By default a NodePort is opened instead."),
+    ("Forward the HTTP port to this machine for so many seconds, instead of opening a NodePort.",),
 )
 NODE = Variable("node", ("The database node, as its pod's name (V(orders-3)) or an ordinal (V(3)).",), required=True)
 NEW_KUBERNETES_NODE = Variable(
@@ -335,11 +335,19 @@ def describe_option(option: Any) -> list[str]:
     return text
 
 
+def format_default_of_option(option: Any) -> str:
+    """Return the value that a new production cluster gets; "" if the option has no default."""
+    if option.name in AUTOMATIC_OPTIONS:
+        return "auto"
+    return "" if option.default in (None, ()) else format_default(option.default)
+
+
 def describe_default(option: Any) -> list[str]:
     """Return the sentence about an option's default, if it has one."""
-    if option.default in (None, ()):
+    default = format_default_of_option(option)
+    if not default:
         return []
-    return [f"Default{'' if option.scope == 'run' else ' for a new cluster'}: V({format_default(option.default)})."]
+    return [f"Default{'' if option.scope == 'run' else ' for a new cluster'}: V({default})."]
 
 
 def unlink_other_options(text: str, names: tuple[str, ...]) -> str:
@@ -483,7 +491,7 @@ def describe_variables(role: Role) -> Entries:
             entry["elements"] = "str"
         if name == "namespace":
             entry["required"] = True
-        default = "" if option.default in (None, ()) else format_default(option.default)
+        default = format_default_of_option(option)
         found[PREFIX + name] = entry | {"shown_default": "inventory_hostname" if name == "name" else default}
     for variable in role.own:
         text = [name_role_variables(line) for line in variable.text]
@@ -531,6 +539,7 @@ def build_argument_specs(role: Role) -> str:
     return SPDX + BANNER + "---\n" + dump_yaml({"argument_specs": {"main": main}})
 
 
+AUTOMATIC_OPTIONS = ("cache", "max_sql_memory", "durability")  # the plan of a new production cluster sets them to auto
 RESTARTS = "A change restarts the nodes, one by one."  # a README shows this sentence as a column
 
 # First option of a section -> heading, for long tables of variables. The order is that of OPTIONS.

@@ -20,7 +20,7 @@ argument_specs:
       kaiwudb_create_namespace:
         description:
           - Create the namespace if it does not exist.
-          - If the cluster is removed, a namespace that was created this way is deleted too.
+          - When the cluster is removed, such a namespace is deleted only if the account can see that it is empty.
           - 'Default: V(false).'
         type: str
       kaiwudb_image:

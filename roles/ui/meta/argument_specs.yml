@@ -20,7 +20,9 @@ argument_specs:
         required: true
       kaiwudb_ui:
         description:
-          - 'V(nodeport): a separate Service, C(NAME-ui), opens the HTTP port (never SQL) on every Kubernetes node.'
+          - 'V(nodeport): a separate Service, C(NAME-ui), opens the HTTP port (never SQL) on every Kubernetes node.
+            V(none) closes it.'
+          - A new cluster has no such port. The role C(ui) opens it unless you choose V(none) or a port-forward.
           - One of V(none), V(nodeport).
           - 'Default for a new cluster: V(none).'
         type: str
@@ -35,8 +37,7 @@ argument_specs:
         type: str
       kaiwudb_ui_forward_seconds:
         description:
-          - Seconds for which a port-forward stays open. The run lasts as long.
-          - By default a NodePort is opened instead.
+          - Forward the HTTP port to this machine for so many seconds, instead of opening a NodePort.
         type: str
       kaiwudb_ui_address:
         description:

@@ -62,7 +62,7 @@ OPTIONS: tuple[Option, ...] = (
         "create_namespace",
         "bool",
         "Create the namespace if it does not exist.",
-        "If the cluster is removed, a namespace that was created this way is deleted too.",
+        "When the cluster is removed, such a namespace is deleted only if the account can see that it is empty.",
         default=False,
     ),
     _build_option(
@@ -303,7 +303,8 @@ OPTIONS: tuple[Option, ...] = (
         "cache",
         "memory_share",
         "C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).",
-        "A new production cluster gets V(auto): a quarter of the pod's memory limit, or else of its request.",
+        "V(auto) is a quarter of the pod's memory limit, or else of its request, or else of the machine's memory.",
+        "A trial cluster gets V(128MiB). Clusters from before release 1.4 keep V(.25).",
         default=".25",
         trial="128MiB",
         scope="template",
@@ -441,7 +442,8 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "ui",
         "str",
-        "V(nodeport): a separate Service, C(NAME-ui), opens the HTTP port (never SQL) on every Kubernetes node.",
+        "V(nodeport): a separate Service, C(NAME-ui), opens the HTTP port (never SQL) on every Kubernetes node. V(none) closes it.",
+        "A new cluster has no such port. The role C(ui) opens it unless you choose V(none) or a port-forward.",
         default="none",
         choices=("none", "nodeport"),
         scope="object",
