@@ -229,13 +229,13 @@ sections:
         en: Path of the Python that runs the modules. By default Ansible's own.
         zh: 运行模块的 Python 的路径，默认与 Ansible 相同。
       kaiwudb_serial:
-        en: Number or percentage of clusters in a batch. Give it with `-e`, because Ansible forms batches without the inventory's variables. Not for `drift`.
+        en: Number or percentage of clusters in a batch. Give it with `-e`, because Ansible forms batches without the inventory's variables.
+          `drift` ignores this variable.
         zh: 每批处理的集群数或百分比。请用 `-e` 给出，因为 Ansible 分批时不读取清单中的变量。不适用于 `drift`。
         default: 100%
       kaiwudb_max_fail_percentage:
-        en: Percentage of a batch that may fail. With `100` and a number in `kaiwudb_serial`, every cluster
-          gets its turn. Otherwise Ansible ends a run when a whole batch has failed, and the table names
-          the clusters that are left. If clusters have different values, the lowest counts. Not for `drift`.
+        en: Percentage of the clusters in a batch that may fail before the run stops. If clusters have different values, the lowest is used.
+          A run also stops when a whole batch has failed, unless you set `100` and `kaiwudb_serial` is a number. `drift` ignores this variable.
         zh: 每批允许失败的百分比。设为 `100` 且 `kaiwudb_serial` 是数字时，每个集群都会轮到；否则一批全部失败即结束，结果表列出剩余的集群。各集群的值不同时，以最小的为准。不适用于 `drift`。
   - en: Run control
     zh: 执行控制
@@ -247,7 +247,7 @@ sections:
       kaiwudb_defer:
         zh: 不允许的变更不导致拒绝，而是在 `remaining` 中返回。
       kaiwudb_confirm:
-        zh: 填写集群名，确认缩容、更换存储卷、全部停机、删除集群、开放非安全集群或缩短保留期。缩容也可填减少的节点数，缩短保留期也可填库名。
+        zh: 填写集群名，确认缩容、更换存储卷、全部停机、回滚到快照、删除集群、开放非安全集群或缩短保留期。缩容也可填减少的节点数，缩短保留期也可填库名。
       kaiwudb_deletion_protection:
         zh: 拒绝删除有用户表的集群。
       kaiwudb_forget:
@@ -336,7 +336,7 @@ sections:
         en: For `maintain_node`, the Kubernetes node to drain. For `replace_node`, the one for the new
           volume, by default chosen automatically. For `prepare_nodes`, a host's name in Kubernetes, if
           it differs from the inventory's.
-        zh: '`maintain_node`：要维护的节点。`replace_node`：新卷所在的节点，默认自动选择。`prepare_nodes`：主机在 Kubernetes 中的名称，默认同清单。'
+        zh: '`maintain_node`：要维护的 Kubernetes 节点。`replace_node`：新卷所在的 Kubernetes 节点，默认自动选择。`prepare_nodes`：主机在 Kubernetes 中的名称，默认同清单。'
       kaiwudb_lost:
         zh: 确认旧 Pod 不会再运行。Kubernetes 节点无响应或被 cordon 时需要。
       kaiwudb_maintenance_state:
@@ -509,11 +509,12 @@ sections:
         en: Folder with the [migrations](migrations.md) for `migrate`.
         zh: '`migrate` 使用的[迁移文件](migrations.md)目录。'
       kaiwudb_migrations_database:
-        en: Relational database in which the files begin, and which records them.
+        en: Current database at the start of each file of `migrate`. It also holds the history of applied files, and must be relational.
         zh: 迁移文件开始时的当前库，迁移记录也保存在其中；必须是关系库。
         default: defaultdb
       kaiwudb_migrations_baseline:
-        en: Version that an [existing database](migrations.md#existing-databases) without a history has. Only later and repeatable files run.
+        en: For an [existing database](migrations.md#existing-databases) without a history, the version that its schema already has.
+          `migrate` then runs only files with a higher version, and repeatable files.
         zh: 没有迁移记录的[已有数据库](migrations.md#已有数据库)当前所处的版本；只执行更高版本的文件和可重复文件。
       kaiwudb_migrations_placeholders:
         en: Values of the [placeholders](migrations.md#placeholders) in the files, by name.

@@ -54,14 +54,14 @@ options:
     version_added: 1.1.0
   s3_encryption:
     description:
-      - Encryption that the store applies to each file. Needed only if the bucket refuses files without this header.
+      - Encryption that the S3 service applies to each file. Needed only if the bucket refuses files without this header.
       - By default V(aws:kms) with O(s3_kms_key), otherwise none is requested and the bucket's own setting applies.
     type: str
     choices: [AES256, 'aws:kms', 'aws:kms:dsse']
     version_added: 1.2.0
   s3_kms_key:
     description:
-      - ID or ARN of the key in the store's key management, with which it encrypts each file.
+      - ID or ARN of the KMS key with which the S3 service encrypts each file.
     type: str
     version_added: 1.2.0
   s3_storage_class:
@@ -78,7 +78,7 @@ requirements:
 options:
   parallel:
     description:
-      - Number of database sessions that work at the same time. Fewer sessions leave more power to applications.
+      - Number of database sessions that work at the same time. Fewer sessions put less load on the database.
     type: int
     default: 2
 """

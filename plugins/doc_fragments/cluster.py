@@ -41,8 +41,9 @@ options:
   image:
     description:
       - Image of the database, with its registry and a tag or a digest.
-      - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster only
-        with playbook C(upgrade).
+      - Another image for an existing cluster is an upgrade.
+      - If you only add V(docker.io/) to the name, a running cluster keeps the short name until you run the playbook
+        C(upgrade).
       - Needed when the cluster is created.
     type: str
   image_pull_policy:
@@ -139,9 +140,9 @@ options:
     description:
       - 'V(local): a directory on a Kubernetes node, with one PersistentVolume for each pod.'
       - 'V(dynamic): the storage class provides the volumes.'
-      - 'Default for a new cluster: V(local) if an option of local volumes is given, or if no storage class exists
-        that keeps volumes with their data; else V(dynamic). If no such class is the default, O(storage_class) must
-        name one.'
+      - A new cluster gets V(local) if you set an option of local volumes, or if Kubernetes has no suitable storage
+        class. Otherwise it gets V(dynamic).
+      - If the suitable class is not the default class, name it in O(storage_class).
       - One of V(local), V(dynamic).
       - Cannot change later.
     type: str
@@ -158,7 +159,7 @@ options:
     type: str
   local_nodes:
     description:
-      - 'Kubernetes nodes that may have volumes. Default: all schedulable nodes.'
+      - 'Kubernetes nodes that may have volumes. Default: all schedulable ones.'
     type: list
     elements: str
   local_pv_prepare:
@@ -198,8 +199,9 @@ options:
       - 'V(fast): a power failure can lose the last minute, and damage the stores.'
       - 'V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release allow
         that, or else V(sync).'
-      - A new production cluster gets V(auto). Trial and adopted clusters have V(fast). C(settings) take precedence
-        in each call that names them.
+      - A new production cluster gets V(auto). Trial and adopted clusters have V(fast).
+      - Values in C(settings) override the settings of the mode. A later run without these values restores those
+        of the mode.
       - One of V(sync), V(fast), V(journal), V(auto).
       - A change restarts the nodes, one by one.
       - 'Default for a new cluster: V(auto).'
@@ -271,8 +273,8 @@ options:
       - 'V(node): the same, and each database node is also a region of its own, named after its pod (C(region=orders-0)).
         C(ALTER TABLE … CONFIGURE ZONE USING REBALANCE) and constraints for a single node need this.'
       - 'V(none): no location. The database then treats each node as its own region (C(region=NODE1)).'
-      - 'Default: V(node) for a new cluster on Kubernetes nodes with zones or without machines yet, else V(none).
-        A cluster without replicas always has V(none).'
+      - A new cluster gets V(node) if its Kubernetes nodes have zones or do not exist yet, and otherwise V(none).
+        A single node or a single-replica cluster always has V(none).
       - One of V(zone), V(node), V(none).
       - A change restarts the nodes, one by one.
     type: str
@@ -316,7 +318,8 @@ options:
   pod_security_context:
     description:
       - Security context of the pods.
-      - If they run as root, give a C(fsGroup) other than 1000. Otherwise their files stay closed to a later O(run_as=restricted).
+      - If they run as root, give a C(fsGroup) other than 1000. Otherwise the database cannot open its files after
+        a later change to O(run_as=restricted).
       - A change restarts the nodes, one by one.
     type: raw
   container_security_context:
@@ -531,8 +534,7 @@ options:
         the user''s name.'
       - 'C(secret) creates a Secret like C(NAME-app), from which programs read how to log in as this user: V(NAME),
         or V(NAMESPACE/NAME) for a program in another namespace. C(database) is the database in its address.'
-      - Users that are not listed stay as they are. So do databases, grants, settings, zones and streams that are
-        not in the next five options.
+      - Users that are not listed stay as they are. The same holds for databases, grants, settings, zones and streams.
     type: raw
   databases:
     description:
@@ -598,7 +600,7 @@ options:
     type: str
   waive:
     description:
-      - Names of gates that may fail in this run.
+      - Names of gates (safety checks) that do not stop this run if they fail.
     type: list
     elements: str
   max_runtime:
@@ -609,7 +611,7 @@ options:
     type: str
   wait_timeout:
     description:
-      - Seconds without any change after which a run stops waiting and fails.
+      - Seconds that a run waits without any progress before it fails.
       - 'Default: V(600).'
     type: str
   stall_timeout:
@@ -642,7 +644,7 @@ options:
   pre_pull:
     description:
       - Run the new image once on every Kubernetes node that needs it, before the first pod restarts.
-      - If a node cannot pull the image, the upgrade ends and nothing has restarted.
+      - If one of them cannot pull the image, the upgrade ends and nothing has restarted.
       - 'Default: V(true).'
     type: str
   upgrade_offline:
@@ -713,8 +715,9 @@ options:
   image:
     description:
       - Image of the database, with its registry and a tag or a digest.
-      - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster only
-        with playbook C(upgrade).
+      - Another image for an existing cluster is an upgrade.
+      - If you only add V(docker.io/) to the name, a running cluster keeps the short name until you run the playbook
+        C(upgrade).
       - Needed when the cluster is created.
     type: str
   image_pull_policy:
@@ -786,7 +789,7 @@ options:
     type: str
   local_nodes:
     description:
-      - 'Kubernetes nodes that may have volumes. Default: all schedulable nodes.'
+      - 'Kubernetes nodes that may have volumes. Default: all schedulable ones.'
     type: list
     elements: str
   local_pv_prepare:
@@ -838,7 +841,7 @@ options:
     type: raw
   wait_timeout:
     description:
-      - Seconds without any change after which a run stops waiting and fails.
+      - Seconds that a run waits without any progress before it fails.
       - 'Default: V(600).'
     type: str
 """

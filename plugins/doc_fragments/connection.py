@@ -14,45 +14,45 @@ options:
       - Path of a kubeconfig file, or its content as a dictionary. You can give several paths with colons between them, as in E(KUBECONFIG). The first file that
         sets a value then wins.
       - If this and O(host) are unset, the files named by E(KUBECONFIG) or C(~/.kube/config) are used, as by C(kubectl).
-      - Without this option, E(K8S_AUTH_KUBECONFIG) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_KUBECONFIG) is used.
     type: raw
   context:
     description:
       - Name of the context in the kubeconfig. By default its current context.
-      - Without this option, E(K8S_AUTH_CONTEXT) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_CONTEXT) is used.
     type: str
   host:
     description:
       - URL of the API server. It replaces the one in the kubeconfig.
-      - Without this option, E(K8S_AUTH_HOST) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_HOST) is used.
     type: str
   api_key:
     description:
       - Bearer token.
-      - Without this option, E(K8S_AUTH_API_KEY) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_API_KEY) is used.
     type: str
   ca_cert:
     description:
       - Path of the CA certificate of the API server.
-      - Without this option, E(K8S_AUTH_SSL_CA_CERT) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_SSL_CA_CERT) is used.
     type: path
     aliases: [ssl_ca_cert]
   client_cert:
     description:
       - Path of a client certificate.
-      - Without this option, E(K8S_AUTH_CERT_FILE) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_CERT_FILE) is used.
     type: path
     aliases: [cert_file]
   client_key:
     description:
       - Path of the key of O(client_cert).
-      - Without this option, E(K8S_AUTH_KEY_FILE) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_KEY_FILE) is used.
     type: path
     aliases: [key_file]
   validate_certs:
     description:
       - Whether the API server's certificate must be valid. By default as in the kubeconfig, otherwise yes.
-      - Without this option, E(K8S_AUTH_VERIFY_SSL) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_VERIFY_SSL) is used.
     type: bool
     aliases: [verify_ssl]
   proxy:
@@ -60,7 +60,7 @@ options:
       - URL of an HTTP or SOCKS proxy to the API server. Without a scheme it is HTTP. SOCKS needs the Python library PySocks.
       - By default C(proxy-url) in the kubeconfig, then E(HTTPS_PROXY). Servers in E(NO_PROXY) are reached without the proxy of this option or of the
         environment.
-      - Without this option, E(K8S_AUTH_PROXY) counts.
+      - If it is not set, the environment variable E(K8S_AUTH_PROXY) is used.
     type: str
   in_cluster:
     description:

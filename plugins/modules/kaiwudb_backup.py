@@ -69,8 +69,9 @@ options:
     type: str
   workers:
     description:
-      - Number of pods that read the time series inside Kubernetes, and go on if the run ends. With V(0) the run reads them itself.
-      - They need a bucket, or the claim of the cluster's scheduled backups. If they cannot work, the run warns and does it.
+      - Number of workers, the pods that read time series inside Kubernetes. They continue if the run is interrupted.
+      - They need a bucket, or the claim of the cluster's scheduled backups.
+      - With V(0), the run reads the rows itself. It also does so, with a warning, if the workers cannot do their work.
       - "Default: 4 for 50 million new values or more, else 0."
     type: int
     version_added: 1.4.0

@@ -27,7 +27,8 @@ options:
     type: str
   time_limit:
     description:
-      - Time such as V(2h), after which no further periods of time series are loaded. By default all are.
+      - Time limit, such as V(2h). When it is reached, the verification stops and reports the rows of time series that it has checked as a sample.
+      - By default all rows are verified.
       - The schema, the relational tables and the devices are always verified.
     type: str
   test_namespace:

@@ -32,8 +32,9 @@ options:
     type: str
   workers:
     description:
-      - Number of pods that load the time series inside Kubernetes, and go on if the run ends. With V(0) the run loads them itself.
-      - They need a bucket, or the claim of the cluster's scheduled backups. If they cannot work, the run warns and does it.
+      - Number of workers, the pods that load time series inside Kubernetes. They continue if the run is interrupted.
+      - They need a bucket, or the claim of the cluster's scheduled backups.
+      - With V(0), the run loads the rows itself. It also does so, with a warning, if the workers cannot do their work.
       - "Default: 4 for 50 million values or more, else 0."
     type: int
     version_added: 1.4.0

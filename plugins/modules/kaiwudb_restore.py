@@ -22,7 +22,7 @@ description:
 options:
   backup:
     description:
-      - Name of the backup, as M(kaiwudb.kubernetes.kaiwudb_backup_info) lists it. Its beginning is enough if only one backup begins so.
+      - Name of the backup, as M(kaiwudb.kubernetes.kaiwudb_backup_info) lists it. A prefix is enough if it matches only one backup.
       - V(latest) is the newest complete backup. Backups of single tables are only used if there is no other.
     type: str
     default: latest
@@ -52,8 +52,9 @@ options:
     default: []
   workers:
     description:
-      - Number of pods that load the time series inside Kubernetes, and go on if the run ends. With V(0) the run loads them itself.
-      - They need a bucket, or the claim of the cluster's scheduled backups. If they cannot work, the run warns and does it.
+      - Number of workers, the pods that load time series inside Kubernetes. They continue if the run is interrupted.
+      - They need a bucket, or the claim of the cluster's scheduled backups.
+      - With V(0), the run loads the rows itself. It also does so, with a warning, if the workers cannot do their work.
       - "Default: 4 for 50 million values or more, else 0."
     type: int
     version_added: 1.4.0

@@ -131,7 +131,7 @@ options:
   single_transaction:
     description:
       - Run all statements in one transaction. Either all of them take effect or none. Statements that change cluster settings do not work in it.
-      - Time series know no transactions. The database refuses changes of their schema in one, and does not roll back their rows.
+      - Time series do not support transactions. The database refuses changes of their schema in one, and does not roll back their rows.
       - If the transaction fails only because of a conflict with another one (SQLSTATE 40001), the module runs it again, at most three times.
         It does not if a write in it has named a time series.
     type: bool

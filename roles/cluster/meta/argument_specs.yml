@@ -45,8 +45,9 @@ argument_specs:
       kaiwudb_image:
         description:
           - Image of the database, with its registry and a tag or a digest.
-          - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster
-            only with playbook C(upgrade).
+          - Another image for an existing cluster is an upgrade.
+          - If you only add V(docker.io/) to the name, a running cluster keeps the short name until you run the
+            playbook C(upgrade).
           - Needed when the cluster is created.
         type: str
       kaiwudb_image_pull_policy:
@@ -171,9 +172,9 @@ argument_specs:
         description:
           - 'V(local): a directory on a Kubernetes node, with one PersistentVolume for each pod.'
           - 'V(dynamic): the storage class provides the volumes.'
-          - 'Default for a new cluster: V(local) if an option of local volumes is given, or if no storage class
-            exists that keeps volumes with their data; else V(dynamic). If no such class is the default, O(kaiwudb_storage_class)
-            must name one.'
+          - A new cluster gets V(local) if you set an option of local volumes, or if Kubernetes has no suitable
+            storage class. Otherwise it gets V(dynamic).
+          - If the suitable class is not the default class, name it in O(kaiwudb_storage_class).
           - One of V(local), V(dynamic).
           - Cannot change later.
         type: str
@@ -193,7 +194,7 @@ argument_specs:
         type: str
       kaiwudb_local_nodes:
         description:
-          - 'Kubernetes nodes that may have volumes. Default: all schedulable nodes.'
+          - 'Kubernetes nodes that may have volumes. Default: all schedulable ones.'
         type: list
         elements: str
       kaiwudb_local_pv_prepare:
@@ -246,8 +247,9 @@ argument_specs:
           - 'V(fast): a power failure can lose the last minute, and damage the stores.'
           - 'V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release
             allow that, or else V(sync).'
-          - A new production cluster gets V(auto). Trial and adopted clusters have V(fast). O(kaiwudb_settings)
-            take precedence in each call that names them.
+          - A new production cluster gets V(auto). Trial and adopted clusters have V(fast).
+          - Values in O(kaiwudb_settings) override the settings of the mode. A later run without these values restores
+            those of the mode.
           - One of V(sync), V(fast), V(journal), V(auto).
           - A change restarts the nodes, one by one.
           - 'Default for a new cluster: V(auto).'
@@ -319,8 +321,8 @@ argument_specs:
           - 'V(node): the same, and each database node is also a region of its own, named after its pod (C(region=orders-0)).
             C(ALTER TABLE … CONFIGURE ZONE USING REBALANCE) and constraints for a single node need this.'
           - 'V(none): no location. The database then treats each node as its own region (C(region=NODE1)).'
-          - 'Default: V(node) for a new cluster on Kubernetes nodes with zones or without machines yet, else V(none).
-            A cluster without replicas always has V(none).'
+          - A new cluster gets V(node) if its Kubernetes nodes have zones or do not exist yet, and otherwise V(none).
+            A single node or a single-replica cluster always has V(none).
           - One of V(zone), V(node), V(none).
           - A change restarts the nodes, one by one.
         type: str
@@ -365,8 +367,8 @@ argument_specs:
       kaiwudb_pod_security_context:
         description:
           - Security context of the pods.
-          - If they run as root, give a C(fsGroup) other than 1000. Otherwise their files stay closed to a later
-            O(kaiwudb_run_as=restricted).
+          - If they run as root, give a C(fsGroup) other than 1000. Otherwise the database cannot open its files
+            after a later change to O(kaiwudb_run_as=restricted).
           - A change restarts the nodes, one by one.
         type: raw
       kaiwudb_container_security_context:
@@ -529,8 +531,8 @@ argument_specs:
             under the user''s name.'
           - 'C(secret) creates a Secret like C(NAME-app), from which programs read how to log in as this user: V(NAME),
             or V(NAMESPACE/NAME) for a program in another namespace. C(database) is the database in its address.'
-          - Users that are not listed stay as they are. So do databases, grants, settings, zones and streams that
-            are not in the next five options.
+          - Users that are not listed stay as they are. The same holds for databases, grants, settings, zones and
+            streams.
         type: raw
       kaiwudb_databases:
         description:
@@ -598,7 +600,7 @@ argument_specs:
         type: str
       kaiwudb_waive:
         description:
-          - Names of gates that may fail in this run.
+          - Names of gates (safety checks) that do not stop this run if they fail.
         type: list
         elements: str
       kaiwudb_max_runtime:
@@ -609,7 +611,7 @@ argument_specs:
         type: str
       kaiwudb_wait_timeout:
         description:
-          - Seconds without any change after which a run stops waiting and fails.
+          - Seconds that a run waits without any progress before it fails.
           - 'Default: V(600).'
         type: str
       kaiwudb_stall_timeout:
@@ -642,7 +644,7 @@ argument_specs:
       kaiwudb_pre_pull:
         description:
           - Run the new image once on every Kubernetes node that needs it, before the first pod restarts.
-          - If a node cannot pull the image, the upgrade ends and nothing has restarted.
+          - If one of them cannot pull the image, the upgrade ends and nothing has restarted.
           - 'Default: V(true).'
         type: str
       kaiwudb_upgrade_offline:
@@ -700,43 +702,43 @@ argument_specs:
             them, as in E(KUBECONFIG). The first file that sets a value then wins.
           - If this and O(kaiwudb_host) are unset, the files named by E(KUBECONFIG) or C(~/.kube/config) are used,
             as by C(kubectl).
-          - Without this option, E(K8S_AUTH_KUBECONFIG) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_KUBECONFIG) is used.
         type: raw
       kaiwudb_context:
         description:
           - Name of the context in the kubeconfig. By default its current context.
-          - Without this option, E(K8S_AUTH_CONTEXT) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_CONTEXT) is used.
         type: str
       kaiwudb_host:
         description:
           - URL of the API server. It replaces the one in the kubeconfig.
-          - Without this option, E(K8S_AUTH_HOST) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_HOST) is used.
         type: str
       kaiwudb_api_key:
         description:
           - Bearer token.
-          - Without this option, E(K8S_AUTH_API_KEY) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_API_KEY) is used.
         type: str
         no_log: true
       kaiwudb_ca_cert:
         description:
           - Path of the CA certificate of the API server.
-          - Without this option, E(K8S_AUTH_SSL_CA_CERT) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_SSL_CA_CERT) is used.
         type: str
       kaiwudb_client_cert:
         description:
           - Path of a client certificate.
-          - Without this option, E(K8S_AUTH_CERT_FILE) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_CERT_FILE) is used.
         type: str
       kaiwudb_client_key:
         description:
           - Path of the key of O(kaiwudb_client_cert).
-          - Without this option, E(K8S_AUTH_KEY_FILE) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_KEY_FILE) is used.
         type: str
       kaiwudb_validate_certs:
         description:
           - Whether the API server's certificate must be valid. By default as in the kubeconfig, otherwise yes.
-          - Without this option, E(K8S_AUTH_VERIFY_SSL) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_VERIFY_SSL) is used.
         type: str
       kaiwudb_proxy:
         description:
@@ -744,7 +746,7 @@ argument_specs:
             library PySocks.
           - By default C(proxy-url) in the kubeconfig, then E(HTTPS_PROXY). Servers in E(NO_PROXY) are reached without
             the proxy of this option or of the environment.
-          - Without this option, E(K8S_AUTH_PROXY) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_PROXY) is used.
         type: str
       kaiwudb_in_cluster:
         description:

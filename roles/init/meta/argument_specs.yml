@@ -26,6 +26,6 @@ argument_specs:
         type: str
       kaiwudb_wait_timeout:
         description:
-          - Seconds without any change after which a run stops waiting and fails.
+          - Seconds that a run waits without any progress before it fails.
           - 'Default: V(600).'
         type: str

@@ -20,7 +20,7 @@ argument_specs:
         required: true
       kaiwudb_waive:
         description:
-          - Names of gates that may fail in this run.
+          - Names of gates (safety checks) that do not stop this run if they fail.
         type: list
         elements: str
       kaiwudb_max_runtime:
@@ -31,7 +31,7 @@ argument_specs:
         type: str
       kaiwudb_wait_timeout:
         description:
-          - Seconds without any change after which a run stops waiting and fails.
+          - Seconds that a run waits without any progress before it fails.
           - 'Default: V(600).'
         type: str
       kaiwudb_kubernetes_node:
@@ -56,43 +56,43 @@ argument_specs:
             them, as in E(KUBECONFIG). The first file that sets a value then wins.
           - If this and O(kaiwudb_host) are unset, the files named by E(KUBECONFIG) or C(~/.kube/config) are used,
             as by C(kubectl).
-          - Without this option, E(K8S_AUTH_KUBECONFIG) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_KUBECONFIG) is used.
         type: raw
       kaiwudb_context:
         description:
           - Name of the context in the kubeconfig. By default its current context.
-          - Without this option, E(K8S_AUTH_CONTEXT) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_CONTEXT) is used.
         type: str
       kaiwudb_host:
         description:
           - URL of the API server. It replaces the one in the kubeconfig.
-          - Without this option, E(K8S_AUTH_HOST) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_HOST) is used.
         type: str
       kaiwudb_api_key:
         description:
           - Bearer token.
-          - Without this option, E(K8S_AUTH_API_KEY) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_API_KEY) is used.
         type: str
         no_log: true
       kaiwudb_ca_cert:
         description:
           - Path of the CA certificate of the API server.
-          - Without this option, E(K8S_AUTH_SSL_CA_CERT) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_SSL_CA_CERT) is used.
         type: str
       kaiwudb_client_cert:
         description:
           - Path of a client certificate.
-          - Without this option, E(K8S_AUTH_CERT_FILE) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_CERT_FILE) is used.
         type: str
       kaiwudb_client_key:
         description:
           - Path of the key of O(kaiwudb_client_cert).
-          - Without this option, E(K8S_AUTH_KEY_FILE) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_KEY_FILE) is used.
         type: str
       kaiwudb_validate_certs:
         description:
           - Whether the API server's certificate must be valid. By default as in the kubeconfig, otherwise yes.
-          - Without this option, E(K8S_AUTH_VERIFY_SSL) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_VERIFY_SSL) is used.
         type: str
       kaiwudb_proxy:
         description:
@@ -100,7 +100,7 @@ argument_specs:
             library PySocks.
           - By default C(proxy-url) in the kubeconfig, then E(HTTPS_PROXY). Servers in E(NO_PROXY) are reached without
             the proxy of this option or of the environment.
-          - Without this option, E(K8S_AUTH_PROXY) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_PROXY) is used.
         type: str
       kaiwudb_in_cluster:
         description:

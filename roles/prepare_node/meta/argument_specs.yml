@@ -53,7 +53,7 @@ argument_specs:
         type: str
       kaiwudb_local_min_free:
         description:
-          - Least free space, a Kubernetes quantity such as V(500Gi).
+          - Minimum free space, a Kubernetes quantity such as V(500Gi).
           - With less, the run refuses to create something new. Later, when the databases' own data fills the disk,
             it only warns.
         type: str
@@ -84,7 +84,7 @@ argument_specs:
         type: str
       kaiwudb_local_max_map_count:
         description:
-          - Least value of the kernel's C(vm.max_map_count), of which a pod cannot change anything. The database's
+          - Minimum value of the kernel's C(vm.max_map_count), which a pod cannot set for itself. The database's
             own installer sets V(10000000).
           - A lower value is raised at once, and in C(/etc/sysctl.d/90-kaiwudb.conf) for the next start of the machine.
             By default it stays as it is.

@@ -20,8 +20,9 @@ argument_specs:
       kaiwudb_image:
         description:
           - Image of the database, with its registry and a tag or a digest.
-          - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster
-            only with playbook C(upgrade).
+          - Another image for an existing cluster is an upgrade.
+          - If you only add V(docker.io/) to the name, a running cluster keeps the short name until you run the
+            playbook C(upgrade).
           - Needed when the cluster is created.
         type: str
       kaiwudb_volumes:
@@ -58,7 +59,7 @@ argument_specs:
         type: str
       kaiwudb_wait_timeout:
         description:
-          - Seconds without any change after which a run stops waiting and fails.
+          - Seconds that a run waits without any progress before it fails.
           - 'Default: V(600).'
         type: str
       kaiwudb_kubeconfig:
@@ -67,43 +68,43 @@ argument_specs:
             them, as in E(KUBECONFIG). The first file that sets a value then wins.
           - If this and O(kaiwudb_host) are unset, the files named by E(KUBECONFIG) or C(~/.kube/config) are used,
             as by C(kubectl).
-          - Without this option, E(K8S_AUTH_KUBECONFIG) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_KUBECONFIG) is used.
         type: raw
       kaiwudb_context:
         description:
           - Name of the context in the kubeconfig. By default its current context.
-          - Without this option, E(K8S_AUTH_CONTEXT) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_CONTEXT) is used.
         type: str
       kaiwudb_host:
         description:
           - URL of the API server. It replaces the one in the kubeconfig.
-          - Without this option, E(K8S_AUTH_HOST) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_HOST) is used.
         type: str
       kaiwudb_api_key:
         description:
           - Bearer token.
-          - Without this option, E(K8S_AUTH_API_KEY) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_API_KEY) is used.
         type: str
         no_log: true
       kaiwudb_ca_cert:
         description:
           - Path of the CA certificate of the API server.
-          - Without this option, E(K8S_AUTH_SSL_CA_CERT) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_SSL_CA_CERT) is used.
         type: str
       kaiwudb_client_cert:
         description:
           - Path of a client certificate.
-          - Without this option, E(K8S_AUTH_CERT_FILE) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_CERT_FILE) is used.
         type: str
       kaiwudb_client_key:
         description:
           - Path of the key of O(kaiwudb_client_cert).
-          - Without this option, E(K8S_AUTH_KEY_FILE) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_KEY_FILE) is used.
         type: str
       kaiwudb_validate_certs:
         description:
           - Whether the API server's certificate must be valid. By default as in the kubeconfig, otherwise yes.
-          - Without this option, E(K8S_AUTH_VERIFY_SSL) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_VERIFY_SSL) is used.
         type: str
       kaiwudb_proxy:
         description:
@@ -111,7 +112,7 @@ argument_specs:
             library PySocks.
           - By default C(proxy-url) in the kubeconfig, then E(HTTPS_PROXY). Servers in E(NO_PROXY) are reached without
             the proxy of this option or of the environment.
-          - Without this option, E(K8S_AUTH_PROXY) counts.
+          - If it is not set, the environment variable E(K8S_AUTH_PROXY) is used.
         type: str
       kaiwudb_in_cluster:
         description:

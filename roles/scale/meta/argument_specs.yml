@@ -47,7 +47,7 @@ argument_specs:
         type: str
       kaiwudb_waive:
         description:
-          - Names of gates that may fail in this run.
+          - Names of gates (safety checks) that do not stop this run if they fail.
         type: list
         elements: str
       kaiwudb_max_runtime:

@@ -22,8 +22,9 @@ argument_specs:
       kaiwudb_image:
         description:
           - Image of the database, with its registry and a tag or a digest.
-          - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster
-            only with playbook C(upgrade).
+          - Another image for an existing cluster is an upgrade.
+          - If you only add V(docker.io/) to the name, a running cluster keeps the short name until you run the
+            playbook C(upgrade).
           - Needed when the cluster is created.
         type: str
       kaiwudb_security:
@@ -50,9 +51,9 @@ argument_specs:
         description:
           - 'V(local): a directory on a Kubernetes node, with one PersistentVolume for each pod.'
           - 'V(dynamic): the storage class provides the volumes.'
-          - 'Default for a new cluster: V(local) if an option of local volumes is given, or if no storage class
-            exists that keeps volumes with their data; else V(dynamic). If no such class is the default, C(kaiwudb_storage_class)
-            must name one.'
+          - A new cluster gets V(local) if you set an option of local volumes, or if Kubernetes has no suitable
+            storage class. Otherwise it gets V(dynamic).
+          - If the suitable class is not the default class, name it in C(kaiwudb_storage_class).
           - One of V(local), V(dynamic).
           - Cannot change later.
         type: str

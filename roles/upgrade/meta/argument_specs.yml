@@ -21,8 +21,9 @@ argument_specs:
       kaiwudb_image:
         description:
           - Image of the database, with its registry and a tag or a digest.
-          - Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster
-            only with playbook C(upgrade).
+          - Another image for an existing cluster is an upgrade.
+          - If you only add V(docker.io/) to the name, a running cluster keeps the short name until you run the
+            playbook C(upgrade).
           - Needed when the cluster is created.
         type: str
       kaiwudb_upgrade_snapshot:
@@ -86,7 +87,7 @@ argument_specs:
       kaiwudb_pre_pull:
         description:
           - Run the new image once on every Kubernetes node that needs it, before the first pod restarts.
-          - If a node cannot pull the image, the upgrade ends and nothing has restarted.
+          - If one of them cannot pull the image, the upgrade ends and nothing has restarted.
           - 'Default: V(true).'
         type: str
       kaiwudb_on_failure:
@@ -100,7 +101,7 @@ argument_specs:
         type: str
       kaiwudb_waive:
         description:
-          - Names of gates that may fail in this run.
+          - Names of gates (safety checks) that do not stop this run if they fail.
         type: list
         elements: str
       kaiwudb_max_runtime:

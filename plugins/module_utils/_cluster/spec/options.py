@@ -87,7 +87,8 @@ OPTIONS: tuple[Option, ...] = (
         "image",
         "image",
         "Image of the database, with its registry and a tag or a digest.",
-        "Another image for an existing cluster is an upgrade. Adding V(docker.io/) changes a running cluster only with playbook C(upgrade).",
+        "Another image for an existing cluster is an upgrade.",
+        "If you only add V(docker.io/) to the name, a running cluster keeps the short name until you run the playbook C(upgrade).",
         scope="template",
         required=True,
     ),
@@ -226,8 +227,8 @@ OPTIONS: tuple[Option, ...] = (
         "str",
         "V(local): a directory on a Kubernetes node, with one PersistentVolume for each pod.",
         "V(dynamic): the storage class provides the volumes.",
-        "Default for a new cluster: V(local) if an option of local volumes is given, or if no storage class exists that keeps volumes with their "
-        "data; else V(dynamic). If no such class is the default, O(storage_class) must name one.",
+        "A new cluster gets V(local) if you set an option of local volumes, or if Kubernetes has no suitable storage class. Otherwise it gets V(dynamic).",
+        "If the suitable class is not the default class, name it in O(storage_class).",
         choices=("local", "dynamic"),
         scope="volume",
         fixed=True,
@@ -250,7 +251,7 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "local_nodes",
         "names",
-        "Kubernetes nodes that may have volumes. Default: all schedulable nodes.",
+        "Kubernetes nodes that may have volumes. Default: all schedulable ones.",
         default=(),
         scope="volume",
     ),
@@ -295,7 +296,8 @@ OPTIONS: tuple[Option, ...] = (
         "V(sync): the same on any file system, but the disk has to sync twice for each device in a statement. This needs KWDB 3.1 or later.",
         "V(fast): a power failure can lose the last minute, and damage the stores.",
         "V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release allow that, or else V(sync).",
-        "A new production cluster gets V(auto). Trial and adopted clusters have V(fast). O(settings) take precedence in each call that names them.",
+        "A new production cluster gets V(auto). Trial and adopted clusters have V(fast).",
+        "Values in O(settings) override the settings of the mode. A later run without these values restores those of the mode.",
         choices=("sync", "fast", "journal", "auto"),
         scope="template",
     ),
@@ -365,8 +367,8 @@ OPTIONS: tuple[Option, ...] = (
         "V(node): the same, and each database node is also a region of its own, named after its pod (C(region=orders-0)). "
         "C(ALTER TABLE … CONFIGURE ZONE USING REBALANCE) and constraints for a single node need this.",
         "V(none): no location. The database then treats each node as its own region (C(region=NODE1)).",
-        "Default: V(node) for a new cluster on Kubernetes nodes with zones or without machines yet, else V(none). "
-        "A cluster without replicas always has V(none).",
+        "A new cluster gets V(node) if its Kubernetes nodes have zones or do not exist yet, and otherwise V(none). "
+        "A single node or a single-replica cluster always has V(none).",
         choices=("zone", "node", "none"),
         scope="template",
     ),
@@ -395,7 +397,7 @@ OPTIONS: tuple[Option, ...] = (
         "pod_security_context",
         "dict",
         "Security context of the pods.",
-        "If they run as root, give a C(fsGroup) other than 1000. Otherwise their files stay closed to a later O(run_as=restricted).",
+        "If they run as root, give a C(fsGroup) other than 1000. Otherwise the database cannot open its files after a later change to O(run_as=restricted).",
         scope="template",
     ),
     _build_option(
@@ -581,7 +583,7 @@ OPTIONS: tuple[Option, ...] = (
         "cluster has neither, a new password is stored in the Secret C(NAME-users) under the user's name.",
         "C(secret) creates a Secret like C(NAME-app), from which programs read how to log in as this user: V(NAME), or V(NAMESPACE/NAME) for a "
         "program in another namespace. C(database) is the database in its address.",
-        "Users that are not listed stay as they are. So do databases, grants, settings, zones and streams that are not in the next five options.",
+        "Users that are not listed stay as they are. The same holds for databases, grants, settings, zones and streams.",
     ),
     _build_option(
         "databases",
@@ -646,7 +648,9 @@ OPTIONS: tuple[Option, ...] = (
         "inventory, about changes that a role leaves undone, and about nodes that would leave without O(confirm).",
         default=False,
     ),
-    _build_option("waive", "gates", "Names of gates that may fail in this run.", default=()),
+    _build_option(
+        "waive", "gates", "Names of gates (safety checks) that do not stop this run if they fail.", default=()
+    ),
     _build_option(
         "max_runtime",
         "seconds",
@@ -658,7 +662,7 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "wait_timeout",
         "seconds",
-        "Seconds without any change after which a run stops waiting and fails.",
+        "Seconds that a run waits without any progress before it fails.",
         default=600,
         minimum=10,
     ),
@@ -697,7 +701,7 @@ OPTIONS: tuple[Option, ...] = (
         "pre_pull",
         "bool",
         "Run the new image once on every Kubernetes node that needs it, before the first pod restarts.",
-        "If a node cannot pull the image, the upgrade ends and nothing has restarted.",
+        "If one of them cannot pull the image, the upgrade ends and nothing has restarted.",
         default=True,
     ),
     _build_option(
