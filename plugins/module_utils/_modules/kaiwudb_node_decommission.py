@@ -10,7 +10,7 @@ from __future__ import annotations
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
-from .._cluster.plan import single_replica
+from .._cluster.plan import node_numbers, single_replica
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.step import CloseOperationStep, NodeStep, Step
 from .._cluster.run import planning, reading
@@ -54,7 +54,12 @@ class DecommissionTask(Task):
         plan = self._plan_decommission_or_recommission(ctx, self._row)
         if self.state == "active":  # streams may have waited for this node to stay
             plan = planning.plan_follow_up(ctx, plan)
-        return Draft(plan)
+        return Draft(plan).with_preflight(self._warn_of_ambiguous_number)
+
+    def _warn_of_ambiguous_number(self, ctx: Context, plan: Plan) -> Plan:
+        pod = ctx.names.pod_name(self._number)
+        warnings = node_numbers.warn_of_ambiguous_number(ctx.observed, self.node, pod, accepts_id=True)
+        return plan.with_early_warnings(warnings)
 
     def _find_node(self, ctx: Context) -> NodeRow:
         """Return the node's row of the database's node table. Raise Refusal if there is none, or no node answers."""
@@ -67,10 +72,10 @@ class DecommissionTask(Task):
         else:
             row = observed.database_node_of(observed.names.pod_name(self._number))
         if row is None:
-            nodes = ", ".join(f"{node.id} ({node.address})" for node in observed.nodes)
-            raise Refusal(
-                f"there is no node {self.node}; the cluster has {nodes}", Reason.UNKNOWN_NODE, resumable=False
-            )
+            wanted = f"with id {self._number}" if self._by_id else f"in a pod {observed.names.pod_name(self._number)}"
+            nodes = ", ".join(f"id={node.id} ({_find_pod_of_node(ctx, node) or 'no pod'})" for node in observed.nodes)
+            remedy = node_numbers.advise_on_node_id(observed, self.node, accepts_id=True) or f"Choose one of {nodes}."
+            raise Refusal(f"there is no node {wanted}", Reason.UNKNOWN_NODE, remedy, resumable=False)
         return row
 
     def _plan_decommission_or_recommission(self, ctx: Context, row: NodeRow) -> Plan:

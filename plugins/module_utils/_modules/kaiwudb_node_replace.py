@@ -9,7 +9,7 @@ from dataclasses import replace
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
-from .._cluster.plan import single_replica
+from .._cluster.plan import node_numbers, single_replica
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.replace import plan_replacement
 from .._cluster.plan.step import Step
@@ -49,6 +49,7 @@ class ReplaceTask(Task):
 
     def __init__(self, requested: Options, *, node: str, kubernetes_node: str = "", lost: bool = False) -> None:
         super().__init__(requested)
+        self.node = node
         self.pod, self.target, self.lost = parse_pod_name(requested["name"], node), kubernetes_node, lost
 
     def plan(self, ctx: Context) -> Draft:
@@ -72,7 +73,11 @@ class ReplaceTask(Task):
         self._save_loss_for_result(ctx, plan, loss)
         obstacles = (preflight.refuse_foreign_objects, storage_class.refuse_missing_storage_class)
         checks = (*preflight.PAUSE_AND_GATES, *obstacles, preflight.refuse_missing_rights)
-        return Draft(planning.plan_follow_up(ctx, plan), preflight=checks)
+        return Draft(planning.plan_follow_up(ctx, plan), preflight=(*checks, self._warn_of_ambiguous_number))
+
+    def _warn_of_ambiguous_number(self, ctx: Context, plan: Plan) -> Plan:
+        warnings = node_numbers.warn_of_ambiguous_number(ctx.observed, self.node, self.pod, accepts_id=False)
+        return plan.with_early_warnings(warnings)
 
     def _does_volume_outlive_claim(self, ctx: Context, ordinal: int) -> bool:
         """Return whether the pod's volume will still exist after its claim is deleted. A local volume always does."""
@@ -115,7 +120,8 @@ class ReplaceTask(Task):
         if self.pod not in ctx.observed.expected_pods():
             pods = ", ".join(ctx.observed.expected_pods())
             explanation = f"{ctx.spec.name} has no pod {self.pod}; it has {pods}"
-            raise Refusal(explanation, Reason.UNKNOWN_NODE, resumable=False)
+            remedy = node_numbers.advise_on_node_id(ctx.observed, self.node, accepts_id=False)
+            raise Refusal(explanation, Reason.UNKNOWN_NODE, remedy, resumable=False)
         if self.target and ctx.spec.storage != "local":
             problem = f"only works with local volumes; with {user_option_name('storage')}=dynamic leave it out"
             raise InputError("kubernetes_node", problem)

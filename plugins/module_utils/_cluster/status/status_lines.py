@@ -31,7 +31,7 @@ from .condition import judge_cluster_health
 
 NodeEntry = t.Mapping[str, t.Any]  # a node in the result of `kaiwudb_cluster_info`
 _NODE_COLUMNS = ("pod", "id", "kubernetes_node", "zone", "volume", "size", "build", "live", "replicas", "started_at")
-_NODE_TITLES = ("pod", "node", "kubernetes node", "zone", "volume", "size", "build", "live", "replicas", "started", "")
+_NODE_TITLES = ("pod", "id", "kubernetes node", "zone", "volume", "size", "build", "live", "replicas", "started", "")
 
 
 def format_status_lines(

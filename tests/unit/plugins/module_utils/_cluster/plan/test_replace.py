@@ -579,3 +579,8 @@ def test_gate_node_dead_shows_whether_the_lost_node_is_live(is_live, diagnosis, 
     found = check_before_replacement(state, engine_health(), replacement, loss)
     assert gate(found, "node_dead") == (value, "dead", value == "dead")
     assert gate(found, "process_ended")[0] == diagnosis
+
+
+def test_replacement_by_ordinal_names_the_pod_of_the_node_with_that_id(clock):
+    (notice,) = plan_by_module(clock, state_with_dead_node()).notices
+    assert notice.endswith("pod kw-2 (node id 3). For node id 2, set node to kw-1.")

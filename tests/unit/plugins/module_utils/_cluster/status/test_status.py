@@ -119,7 +119,7 @@ def test_status_shows_nodes_operations_and_connection_commands():
     ranges_lack = "ranges 4, 0 unavailable, 4 under-replicated"
     assert lines[0] == f"kw   KaiwuDB V3.2.1 · 1 of 3 nodes live · {ranges_lack} · insecure (!)"
     head, first, second, third, podless = (" ".join(line.split()) for line in lines[1:6])
-    assert head == "pod node kubernetes node zone volume size build live replicas started"
+    assert head == "pod id kubernetes node zone volume size build live replicas started"
     assert first == "kw-0 1 w1 a db.kw-0 10Gi V3.2.1 yes 20 2026-11-23 09:00:01+00:00"
     assert second == "kw-1 2 w2 - db.kw-1 10Gi V3.2.1 no 20 - not ready"
     assert third.endswith(" leaving") and podless.startswith("- 9 ")

@@ -255,3 +255,30 @@ def test_result_of_a_decommission_says_what_to_do_with_the_pod_of_the_node(clock
     world = World(clock, 4)
     world.engine[5] = {"ordinal": 4, "leaving": True, "live": False}
     assert re.search(advice, run_once(world, DecommissionTask, node=node, state=state, check=True)["follows"])
+
+
+@pytest.mark.parametrize(
+    ("node", "warnings"),
+    [
+        ("2", ("node: 2 is an ordinal, so it chooses pod kw-2 (node id 3). For node id 2, set node to kw-1.",)),
+        ("0", ()),
+        ("kw-2", ()),
+        ("id=2", ()),
+    ],
+)
+def test_ordinal_that_is_the_id_of_another_node_gives_a_warning_before_the_first_step(clock, node, warnings):
+    ctx, _client = context_and_server(live(), clock)
+    draft = DecommissionTask(KW, node=node, state="active").plan(ctx)
+    first = draft.run_preflight(ctx)
+    assert first.notices == first.warnings == warnings
+    assert not draft.run_recheck(ctx).notices
+
+
+@pytest.mark.parametrize(
+    ("node", "message"),
+    [("3", "no node in a pod kw-3.* For node id 3, set node to kw-2"), ("id=9", r"with id 9.* id=1 \(kw-0\)")],
+)
+def test_unknown_node_is_refused_with_what_to_write_instead(clock, node, message):
+    ctx, _client = context_and_server(live(), clock)
+    with refused("unknown_node", message):
+        DecommissionTask(KW, node=node, state="active").plan(ctx)
