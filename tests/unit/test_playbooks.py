@@ -47,7 +47,12 @@ def test_playbook_writes_to_the_current_directory_if_pwd_is_not_set():
 def test_artifact_names_the_clusters_that_cannot_be_read(tmp_path, playbook):
     arguments = ("-i", "a,b", "-e", f"kaiwudb_namespace=db kaiwudb_kubeconfig={tmp_path}/missing")
     done = run_playbook(
-        tmp_path, *arguments, f"kaiwudb.kubernetes.{playbook}", JOB_ID="1", ANSIBLE_SHOW_CUSTOM_STATS="1"
+        tmp_path,
+        *arguments,
+        f"kaiwudb.kubernetes.{playbook}",
+        JOB_ID="1",
+        INVENTORY_ID="1",
+        ANSIBLE_SHOW_CUSTOM_STATS="1",
     )
     assert json.loads(done.stdout.partition("RUN:")[2])["kaiwudb_job"]["failed"] == ["a", "b"]
 

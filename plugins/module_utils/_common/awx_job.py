@@ -9,4 +9,7 @@ import os
 
 def read_awx_job_id() -> str:
     """Return the number of the AWX job in which this process runs; "" outside AWX."""
-    return os.environ.get("AWX_JOB_ID") or os.environ.get("JOB_ID", "")
+    if job_id := os.environ.get("AWX_JOB_ID"):
+        return job_id
+    # Other schedulers set JOB_ID, too. AWX always sets INVENTORY_ID with it.
+    return os.environ.get("JOB_ID", "") if os.environ.get("INVENTORY_ID") else ""

@@ -33,7 +33,7 @@ def test_events_are_short_and_have_the_whole_text():
 
 
 def test_table_and_artifact_say_what_is_left(monkeypatch):
-    monkeypatch.setenv("JOB_ID", "7")
+    monkeypatch.setenv("AWX_JOB_ID", "7")
     results = {
         "a": {"in_progress": True, "inventory": {"kaiwudb_image": "new"}},
         "b": {"remaining": ["upgrade/b-0"]},

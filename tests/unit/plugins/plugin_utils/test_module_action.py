@@ -340,7 +340,7 @@ def test_action_passes_inventory_path_and_host_to_modules_that_have_these_option
     ):
         action.run(task_vars={"inventory_hostname": host})
         assert action._task.args == KW | wanted
-    monkeypatch.setenv("JOB_ID", "7")  # the files of an AWX job are gone afterwards
+    monkeypatch.setenv("AWX_JOB_ID", "7")  # the files of an AWX job are gone afterwards
     assert module_action.format_inventory_arguments(["/runner/inventory"]) == ""
 
 

@@ -20,7 +20,9 @@ OWN_PLAY = """
 
 @pytest.mark.exhaustive
 def test_playbook_prints_its_failure_once_and_keeps_it_for_the_next_job(tmp_path):
-    done = run_playbook(tmp_path, *ARGUMENTS, "kaiwudb.kubernetes.remove", ANSIBLE_SHOW_CUSTOM_STATS="1", JOB_ID="1")
+    done = run_playbook(
+        tmp_path, *ARGUMENTS, "kaiwudb.kubernetes.remove", ANSIBLE_SHOW_CUSTOM_STATS="1", JOB_ID="1", INVENTORY_ID="1"
+    )
     output = done.stdout + done.stderr
     (line,) = (line for line in output.splitlines() if "kaiwudb_confirm: " in line)
     assert json.loads(line.removeprefix("fatal: [orders]: FAILED! => ")).keys() == {"changed", "msg", "reason"}

@@ -55,11 +55,13 @@ def test_failure_of_a_module_has_the_same_fields_for_any_kind_of_error(error, re
 
 def test_caller_of_any_module_is_named_after_the_awx_job_or_else_the_user(monkeypatch):
     monkeypatch.setattr(module.socket, "gethostname", lambda: "awx-7")
-    for name in ("AWX_JOB_ID", "JOB_ID"):
+    for name in ("AWX_JOB_ID", "JOB_ID", "INVENTORY_ID"):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setattr(module.getpass, "getuser", lambda: "ann")
     assert module.describe_awx_job_or_user() == "ann on awx-7"
     monkeypatch.setenv("JOB_ID", "4711")
+    assert module.describe_awx_job_or_user() == "ann on awx-7", "other schedulers set it, too"
+    monkeypatch.setenv("INVENTORY_ID", "2")
     assert module.describe_awx_job_or_user() == "awx-job-4711 on awx-7"
 
 

@@ -59,7 +59,7 @@ def test_refusal_gives_the_command_that_works_with_its_downtime_and_the_newest_b
 
 
 def test_refusal_in_awx_names_the_job_template_instead_of_a_command(clock, monkeypatch):
-    monkeypatch.setenv("JOB_ID", "7")
+    monkeypatch.setenv("AWX_JOB_ID", "7")
     message = failure(run_once, cluster_with_series(clock), options={"image": NEW}).msg
     assert f"the job template of upgrade.yml, with kaiwudb_image={NEW}, kaiwudb_upgrade_offline=true" in message
     assert "ansible-playbook" not in message
