@@ -23,6 +23,8 @@ _KeptOptions = t.Sequence[t.Mapping[str, t.Any]]
 
 # Options that playbooks change without the inventory, or that were derived from the Kubernetes cluster.
 _SET_WITHOUT_INVENTORY = ("image", "restart_id", "locality")
+# Playbooks ui and pause pass only these options, whatever else the inventory has.
+_SET_ALONE = frozenset({"ui", "ui_node_port", "paused"})
 
 
 def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple[dict[str, t.Any], ...]:
@@ -31,7 +33,7 @@ def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple
     Each entry has `option` and `value`. If the value was given after the cluster was created, it also has `since`
     and `who`.
     """
-    if observed.statefulset is None:
+    if observed.statefulset is None or _sets_only_ui_or_pause(spec):
         return ()
     default_values = default_options(spec.profile)
     rows = []
@@ -48,6 +50,12 @@ def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple
         if name not in spec.requested and not is_derived and value not in (default_values[name], None, (), {}, []):
             rows.append({"option": name, "value": masking.mask_secrets(value, name), **since})
     return tuple(rows)
+
+
+def _sets_only_ui_or_pause(spec: Spec) -> bool:
+    if spec.strict or set(spec.operations) != {"reconfigure"} or _SET_ALONE.isdisjoint(spec.requested):
+        return False
+    return all(name in _SET_ALONE for name in FORGETTABLE if name in spec.requested)
 
 
 def format_options_kept_from_earlier_runs(options: _KeptOptions) -> list[str]:

@@ -82,3 +82,18 @@ def test_forgotten_option_returns_to_its_default():
     wanted = spec_for(state, forget=["extra_args"])
     assert wanted.extra_args == () and "extra_args" in wanted.requested
     assert kept_options.find_options_kept_from_earlier_runs(wanted, state) == ()
+
+
+@pytest.mark.parametrize(
+    ("requested", "is_listed"),
+    [
+        ({"ui": "nodeport"}, False),
+        ({"paused": True}, False),
+        ({"ui": "nodeport", "strict": True}, True),
+        ({"ui": "nodeport", "cache": "1GiB"}, True),
+        ({}, True),
+    ],
+)
+def test_run_that_sets_only_ui_or_pause_lists_no_kept_options(requested, is_listed):
+    state = live(options=spec(extra_args=["--bogus=1"]))
+    assert bool(plan(state, operations="reconfigure", **requested).kept) is is_listed
