@@ -97,10 +97,15 @@ class Plan:
         lines += kept_options.format_options_kept_from_earlier_runs(self.kept)
         if self.gates:
             lines += ["gates:", *(f"  {line}" for line in format_gate_lines(self.gates))]
-        if self.remaining:
-            summary = "left for a later run" if self.held or self.paused else "not allowed in this run"
-            lines.append(f"{summary}: {', '.join(step.id for step in self.remaining)}")
+        lines += self._format_remaining_steps()
         return [self.headline, *(f"  {line}" for line in (*self.notices, *lines))]
+
+    def _format_remaining_steps(self) -> list[str]:
+        ids_by_run: dict[str, list[str]] = {}
+        for step in self.remaining:
+            run = "a later run" if self.held or self.paused else f"playbook {playbook_for_operation(step.operation)}"
+            ids_by_run.setdefault(run, []).append(step.id)
+        return [f"left for {run}: {', '.join(ids)}" for run, ids in ids_by_run.items()]
 
     def build_ansible_diff(self) -> dict[str, str]:
         """Return the changes in the format of Ansible's diff, one line per field."""

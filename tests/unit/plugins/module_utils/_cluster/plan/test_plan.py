@@ -141,7 +141,7 @@ def test_plan_is_available_as_text_diff_and_data():
         "  1  upgrade/kw-2  node 3",
         "  gates:",
         "    ok  space  1 B",
-        "  not allowed in this run: initialize",
+        "  left for playbook deploy: initialize",
     ]
     assert made.build_ansible_diff() == {"before": "b: 1\nc: 4\n", "after": "a: 3\nb: 2\n"}
     assert made.to_module_result() == {
@@ -183,3 +183,11 @@ def test_plan_text_says_that_steps_are_left_for_later_after_a_canary_or_in_a_pau
 def test_plan_counts_as_changing_the_cluster_unless_its_steps_only_wait(step, writes):
     steps = (Step(step, "x"),)
     assert Plan("", steps).has_writing_steps is writes and not Plan("", (), steps).has_writing_steps
+
+
+def test_plan_names_the_playbook_for_each_step_that_it_leaves():
+    remaining = (Step("scale_in/kw-3", "", "scale_in"), Step("upgrade/kw-2", "", "upgrade"))
+    assert Plan("kw: nothing to do", (), remaining).format_plan_lines()[1:] == [
+        "  left for playbook scale: scale_in/kw-3",
+        "  left for playbook upgrade: upgrade/kw-2",
+    ]
