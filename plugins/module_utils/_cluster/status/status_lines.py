@@ -103,6 +103,9 @@ def _format_headline(ctx: Context, health: EngineHealth | None) -> str:
         "stopped": f"stopped since {observed.stopped_since}",
         "silent": f"no node answers: {observed.engine_silence}",
     }.get(condition.code, f"{condition.live} of {condition.nodes} nodes live")
+    rows = map(observed.database_node_of, observed.expected_pods())
+    if leaving := [row for row in rows if row and row.is_up and row.is_decommissioning]:
+        state += f", plus {len(leaving)} leaving"
     if health:
         ranges = health.assess_replication(observed)
         lacking = "still spreading" if summary["ranges"] == "spreading" else "under-replicated"

@@ -117,7 +117,7 @@ def test_status_shows_nodes_operations_and_connection_commands():
     cluster = live(nodes=rows, journal=working, pods=[pod(0), pod(1, ready=False), pod(2)])
     lines = status_lines(cluster, engine_health(ranges((1, 2, 7), 4)), ["settle"])
     ranges_lack = "ranges 4, 0 unavailable, 4 under-replicated"
-    assert lines[0] == f"kw   KaiwuDB V3.2.1 · 1 of 3 nodes live · {ranges_lack} · insecure (!)"
+    assert lines[0] == f"kw   KaiwuDB V3.2.1 · 1 of 3 nodes live, plus 1 leaving · {ranges_lack} · insecure (!)"
     head, first, second, third, podless = (" ".join(line.split()) for line in lines[1:6])
     assert head == "pod id kubernetes node zone volume size build live replicas started"
     assert first == "kw-0 1 w1 a db.kw-0 10Gi V3.2.1 yes 20 2026-11-23 09:00:01+00:00"
@@ -355,3 +355,8 @@ def test_status_of_a_missing_cluster_needs_no_right_to_list_volumes():
 def test_dead_decommissioning_node_is_counted_in_the_status():
     rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_live=False, is_available=False, is_decommissioning=True)]
     assert " 3 of 4 nodes live " in status_lines(live(4, nodes=rows), engine_health())[0]
+
+
+def test_headline_names_live_nodes_that_are_leaving():
+    rows = [row(1, 0), row(2, 1), row(3, 2), row(4, 3, is_decommissioning=True)]
+    assert " 3 of 4 nodes live, plus 1 leaving " in status_lines(live(4, nodes=rows), engine_health())[0]
