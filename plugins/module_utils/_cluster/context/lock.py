@@ -46,6 +46,16 @@ def may_have_active_run(client: Client, names: Names) -> bool:
     return True
 
 
+def describe_overdue_renewal(client: Client, names: Names) -> str:
+    """Return a sentence if the lock's renewal is overdue; else "". It proves nothing, because clocks may differ."""
+    with suppress(KubeError):
+        spec = (client.get("Lease", names.lock, names.namespace) or {}).get("spec", {})
+        renewed_at = to_unix_time(spec.get("renewTime"))
+        if spec.get("holderIdentity") and renewed_at and (seconds := time.time() - renewed_at) > LEASE_SECONDS:
+            return f"the run has been silent for {seconds:.0f} s. If it was interrupted, run the same playbook again."
+    return ""
+
+
 def is_operation_running_or_finished(client: Client, names: Names, lease: Object | None) -> bool:
     """Return whether a run is working on the operation in the journal, or the operation has ended.
 

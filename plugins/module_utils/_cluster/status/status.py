@@ -111,6 +111,12 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
         damaged_pods=[pod for pod, log in crash_logs.items() if has_damaged_store(ctx.observed, pod, log)],
         stored_snapshot=judge_snapshot(ctx, snapshot) if snapshot and snapshot.stage is Stage.KEPT else DONE,
     )
+    if (
+        ctx.observed.journal.operation
+        and has_active_run
+        and (overdue := lock.describe_overdue_renewal(client, ctx.names))
+    ):
+        cluster_info["status"].append(f"  warning  {overdue}")
     return {**cluster_info, "status": [*cluster_info["status"], *unchecked, *memory_maps.read_memory_map_warning(ctx)]}
 
 

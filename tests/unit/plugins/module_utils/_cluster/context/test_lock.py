@@ -404,3 +404,12 @@ def test_lock_counts_as_held_by_an_active_run_while_its_lease_is_renewed(client,
     client.fail.clear()
     client.put(manifests.build_journal_configmap(NAMES, Journal().to_configmap_data()))
     assert lock.may_have_active_run(client, NAMES)
+
+
+def test_overdue_renewal_is_described_before_the_run_counts_as_interrupted(client, own_lock):
+    assert not lock.describe_overdue_renewal(client, NAMES)
+    take_lock(own_lock)
+    lease_spec(client)["renewTime"] = format_lease_time(lock.time.time() - 5)
+    assert not lock.describe_overdue_renewal(client, NAMES)
+    lease_spec(client)["renewTime"] = format_lease_time(lock.time.time() - 60)
+    assert "silent for 60 s" in lock.describe_overdue_renewal(client, NAMES)
