@@ -297,8 +297,15 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
     # ---- output
 
     def _choose_line_prefix(self) -> str:
-        """Return the name with which printed lines begin: the inventory host, or else the cluster's name."""
-        return self._host or str(self._task.args.get("name") or "")
+        """Return the name with which printed lines begin: the inventory host, or else the cluster's name.
+
+        In a user's loop one host may manage several clusters, so both are shown.
+        """
+        name = str(self._task.args.get("name") or "")
+        is_in_users_loop = "ansible_loop_var" in self._variables and "__kaiwudb_in_playbook" not in self._variables
+        if is_in_users_loop and self._host and name not in ("", self._host):
+            return f"{self._host}/{name}"
+        return self._host or name
 
     def _show_progress_line(self, line: str) -> None:
         if not self._task.no_log:

@@ -326,6 +326,12 @@ def test_progress_lines_begin_with_the_inventory_host(remote, local, lines, host
     assert lines[2:] == [f"{label}: upgrade\n  1 kw: x"]
 
 
+@pytest.mark.parametrize(("host", "label"), [("f1", "f1/kw"), ("kw", "kw"), ("localhost", "kw")])
+def test_progress_lines_in_a_loop_name_the_cluster(local, lines, host, label):
+    local().run_with_this_python(inventory_hostname=host, ansible_loop_var="item")
+    assert lines == [f"{label}    kw-2 waits"]
+
+
 def test_action_passes_inventory_path_and_host_to_modules_that_have_these_options(remote, monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(module_action.context, "CLIARGS", {"inventory": [f"{tmp_path}/my fleet.yml", "/etc/more.yml"]})
