@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ..module_utils._common.tables import format_table
-from ..module_utils._common.wording import pluralize
+from ..module_utils._common.tables import MAX_CELL_WIDTH, format_table
+from ..module_utils._common.wording import join_first_few, pluralize
 from . import awx, unsaved_extra_vars
 
 Result = t.Mapping[str, t.Any]
@@ -127,12 +127,19 @@ def format_result_cells(result: Result) -> list[str]:
     # For some seconds after a pod has ended, the database still counts its node as live.
     is_outdated = live is not None and ready is not None and ready < live
     return [
-        result.get("did") or ("failed" if failed else "nothing to do"),
+        _shorten_list(result.get("did") or "") or ("failed" if failed else "nothing to do"),
         "" if live is None or not total else f"{ready if is_outdated else live}/{total}",
         "" if is_outdated else cluster.get("ranges") or "",
         result.get("took") or "",
         _format_note(result),
     ]
+
+
+def _shorten_list(text: str) -> str:
+    """Leave out the last items of a list with commas until it fits a cell, so that no word is cut."""
+    items = text.split(", ")
+    candidates = (join_first_few(items, count) for count in range(len(items), 0, -1))
+    return next((candidate for candidate in candidates if len(candidate) <= MAX_CELL_WIDTH), text)
 
 
 def _format_migration_cells(result: Result) -> list[str]:

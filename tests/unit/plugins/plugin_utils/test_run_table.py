@@ -131,3 +131,9 @@ def test_run_shows_its_table_and_stops_before_the_next_cluster_above_max_fail_pe
     assert re.findall(r"(?m)^(\w) +deploy +done by", done.stdout) == list(begun), done.stdout + done.stderr
     stopped = "The run stops before the next cluster: 1 of 2 failed" in done.stdout + done.stderr
     assert done.returncode == 2 and stopped is (begun == "ab")
+
+
+def test_long_list_of_steps_is_shortened_between_steps():
+    did = "namespace, certificates, create ×7, start, initialize, account, durability"
+    row = format_run_summary({"orders": DONE | {"did": did}}, "deploy")[1]
+    assert "  namespace, certificates, create ×7, start and 3 more  " in row
