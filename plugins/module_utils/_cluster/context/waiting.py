@@ -19,6 +19,7 @@ from ..spec.images import suggest_other_names
 from ..state.damaged_stores import shows_damaged_store
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
+from ..state.pods import extract_cause_from_kubelet_message
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
 from ..state.verdict import Verdict
 from ..state.way_back import describe_kube_node_remedy
@@ -218,8 +219,9 @@ def _build_permanent_failure_error(
         remedy = f"{explain_stuck_upgrade(ctx.observed)}."
     elif verdict.never == Reason.CONTAINER_CRASH and shows_damaged_store(ctx.observed, "\n".join(evidence["log"])):
         remedy = "Its store is probably damaged. Playbook status shows the cure once it has crashed three times."
-    elif verdict.never == Reason.IMAGE_PULL and ctx.spec.image:
-        remedy = f"{_describe_remedy_for_reason(verdict.never)} {suggest_other_names(ctx.spec.image)}".rstrip()
+    elif verdict.never == Reason.IMAGE_PULL:
+        verdict = _add_pull_error_to_verdict(verdict, evidence["events"])
+        remedy = _advise_on_image(ctx, verdict.why)
     elif verdict.never == Reason.VOLUME_MOUNT:
         remedy = missing_directories.describe_missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
     elif is_unschedulable and "Insufficient" in verdict.why:
@@ -228,7 +230,8 @@ def _build_permanent_failure_error(
         remedy = describe_kube_node_remedy(ctx.observed, verdict.pod)
     else:
         remedy = _describe_remedy_for_reason(verdict.never)
-    remedy += f" Last events: {'; '.join(evidence['events'][-3:])}." if evidence["events"] else ""
+    if verdict.never != Reason.IMAGE_PULL:
+        remedy += _format_new_events(verdict, evidence["events"])
     remedy += f" Last log: {crash_cause}" if evidence["log"] else ""
     what_is_stuck = "; its Kubernetes node ".join(filter(None, (verdict.why, node_problem)))
     facts: dict[str, t.Any] = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
@@ -237,11 +240,31 @@ def _build_permanent_failure_error(
     return TaskError(f"{what_is_stuck} (for {lasted:.0f} s)", verdict.never, remedy, **facts)
 
 
+def _format_new_events(verdict: Verdict, events: t.Sequence[str]) -> str:
+    """Return a sentence with the last events, without those that repeat the verdict or each other."""
+    new_events = [event for event in dict.fromkeys(events[-3:]) if event.partition(": ")[2] not in verdict.why]
+    return f" Last events: {'; '.join(new_events)}." if new_events else ""
+
+
+def _add_pull_error_to_verdict(verdict: Verdict, events: t.Sequence[str]) -> Verdict:
+    """Add the registry's answer from the events if the pod's status has only the back-off."""
+    failures = [event.removeprefix("Failed: ") for event in events if event.startswith("Failed: Failed to pull")]
+    if not failures or not verdict.why.endswith("ImagePullBackOff"):
+        return verdict
+    return replace(verdict, why=f"{verdict.why}: {extract_cause_from_kubelet_message(failures[-1])}")
+
+
+def _advise_on_image(ctx: Context, error: str) -> str:
+    option = user_option_name("image")
+    remedy = f"Correct {option}, the registry or {user_option_name('image_pull_secrets')}, and run again."
+    undo = f" To undo the change, set {option} back to the old value." if ctx.observed.initialized else ""
+    other_names = suggest_other_names(ctx.spec.image or "", error)
+    return f"{remedy}{undo} {other_names}" if other_names else f"{remedy}{undo}"
+
+
 def _describe_remedy_for_reason(reason_code: str) -> str:
-    image, clear_volume = user_option_name("image"), f"set {user_option_name('volumes')} to archive or wipe"
+    clear_volume = f"set {user_option_name('volumes')} to archive or wipe"
     return {
-        "image_pull": f"Correct {image}, the registry or {user_option_name('image_pull_secrets')}, and run again. The "
-        f"other pods of a running cluster keep serving. To undo the change, set {image} back to the old value.",
         "unschedulable": "Provide a Kubernetes node for the pod (volume, taints, resources), or set "
         f"{user_option_name('anti_affinity')} to preferred if there are too few, and run again.",
         "container_crash": "Correct the error that the last log line shows, and run again.",

@@ -4,10 +4,14 @@
 
 from __future__ import annotations
 
+import re
+
 # From KWDB's README.
 KWDB = "docker.io/kwdb/kwdb"
 KWDB_IN_CHINA = "registry.cn-hangzhou.aliyuncs.com/kwdb/kwdb"
 KWDB_AT_GITHUB = "ghcr.io/kwdb/kwdb"
+
+_SHORT_NAME_ERROR = re.compile("ImageInspectError|short.name")  # only CRI-O reports these
 
 
 def qualify_image(image: str) -> str:
@@ -23,11 +27,11 @@ def is_same_image(first: str | None, second: str | None) -> bool:
     return qualify_image(first or "") == qualify_image(second or "")
 
 
-def suggest_other_names(image: str) -> str:
+def suggest_other_names(image: str, error: str) -> str:
     """Return sentences on the full name and the mirrors of an image that cannot be pulled; "" if there are none."""
     full_name = qualify_image(image)
     sentences = []
-    if not image.startswith("docker.io/") and full_name != image:
+    if _SHORT_NAME_ERROR.search(error) and not image.startswith("docker.io/") and full_name != image:
         sentences.append(f"CRI-O needs the name with its registry, such as {full_name}.")
     tag = full_name.removeprefix(KWDB)
     if tag.startswith((":", "@")):

@@ -172,7 +172,8 @@ def find_start_failure(pod: Object, container_name: str = "") -> Verdict | None:
 
 # Parts of a kubelet's message that only name its internal calls, or repeat the image or the pod.
 _INTERNAL_CALLS = re.compile(
-    r'MountVolume\.\w+ .*|[Bb]ack-off .*|ErrImagePull|rpc error|code = .*|failed to [\w ]+ "[^"]*"|failed to do request|(Head|Get) "[^"]*"|dial tcp|\S+/\S+:\S+'
+    r'MountVolume\.\w+ .*|[Bb]ack-off .*|ErrImagePull|rpc error|code = .*|[Ff]ailed to [\w ]+ "[^"]*"'
+    r'|failed to do request|(Head|Get) "[^"]*"|dial tcp|\S+/\S+:\S+'
 )
 
 

@@ -68,7 +68,7 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(ctx,
     ctx.client.event_list = [{"reason": f"Failed{number}", "message": "said"} for number in range(10)]
     ctx.client.log_text = {True: "old line\nlast line\n", False: "never read"}
     evidence = {"events": [f"Failed{number}: said" for number in range(2, 10)], "log": ["old line", "last line"]}
-    message = r"ImagePullBackOff.* Last events: Failed7: said; Failed8: said; Failed9: said\. Last log: last line$"
+    message = r"ImagePullBackOff.* Last log: last line$"
     with refused("image_pull", message, step="upgrade/kw-2", node="kw-2", waited=3, evidence=evidence):
         wait(ctx, PULL)
     assert clock.now == 1003.0
@@ -86,7 +86,8 @@ BAD_PORT = '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "sta
         (CRASH, BAD_PORT, {}, ": port not specified$"),
         (CRASH, "ERROR: permission denied", {}, "run_as"),
         (CRASH, "sh: 1: exec: /kaiwudb/bin/kwbase: Permission denied", {}, "run_as"),
-        (PULL, "", {}, "docker.io/kwdb/kwdb:3.2.1.*aliyuncs.com/kwdb/kwdb:3.2.1.*ghcr.io/kwdb/kwdb:3.2.1"),
+        (replace(PULL, why="ImageInspectError"), "", {}, "CRI-O .* docker.io/kwdb/kwdb:3.2.1"),
+        (PULL, "", {}, "aliyuncs.com/kwdb/kwdb:3.2.1.*ghcr.io/kwdb/kwdb:3.2.1"),
         (PULL, "", {"image": "registry.example/kwdb:3.2.1"}, "back to the old value.$"),
         (CRASH, "ERROR: permission denied", {"container_security_context": {"runAsUser": 7}}, "log line"),
     ],
@@ -268,3 +269,17 @@ def test_wait_reports_the_progress_of_several_pods_when_it_changes(ctx):
     wait(ctx, progress(4), *[NOT_YET] * 4, DONE, poll_seconds=1.0)
     # Not reported: 1, where the wait began, 3, which came within five seconds of 2, and verdicts without a count.
     assert ctx.handover.lines == [f"upgrade/kw-2   {done} of 5 pods ready" for done in (2, 4)]
+
+
+@pytest.mark.parametrize("status", ["ImagePullBackOff", "ErrImagePull: not found"])
+def test_missing_image_is_explained_once(ctx, status):
+    failed = 'Failed to pull image "kwdb/kwdb:9": rpc error: code = NotFound: docker.io/kwdb/kwdb:9: not found'
+    ctx.client.event_list = [{"reason": "Failed", "message": text} for text in (failed, "Error: ErrImagePull", failed)]
+    message = failure(wait, ctx, replace(PULL, why=status)).msg
+    assert message.count("not found") == 1
+    assert not re.search("CRI-O|rpc error|Failed", message)
+
+
+def test_events_that_repeat_the_cause_or_each_other_are_left_out(ctx):
+    ctx.client.event_list = [{"reason": "Failed", "message": text} for text in (UNSCHEDULABLE.why, "more", "more")]
+    assert "Last events: Failed: more." in failure(wait, ctx, UNSCHEDULABLE).msg
