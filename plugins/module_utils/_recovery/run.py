@@ -208,7 +208,7 @@ class RebuildRun:
         table = next(target for target in reversed(self.plan.targets) if str(target.item.id) in tables)
         remedy = (
             "The cluster is open, and streams and backups wait. What could be loaded of such a table has a temporary "
-            f"name, such as {table.temporary_sql_name}. Mend the cause, or drop that table and restore "
+            f"name, such as {table.temporary_sql_name}. Correct the cause, or drop that table and restore "
             f"{table.display_name} from an older backup; then run again. Or take the tables as they are with "
             f"{user_option_name('accept_differences')}=true."
         )

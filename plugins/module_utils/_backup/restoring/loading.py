@@ -206,7 +206,7 @@ class TableLoader:
 
     def _raise_if_damaged(self, table_part: TablePart) -> None:
         if damage := part_files.describe_damaged_files(self.destination, self.backup, table_part.part):
-            remedy = "Mend this file and run again, or drop what is loaded and restore another backup."
+            remedy = "Repair this file and run again, or drop what is loaded and restore another backup."
             raise TaskError(f"backup {self.backup.folder} is damaged: {damage}", Reason.DAMAGED, remedy)
 
     def _process_in_parallel(

@@ -250,7 +250,9 @@ class Bucket:
             following = answer.get("NextContinuationToken") or ""
             if page and (min(page) > after or (token and following not in ("", token))):
                 return page, max(page), following
-        raise TaskError(f"{self.url} cannot be read: the store cuts its list of files short.", Reason.DESTINATION)
+        raise TaskError(
+            f"{self.url} cannot be read: the S3 server returns an incomplete list of files.", Reason.DESTINATION
+        )
 
     def _find_size(self, listed: t.Mapping[str, t.Any]) -> int:
         return ARCHIVED if self._is_archived(listed) else int(listed["Size"])

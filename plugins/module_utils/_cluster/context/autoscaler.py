@@ -31,7 +31,7 @@ def judge_unschedulable_pod(ctx: Context, verdict: Verdict) -> Verdict:
     event = fallback_if_forbidden(lambda: _read_scale_up_event(ctx, verdict.pod), "")
     if not event:
         return replace(verdict, patience=min(ANSWER_SECONDS, ctx.spec.wait_timeout - 1))
-    why = f"pod {verdict.pod} waits for a new machine: {event}"
+    why = f"pod {verdict.pod} waits for a new Kubernetes node: {event}"
     return replace(verdict, why=why, progress=why, never="", kind=f"machine for {verdict.pod}")
 
 

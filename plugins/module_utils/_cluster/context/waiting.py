@@ -218,7 +218,7 @@ def _build_permanent_failure_error(
     elif verdict.never == Reason.CONTAINER_CRASH and is_upgrade_stuck(ctx.refresh_database_nodes()):
         remedy = f"{explain_stuck_upgrade(ctx.observed)}."
     elif verdict.never == Reason.CONTAINER_CRASH and shows_damaged_store(ctx.observed, "\n".join(evidence["log"])):
-        remedy = "Its store is probably damaged. Playbook status shows the cure once it has crashed three times."
+        remedy = "Its store is probably damaged. Playbook status shows what to do once it has crashed three times."
     elif verdict.never == Reason.IMAGE_PULL:
         verdict = _add_pull_error_to_verdict(verdict, evidence["events"])
         remedy = _advise_on_image(ctx, verdict.why)
@@ -277,7 +277,7 @@ def _describe_remedy_for_reason(reason_code: str) -> str:
         "of the storage driver) and run again.",
         "snapshot": "Look at the events of the VolumeSnapshot, and at the log of the storage driver.",
         "store_returned": f"Nothing in it was touched. Move the directory away, or {clear_volume}, and run again.",
-        "store_retired": "Scale in to the old number of replicas, or keep the node (playbook decommission, "
+        "store_retired": "Scale in to the old number of nodes, or keep the node (playbook decommission, "
         "kaiwudb_node_state=active).",
         "volume_not_empty": "Nothing in it was touched. Move the data away, choose another "
         f"{user_option_name('local_path')}, or {clear_volume}.",

@@ -48,7 +48,7 @@ def check_underreplicated_ranges(
 ) -> Gate:
     """Return the gate that fails if a range lacks replicas. The run waits for it, unless a range can never be copied."""
     stuck_ranges = find_stuck_ranges(health, observed, underreplicated_ranges)
-    remedy = " ".join(item.message for item in stuck_ranges) or "Wait until the database has restored them."
+    remedy = " ".join(item.message for item in stuck_ranges) or "Wait until the database has created the missing ones."
     explanation = f"Range {ranges.format_ranges(underreplicated_ranges)} has too few live replicas. {remedy}"
     gate = build_gate_that_fails_if_any("ranges_underreplicated", underreplicated_ranges, explanation)
     return replace(gate, hopeless=bool(stuck_ranges), may_last=calculate_long_wait_seconds(health, observed))
@@ -123,7 +123,7 @@ def check_before_disruption(
             steady_seconds,
             f"All ranges have their replicas now. This must still be so after {steady_seconds:.0f} s. Wait."
             if replication.is_complete
-            else "Some ranges do not have all their replicas yet. Wait until the database has restored them.",
+            else "Some ranges do not have all their replicas yet. Wait until the database has created the missing ones.",
         ),
         build_gate_that_fails_if_any(
             "jobs_running",

@@ -210,7 +210,7 @@ def choose_default_locality(spec: Spec, kube_nodes: _ListedObjects) -> Spec:
     if localities_by_kube_node(kube_nodes):
         return spec.with_derived_option("locality", "node", "the Kubernetes nodes have zones")
     if awaits_first_machine(spec, kube_nodes):
-        return spec.with_derived_option("locality", "node", "the machines that are yet to come may have zones")
+        return spec.with_derived_option("locality", "node", "Kubernetes nodes that are added later may have zones")
     return spec
 
 

@@ -33,7 +33,7 @@ def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -
     if needed_replicas > spec.replicas:
         last_pod = observed.names.pod_name(needed_replicas - 1)
         raise Refusal(
-            f"StatefulSet {spec.name} does not exist, but pods up to {last_pod} run. With {spec.replicas} replicas, "
+            f"StatefulSet {spec.name} does not exist, but pods up to {last_pod} run. With {spec.replicas} nodes, "
             "Kubernetes would delete the surplus pods before their data has moved",
             Reason.ORPHANED_PODS,
             f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in.",
@@ -47,7 +47,7 @@ def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -
     needed_replicas, volume = max(kept_volumes, default=(0, ""))
     if needed_replicas > spec.replicas:
         raise Refusal(
-            f"{volume} still has the data of a node that was never decommissioned. With {spec.replicas} replicas this "
+            f"{volume} still has the data of a node that was never decommissioned. With {spec.replicas} nodes this "
             "data would be missing",
             Reason.ORPHANED_VOLUMES,
             f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in. Or delete the volume, if nobody "
@@ -70,8 +70,8 @@ def refuse_too_few_nodes_for_anti_affinity(
     usable = len(obstacles) - len(reasons)
     if usable < spec.replicas:
         option, details = user_option_name("anti_affinity"), f" ({'; '.join(reasons)})" if reasons else ""
-        need = f"{spec.replicas} replicas need as many Kubernetes nodes with {option}=required"
-        remedy = f"Add nodes, or set {option} to preferred."
+        need = f"{spec.replicas} database nodes need as many Kubernetes nodes with {option}=required"
+        remedy = f"Add Kubernetes nodes, or set {option} to preferred."
         raise Refusal(f"{need}, but only {usable} can be used{details}", Reason.NO_NODE, remedy)
 
 

@@ -35,7 +35,7 @@ def foresee_zone_loss(
     else:
         homes = _foresee_scheduler(spec, observed, kube_nodes)
     if len(homes) < spec.replicas and spec.is_replicated:
-        return zone_loss.describe_unknown("it depends on the zones of machines that do not exist yet")
+        return zone_loss.describe_unknown("it depends on the zones of Kubernetes nodes that do not exist yet")
     zones = zones_by_kube_node(kube_nodes)
     return zone_loss.judge_planned_cluster(spec, [zones.get(home, "") for home in homes])
 

@@ -47,7 +47,7 @@ def check_pods_could_be_rescheduled(
         if error.status != 403:
             raise
         log_ignored_error()
-        return Gate("place_kept", "nodes may not be read", "≤ 0", True)
+        return Gate("place_kept", "Kubernetes nodes may not be read", "≤ 0", True)
     if pods and not obstacles and ctx.observed.statefulset:
         find_quota_error = partial(pod_dry_run.find_quota_error_by_dry_run, ctx, pods)
         if quota_error := find_quota_error(template):

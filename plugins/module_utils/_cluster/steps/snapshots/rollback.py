@@ -185,7 +185,7 @@ def load_newer_rows(ctx: Context, step: Step) -> None:
     update_snapshot(ctx, stage=Stage.SPENT)
     if failure:
         cause = f"the rollback has brought back the rows, but not all that the inventory declares: {failure.why}"
-        raise TaskError(cause, failure.reason, "Mend the cause, then run playbook deploy.", **failure.facts)
+        raise TaskError(cause, failure.reason, "Correct the cause, then run playbook deploy.", **failure.facts)
 
 
 def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Collection[str]) -> TaskError | None:
@@ -203,7 +203,7 @@ def _apply_declared_objects(ctx: Context, step: Step, omitted_options: t.Collect
 def _raise_or_warn_of_missing_rows(ctx: Context, problem: str) -> None:
     if GATE not in ctx.spec.waive:
         remedy = (
-            "The cluster is open, and streams and backups wait. Mend the cause and run again, or go on without these "
+            "The cluster is open, and streams and backups wait. Correct the cause and run again, or go on without these "
             f"rows with {user_option_name('waive')}={GATE}."
         )
         raise TaskError(problem, Reason.DIFFERS, remedy)

@@ -33,8 +33,8 @@ def probe_storage(ctx: Context, step: SnapshotStep) -> None:
         command = format_playbook_command(
             "upgrade", image=ctx.spec.image, upgrade_snapshot="true", upgrade_snapshot_method="copy"
         )
-        cause = f"VolumeSnapshots would give no way back: {failure.why}"
-        remedy = f"Mend the storage, raise {user_option_name('wait_timeout')}, or copy files instead: {command}"
+        cause = f"VolumeSnapshots would not allow a rollback: {failure.why}"
+        remedy = f"Repair the storage, raise {user_option_name('wait_timeout')}, or copy files instead: {command}"
         raise Refusal(cause, Reason.SNAPSHOT, remedy, untouched="No pod has stopped.") from error
 
 

@@ -150,7 +150,7 @@ def check(ctx: Context, step_id: str) -> str:
         if convert_refusal_of_storage(error).reason == Reason.SNAPSHOT:
             return error.why
         cause = f"the storage has not restored the snapshot: {error.why}"
-        remedy = "When the storage is ready or mended, run the rollback again."
+        remedy = "When the storage is ready or repaired, run the rollback again."
         raise Refusal(cause, error.reason, remedy, untouched="No store was replaced.") from error
     return ""
 

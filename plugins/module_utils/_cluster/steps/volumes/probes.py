@@ -141,7 +141,7 @@ def probe_other_storage_class(ctx: Context, _step: Step) -> None:
     if (name := _find_unproven_class(ctx)) is None:
         return
     former = f"{user_option_name('storage_class')} back to {migration.find_class_of_new_claims(ctx.observed)}"
-    remedy = f"Mend the class, raise {user_option_name('wait_timeout')}, or set {former}."
+    remedy = f"Repair the class, raise {user_option_name('wait_timeout')}, or set {former}."
     if _has_available_volume(ctx, name):  # a probe would use it up
         return
     claim = build_claim_from_template(ctx.observed.statefulset_or_raise, ctx.names, "")

@@ -33,7 +33,7 @@ def test_unschedulable_pod_is_waited_for_only_if_a_machine_comes(clock, storage,
     error = failure(wait_until_done, ctx, lambda: find_start_failure(pods[0]), "start/kw")
     assert error.reason == reason
     assert error.facts["waited"] == pytest.approx(seconds, abs=3)
-    assert ("new machine: group a 0->1" in str(ctx.handover.lines)) == (reason == "timeout")
+    assert ("new Kubernetes node: group a 0->1" in str(ctx.handover.lines)) == (reason == "timeout")
 
 
 @pytest.mark.parametrize("nodes", [ZONED, [], [{**WORKERS[0], "spec": {"providerID": "azure:///w1"}}]])

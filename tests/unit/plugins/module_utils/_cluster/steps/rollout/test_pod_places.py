@@ -138,7 +138,7 @@ def test_restart_is_refused_if_a_shared_node_has_no_room_for_all_pods():
 def test_restart_is_allowed_if_nodes_cannot_be_read():
     found = place_gate(node_with_memory("w1", cordoned=True), refuse="Node")
     assert found.holds
-    assert found.value == "nodes may not be read"
+    assert found.value == "Kubernetes nodes may not be read"
 
 
 def test_restart_is_allowed_if_the_volume_can_move_to_another_node():
