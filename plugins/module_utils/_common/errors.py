@@ -227,7 +227,8 @@ class Refusal(TaskError):
     def resulting_state(self) -> str:
         if self.untouched or not self.facts.get("changed"):
             return self.untouched or NOTHING_CHANGED
-        again = " Run it again to continue." if self.facts.get("resumable", True) else ""
+        needs_advice = self.facts.get("resumable", True) and "run again" not in self.remedy.lower()
+        again = " Run it again to continue." if needs_advice else ""
         return f"Earlier changes of this run remain.{again}"
 
 

@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The message and the result fields of failures."""
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 
 
@@ -28,3 +29,8 @@ def test_every_error_result_has_the_same_fields():
     assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **facts}
     invalid = {"msg": "replicas: too few", "reason": "invalid_option", "option": "replicas", "resumable": False}
     assert InputError("replicas", "too few").result() == usual | invalid
+
+
+@pytest.mark.parametrize("remedy", ["", "Add a disk, and run again."])
+def test_refusal_after_changes_says_once_to_run_again(remedy):
+    assert Refusal("the disk is full", "space", remedy, changed=True).msg.count("again") == 1
