@@ -5,7 +5,7 @@ minor_changes:
   - kaiwudb_sql - an error names the file and its line, also in the return value ``line``. Notices of the database become warnings.
   - kaiwudb_sql - ``unless`` can use ``named_args``, and an ``INSERT`` accepts milliseconds since 1970 as the argument for a time.
   - >-
-    kaiwudb_sql - a file needs about its own size in memory. Of more than 100,000 ``results``, only the first 1,000 are returned, the last, and the last with
+    kaiwudb_sql - a large file needs much less memory. Of more than 100,000 ``results``, only the first 1,000 are returned, the last, and the last with
     rows; ``omitted_results`` counts the others. ``unjudged`` lists at most 100,000 statements.
 bugfixes:
   - kaiwudb_sql - ``sql.auto_limit.quantity`` no longer cuts off ``result_file``.

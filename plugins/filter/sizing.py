@@ -12,7 +12,7 @@ version_added: 1.2.0
 author:
   - kaiwudb.kubernetes contributors (@kaiwudb)
 description:
-  - The figures behind it were measured. C(docs/en/sizing.md) has them, and the method.
+  - The figures behind it were measured. C(docs/en/benchmarks.md) has them, and the method.
 options:
   _input:
     description: Number of devices.

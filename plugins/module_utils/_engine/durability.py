@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The modes in which time series reach the disk, their cluster settings and their speed. Pure.
 
-docs/en/durability.md says why each mode holds, and has the measurements.
+docs/en/durability.md says why each mode holds, and benchmarks.md has the measurements.
 """
 
 from __future__ import annotations

@@ -28,7 +28,7 @@ from tests.support.workload.client import Session, describe_error
 
 PLACE = Place("bini", "kaiwudb-demo", "/var/lib/kaiwudb/demo", "tests/lab/demo/pair.yml")
 RELEASE_GATES = ("version_path", "rolling_proven", "series_readable")
-WAYS = ("rolling", "offline", "rolling back", "offline back", "back by snapshot")
+WAYS = ("rolling", "offline", "rolling downgrade", "offline downgrade", "rollback")
 COLUMNS = "(ts TIMESTAMPTZ NOT NULL, reading FLOAT8"
 MIXED_SECONDS = 30  # for which nodes of both releases run together
 SETTLE_SECONDS = 70  # for which a release runs before it is judged or left: longer than from one checkpoint to the next
@@ -268,17 +268,17 @@ def try_all_ways(data: Data, old: str, new: str) -> tuple[list[str], dict[str, O
     with Trial(data).running(old) as trial:
         builds = [trial.read_build()]
         if data.name == "time series":
-            outcomes["back by snapshot"] = trial.go_and_return_by_snapshot(old, new)
+            outcomes["rollback"] = trial.go_and_return_by_snapshot(old, new)
             check(trial.read_build() == builds[0], f"the rollback fails: {outcomes['back by snapshot'].failure}")
         outcomes["offline"] = trial.go(new, offline=True)
         check(not outcomes["offline"].failure, f"even the offline upgrade fails: {outcomes['offline'].failure}")
         builds.append(trial.read_build())
-        outcomes["offline back"] = trial.go(old, offline=True)
+        outcomes["offline downgrade"] = trial.go(old, offline=True)
     with Trial(data).running(old) as trial:
         outcomes["rolling"] = trial.go(new, offline=False)
         if outcomes["rolling"].failure:
             outcomes["rolling"].figures = trial.recover(new)
-        outcomes["rolling back"] = trial.go(old, offline=False)
+        outcomes["rolling downgrade"] = trial.go(old, offline=False)
         trial.cluster.clear()
     return builds, outcomes
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Calculates how large a cluster must be for devices that write measurements. Pure.
 
-docs/en/sizing.md says how the constants were measured.
+docs/en/benchmarks.md says how the constants were measured.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ BYTES_PER_VALUE = 5.0  # bytes on disk for a value with two decimals, including 
 # Rows per second for each core of the cluster, all copies included, if each row of a statement is of another device.
 ROWS_PER_CORE = 8_000
 SYNCED_ROWS_PER_CORE = 800  # in mode `sync`
-# Of backups, for rows of ten values (docs/en/backup.md).
+# Of backups, for rows of ten values (docs/en/benchmarks.md).
 BACKUP_BYTES_PER_VALUE = 3.2
 BACKUP_ROWS_PER_SECOND = 100_000  # of one pod
 LOADED_ROWS_PER_SECOND = 4 * 45_000  # of the usual four workers
