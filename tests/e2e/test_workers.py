@@ -12,7 +12,7 @@ import pytest
 
 from tests.support.backup.company_bucket import CompanyBucket
 from tests.support.kind.controller_image import build_python_image
-from tests.support.kind.kindlab import find_own_address, is_ready, kubectl, until
+from tests.support.kind.kindlab import find_own_address, kubectl, until
 from tests.support.kind.lostnodes import stopped_worker
 from tests.support.kind.plant import JOB, NAME, Plant, has_job_succeeded, list_workers
 
@@ -160,7 +160,10 @@ def hold_back_rows(bucket):
 
 
 def wait_for_two_workers(place):
-    until("two workers run", lambda: sum(map(is_ready, list_workers(place))) == 2, 300, 1)
+    def list_phases():  # a readiness gate keeps workers from ever being ready
+        return [pod["status"]["phase"] for pod in list_workers(place)]
+
+    until("two workers run", lambda: list_phases().count("Running") == 2, 300, 1)
     return list_workers(place)
 
 
