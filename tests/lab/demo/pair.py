@@ -269,7 +269,7 @@ def try_all_ways(data: Data, old: str, new: str) -> tuple[list[str], dict[str, O
         builds = [trial.read_build()]
         if data.name == "time series":
             outcomes["rollback"] = trial.go_and_return_by_snapshot(old, new)
-            check(trial.read_build() == builds[0], f"the rollback fails: {outcomes['back by snapshot'].failure}")
+            check(trial.read_build() == builds[0], f"the rollback fails: {outcomes['rollback'].failure}")
         outcomes["offline"] = trial.go(new, offline=True)
         check(not outcomes["offline"].failure, f"even the offline upgrade fails: {outcomes['offline'].failure}")
         builds.append(trial.read_build())
