@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Workers save and load time series inside Kubernetes. Each test continues where the last one ended."""
+"""Workers save and load time series inside Kubernetes. The tests share one cluster, which the last one deletes."""
 
 import ipaddress
 import re
@@ -18,6 +18,7 @@ from tests.support.kind.plant import JOB, NAME, Plant, has_job_succeeded, list_w
 
 pytestmark = [
     pytest.mark.thorough,
+    pytest.mark.independent,
     pytest.mark.subjects("workers", "restores", "backups"),
     pytest.mark.part("workers"),
     pytest.mark.needs("busybox", "psql", "versitygw"),
