@@ -21,7 +21,7 @@ from .._cluster.spec.options import Options
 from .._cluster.spec.spec import Spec, resolve_spec
 from .._cluster.state import look
 from .._cluster.state.ownership import is_own
-from .._cluster.state.workers import WorkerState, is_on_lost_node, parse_order, read_worker_state
+from .._cluster.state.workers import WorkerState, parse_order, read_worker_state
 from .._common.errors import Reason, Refusal
 from .._common.log import LOG_LINE, LOG_SWITCH, LOGGER, is_log_on, suppress
 from .._common.stored_format import parse_json_dict
@@ -35,10 +35,8 @@ from .._kube.secrets import decode_secret
 LOCAL_DIRECTORY = "pods cannot reach a local directory"
 _POLL_SECONDS = 2
 _MOST_IDLE_SECONDS = 660  # without a running pod; Kubernetes waits up to ten minutes before it retries one
-_MOST_SECONDS_TO_START = (
-    45  # for the first pod, if it cannot start or has failed; such as with keys that pods cannot use
-)
-_DELETION_SECONDS = 120
+_MOST_SECONDS_TO_START = 45  # for a first pod that cannot start or has failed, as with unusable keys
+_DELETION_SECONDS = 60  # twice the grace period of a pod
 
 
 @dataclass(frozen=True, kw_only=True, repr=False)
@@ -203,9 +201,17 @@ class WorkerJob:
             return
         with suppress(KubeError):  # what stays is replaced by the next run
             delete_if_own(self.client, configmap, partial(is_own, self.names), propagation="Foreground")
-            pods = self.client.list("Pod", self.names.namespace, labels=self.names.worker_selector)[0]
-            for pod in filter(is_on_lost_node, pods):  # no kubelet would confirm its end
+            if self._wait_for_deletion():
+                return
+            # On a dead machine, no kubelet confirms the end of a pod.
+            for pod in self.client.list("Pod", self.names.namespace, labels=self.names.worker_selector)[0]:
                 delete_if_own(self.client, pod, partial(is_own, self.names), grace=0)
-            deadline = time.monotonic() + _DELETION_SECONDS
-            while (self._read_own_configmap() or self._read_job()) and time.monotonic() < deadline:
-                time.sleep(0.5)
+            self._wait_for_deletion()
+
+    def _wait_for_deletion(self) -> bool:
+        deadline = time.monotonic() + _DELETION_SECONDS
+        while self._read_own_configmap() or self._read_job():
+            if time.monotonic() > deadline:
+                return False
+            time.sleep(0.5)
+        return True

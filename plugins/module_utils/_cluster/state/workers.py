@@ -74,11 +74,12 @@ def read_worker_state(client: Client, names: Names, order: WorkOrder) -> WorkerS
     reports = [report for _time, report in ends]
     has_ended = _has_ended(job, order, whole, _list_failing_shares(pods) - whole)
     started = list(filter(backups.is_making_backup, pods))
-    running = [pod for pod in started if not (is_being_deleted(pod) or is_on_lost_node(pod))]
+    lost = [pod for pod in started if _is_on_lost_node(client, pod)]
+    running = [pod for pod in started if not (is_being_deleted(pod) or pod in lost)]
     pending = next((pod for pod in pods if pod["status"].get("phase") == "Pending"), None)
     problem, cannot_start = _explain_pending_pod(client, names, pending) if pending and not running else ("", False)
-    if lost := next(filter(is_on_lost_node, started), None):
-        problem = problem or f"Kubernetes node {lost['spec']['nodeName']} does not answer; another pod takes over"
+    if lost:
+        problem = problem or f"Kubernetes node {lost[0]['spec']['nodeName']} does not answer; another pod takes over"
     problem = problem or next((str(report["failed"]) for report in reversed(reports) if "failed" in report), "")
     failed = {_get_share(pod) for pod in pods if _get_report(pod).get("reason") == Reason.DESTINATION}
     if failed and len(failed) >= min(job["spec"]["parallelism"], order.needed_shares):
@@ -100,11 +101,10 @@ def _get_share(pod: Object) -> int:
     return int(annotations_of(pod).get(_INDEX, 0))
 
 
-def is_on_lost_node(pod: Object) -> bool:
-    """Return whether a pod only seems to run. Without its kubelet, Kubernetes changes just one of these conditions."""
-    ready = find_condition(pod, "Ready")
-    has_no_cause = ready.get("status") == "False" and ready.get("reason") != "ReadinessGatesNotReady"
-    return has_no_cause and find_condition(pod, "ContainersReady").get("status") == "True"
+def _is_on_lost_node(client: Client, pod: Object) -> bool:
+    """Return whether a pod only seems to run. A worker is never ready, so its own conditions do not show that."""
+    kube_node = fallback_if_forbidden(lambda: client.get("Node", pod["spec"]["nodeName"]), None)
+    return kube_node is not None and find_condition(kube_node, "Ready").get("status") == "Unknown"
 
 
 def _get_report(pod: Object) -> Object:

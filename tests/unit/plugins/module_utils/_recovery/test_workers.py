@@ -59,7 +59,7 @@ def test_workers_are_admitted_only_where_clients_are_restricted_and_are_no_backu
     ],
 )
 def test_job_tells_which_shares_are_whole_even_if_their_pods_are_gone(status, text):
-    pods = [{"metadata": {}, "status": {"phase": "Running"}}]
+    pods = [build_pod(0, "Running")]
     client = Mock(get=lambda *_names: {"status": status}, list=lambda *_names, **_labels: (pods, ""))
     assert read_worker_state(client, NAMES, ORDER).describe() == text
 
@@ -75,9 +75,8 @@ def test_job_tells_which_shares_are_whole_even_if_their_pods_are_gone(status, te
 )
 def test_backup_depends_only_on_its_first_worker(status, text):
     index = "1" if "0" in str(status) else "0"
-    metadata = {"name": "pod", "annotations": {"batch.kubernetes.io/job-completion-index": index}}
     client = Mock(get=lambda *_names: {"status": status}, logs=Mock(return_value=OUTPUT))
-    client.list.return_value = [{"metadata": metadata, "status": {"phase": "Running"}}], ""
+    client.list.return_value = [build_pod(index, "Running")], ""
     assert read_worker_state(client, NAMES, BACKUP_ORDER).describe() == f"backup orders-1/a {text}"
 
 
@@ -144,10 +143,12 @@ def build_failed_pod(share, reason):
 def build_client(*pods, whole=""):
     live = {"metadata": {"name": "w"}, "spec": {"parallelism": 2}, "status": {"completedIndexes": whole}}
     events = [{"reason": "FailedCreate", "message": "exceeded quota"}]
-    return Mock(get=Mock(return_value=live), list=Mock(return_value=(pods, "")), events=Mock(return_value=events))
+    objects = {"Job": live, "Node": {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}}
+    return Mock(
+        get=lambda kind, *_names: objects[kind], list=Mock(return_value=(pods, "")), events=Mock(return_value=events)
+    )
 
 
-UNREACHABLE = [{"type": "ContainersReady", "status": "True"}, {"type": "Ready", "status": "False"}]
 NO_IMAGE = [{"state": {"waiting": {"reason": "ImagePullBackOff"}}}]
 
 
@@ -157,7 +158,7 @@ NO_IMAGE = [{"state": {"waiting": {"reason": "ImagePullBackOff"}}}]
         ([], 60, "exceeded quota. Allow these pods"),
         ([build_pod(0, "Pending", containerStatuses=NO_IMAGE)], 60, "Set kaiwudb_backup_image"),
         ([build_failed_pod(share, "destination") for share in (0, 1)], 60, "denied"),
-        ([build_pod(0, "Running", conditions=UNREACHABLE)], 700, "worker-2 does not answer"),
+        ([build_pod(0, "Running")], 700, "worker-2 does not answer"),
     ],
 )
 def test_run_stops_waiting_for_workers_that_do_not_work(monkeypatch, pods, seconds, words):
