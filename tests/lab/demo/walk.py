@@ -49,7 +49,7 @@ class Walk:
     rows: list[tuple[str, float, str]] = field(default_factory=list)
     workload: Workload | None = None
     devices: Devices | None = None
-    account: str = ""  # how many rows were written and lost
+    totals: list[str] = field(default_factory=list)  # how many rows were written and lost
     first_id: str = ""
     old: str = field(default_factory=lambda: os.environ["KAIWUDB_IMAGE"])
     new: str = field(default_factory=lambda: os.environ["KAIWUDB_UPGRADE_IMAGE"])
@@ -173,10 +173,8 @@ class Walk:
             print(f"{url}/health answers 200; this build has no Admin UI (/ answers {status})", flush=True)
 
     def rolling_upgrade(self) -> None:
-        """Upgrade the nodes one by one, under a workload that runs until the end"""
-        options = Options([self.address()], setup_seconds=PATIENCE, verify_seconds=PATIENCE, max_seconds=36000)
-        self.workload = Workload(options)
-        self.workload.start()
+        """Upgrade the nodes one by one, while clients write to relational tables"""
+        self.start_workload(tables=2)  # the third table would be a time series
         self.begin_phase("rolling upgrade")
         self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.new}")
         self.ready(3)
@@ -188,6 +186,7 @@ class Walk:
         self.play("kaiwudb.kubernetes.upgrade", f"kaiwudb_image={self.old}", "kaiwudb_upgrade_offline=true")
         self.ready(3)
         self.check_image(self.old)
+        self.finish_workload("rows before the time series")
 
     def measurements(self) -> None:
         """Create a time series table; ten devices write to it until the end"""
@@ -198,7 +197,8 @@ class Walk:
         wait_for(lambda: self.devices.moments, "measurements of the devices")
 
     def four(self) -> None:
-        """Scale out to four nodes"""
+        """Scale out to four nodes, under a workload that runs until the end"""
+        self.start_workload(tables=12)
         self.begin_phase("scale out")
         self.play("kaiwudb.kubernetes.scale", "kaiwudb_replicas=4")
         self.show_pods()
@@ -280,25 +280,14 @@ class Walk:
 
     def no_row_lost(self) -> None:
         """Check that no acknowledged row and no measurement is lost"""
-        assert self.workload and self.devices
-        self.begin_phase("after")
-        self.await_rows()
-        summary = self.workload.finish()
-        print("phase             acknowledged  longest gap  first attempts failed  retries failed")
-        for p in summary.phases:
-            failed = f"{p.first_attempts_failed:>22} {p.retries_failed:>15}"
-            print(f"{p.name:<17} {p.acknowledged:>12} {p.longest_gap:>10.2f} s {failed}")
+        assert self.devices
+        self.finish_workload("rows since the first scale out")
         written = len(self.devices.moments)
         wait_for(lambda: len(self.devices.moments) > written, "a measurement after the upgrade")
         self.devices.finish()
         sent, lost = self.devices.compare()
-        self.account = (
-            f"rows: {summary.rows.acknowledged} acknowledged, {summary.rows.lost} lost\n"
-            f"measurements of {DEVICES} devices: {sent} acknowledged, {lost} lost"
-        )
-        print(self.account, flush=True)
-        check(summary.exit_code == 0, summary.lines())
-        check(not lost, self.account)
+        self.record_total(f"measurements of {DEVICES} devices", acknowledged=sent, lost=lost)
+        check(not lost, self.totals[-1])
         self.accounts()
 
     def second_run(self) -> None:
@@ -336,6 +325,29 @@ class Walk:
     def expected_volumes(self) -> dict[str, str]:
         """Return the names of the volumes of three pods, by claim."""
         return {f"datadir-{self.name}-{i}": f"{self.place.namespace}.{self.name}-{i}" for i in range(3)}
+
+    def start_workload(self, tables: int) -> None:
+        self.workload = Workload(
+            Options([self.address()], tables=tables, setup_seconds=PATIENCE, verify_seconds=PATIENCE, max_seconds=36000)
+        )
+        self.workload.start()
+
+    def finish_workload(self, title: str) -> None:
+        """Stop the workload, print its phases, and check that the database has every acknowledged row."""
+        assert self.workload
+        self.begin_phase("after")
+        self.await_rows()
+        summary = self.workload.finish()
+        print("phase             acknowledged  longest gap  first attempts failed  retries failed")
+        for p in summary.phases:
+            failed = f"{p.first_attempts_failed:>22} {p.retries_failed:>15}"
+            print(f"{p.name:<17} {p.acknowledged:>12} {p.longest_gap:>10.2f} s {failed}")
+        self.record_total(title, acknowledged=summary.rows.acknowledged, lost=summary.rows.lost)
+        check(summary.exit_code == 0, summary.lines())
+
+    def record_total(self, title: str, *, acknowledged: int, lost: int) -> None:
+        self.totals.append(f"{title}: {acknowledged} acknowledged, {lost} lost")
+        print(self.totals[-1], flush=True)
 
     def await_rows(self) -> None:
         """Wait until the workload's current phase has 300 acknowledged rows."""
@@ -402,4 +414,4 @@ class Walk:
         print(f"\n{'step':<{width}}  seconds  ok")
         for title, seconds, outcome in self.rows:
             print(f"{title:<{width}}  {seconds:>7.1f}  {'yes' if outcome == 'ok' else outcome}")
-        print(f"\n{self.account}")
+        print("", *self.totals, sep="\n")
