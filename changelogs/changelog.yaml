@@ -605,3 +605,219 @@ releases:
         name: artifact
         namespace: null
     release_date: '2026-12-31'
+  1.5.0:
+    changes:
+      bugfixes:
+      - The environment variable ``JOB_ID`` of another scheduler no longer makes messages
+        name job templates of AWX instead of commands.
+      - The table at the end of a run no longer cuts a step's name in the middle.
+      - adopt - it leaves disruption budgets and Services of other pods alone, and
+        keeps annotations.
+      - backup - a device with a wrong clock, or a burst of rows, no longer fills
+        the memory.
+      - backup - after a rollback, a backup could have rows of another table in a
+        time series that was created after the upgrade. If you have rolled back with
+        1.4.0, make a new backup, which reads these tables again.
+      - backup - frequent backups of a large database no longer each check and read
+        an hour's share of its old rows.
+      - backup - it works with MinIO before 2023-09-27, and names older backups that
+        stay because they have other databases.
+      - deploy - a volume may take as long as ``kaiwudb_wait_timeout`` allows. A move
+        to another storage class tries that class before it empties a node.
+      - deploy - after ``remove``, an older release that is known to damage time series
+        no longer starts on the kept volumes (``series_readable``).
+      - deploy - the daily job of the manual and of the examples no longer replaces
+        a lost cluster by an empty one. In AWX, 1.4.0 added that job as "renew certificates".
+        Give daily jobs of your own ``kaiwudb_operations=reconfigure,scale_out``.
+      - drift - the defaults of Kubernetes are no drift in a StatefulSet that was
+        created from an export, and ``deploy`` removes dropped options from it.
+      - examples - Telegraf and ``write.py`` send several rows of a device together.
+        Two pods of Telegraf no longer run at once.
+      - kaiwudb_backup - in ``keep_for``, ``M`` is a month. Up to 1.4.0, ``1M`` and
+        ``1m`` deleted the backups that were older than a minute. An ambiguous ``m``,
+        ``0d`` and ``keep=yes`` now warn and delete nothing. Check your backups, and
+        run ``deploy`` to update scheduled ones.
+      - kaiwudb_backup - the deletion of old backups spares the files of others, renamed
+        copies, the backups of a copy of the cluster in another namespace, and for
+        a week the backup of a rollback. A clock that runs ahead on the controller
+        deletes nothing. A backup with ``as_of``, which has no time series, no longer
+        replaces those that have them.
+      - kaiwudb_backup, kaiwudb_restore - they no longer keep a processor core busy
+        while their sessions close.
+      - kaiwudb_cluster - a durability that is not in force is drift, and ``deploy``
+        corrects it. ``rebuild``, and ``deploy`` on kept volumes, keep the former
+        mode. ``restore`` and a rollback no longer change it. A change of the WAL
+        level no longer fails if its checkpoint takes more than ten seconds.
+      - kaiwudb_cluster - after the database has refused the trial of a zone or stream,
+        the later queries of the run no longer fail.
+      - kaiwudb_cluster - in 1.2.0 to 1.4.0, an offline upgrade or another full restart
+        of an insecure cluster deleted the NetworkPolicy ``NAME`` and the Secrets
+        ``NAME-ca`` and ``NAME-certificates``, whoever owned them. 1.0.0 and 1.1.0
+        did so after a change of security. If you had such objects, check that they
+        exist.
+      - kaiwudb_cluster - what others have added to the cluster's objects survives
+        repairs, snapshots, and the resizing or replacement of volumes. A scale in
+        keeps the claim despite ``whenScaled=Delete``.
+      - kaiwudb_cluster - with ``durability=fast``, a power failure soon after a start
+        could delete all time series. The next ``deploy`` sets ``ts.force_sync_file.enabled``
+        without a restart. That makes the first row of a new device slower.
+      - kaiwudb_cluster and kaiwudb_account - an object of others that has a needed
+        name is refused with ``foreign_object`` instead of being overwritten or deleted.
+      - kaiwudb_restore, kaiwudb_rebuild - a zone configuration with constraints or
+        lease preferences is restored. The database refused it, so it was left out.
+      - kaiwudb_sql - ``FLOAT8`` keeps all its digits in results, exports and casts
+        to text. It was rounded to 15.
+      - kaiwudb_sql - ``sql.auto_limit.quantity`` no longer cuts off ``result_file``.
+      - kaiwudb_sql - ``transport=exec`` returns columns of the same name, values
+        of more than 131 kB, and the rows of statements such as ``ALTER TABLE SPLIT
+        AT``. It warns if it omits rows of a procedure, and masks a password in a
+        syntax error.
+      - kaiwudb_sql - a ``single_transaction`` that has written to a time series is
+        no longer repeated after a conflict or a lost connection. Its rows stay after
+        a rollback, so rows with the time ``now()`` were stored twice.
+      - kaiwudb_sql - a bare percent sign beside arguments gets the advice to write
+        ``%%``. A text that is not valid UTF-8 no longer crashes the module.
+      - kaiwudb_sql - in all releases up to 1.4.0, check mode and ``unless`` really
+        ran ``INSERT``, ``UPDATE`` and ``DELETE`` on time series. If you have tried
+        such a statement that way, compare the table with a backup. Now only statements
+        that are known to read are run. Check mode parses the others, also changes
+        of a time series' schema, and lists them in ``unjudged``. ``unless`` refuses
+        them.
+      - "kaiwudb_sql - such writes count as a change, as do ``EXECUTE`` and ``nextval``.
+        A failed ``CALL`` or ``IMPORT`` is not repeated. ``SELECT \u2026 INTO @name``
+        works again, and a word in a string no longer makes an export hold all rows
+        in memory."
+      - kaiwudb_sql - with ``transport=exec``, ``USE`` and ``SET`` hold for the next
+        statements. They were ignored, so tables could land in another database.
+      - kaiwudb_stream - further statements after a semicolon in ``query`` are refused
+        instead of run.
+      - migrate - a first run that would drop or empty an existing table is refused
+        until a baseline is given.
+      - migrate - after a rollback, a file whose changes of time series have stayed
+        is not applied again.
+      - migrate - in 1.4.0, a failed file could be applied twice if it had written
+        inside ``WITH``, square brackets, ``EXPLAIN ANALYZE`` or a procedure.
+      - pause - ``restore``, ``recover_table``, ``rebuild`` and ``adopt`` refuse a
+        paused cluster. A pause or a lost lock also stops a run that has begun. The
+        pause of a stopped cluster can be ended, and a run that ends a pause starts
+        the streams that it has stopped.
+      - rebuild - after a finished rebuild, a run that names another backup is refused
+        instead of having "nothing to do".
+      - rebuild - it reads each row back once, also with thousands of devices.
+      - rebuild, restore - the backup of a single node no longer leaves a larger cluster
+        with one replica of its data.
+      - rebuild, restore, backup - a worker on a dead machine is replaced, and workers
+        that cannot start are noticed within a minute.
+      - rebuild, restore, verify_backup - a backup is protected from pruning for as
+        long as it is read, or the run warns.
+      - remove - it no longer deletes a namespace with Secrets or other objects of
+        others. If the account cannot list every kind, as with ``examples/rbac``,
+        the namespace stays. Copies of the cluster's objects stay, and so does a directory
+        with the store of another cluster.
+      - restore - a row that a time series refuses is reported with the database's
+        own reason.
+      - rollout - it asks the Prometheus of every cluster in a wave. ``drift``, ``ui``,
+        ``kaiwudb_max_fail_percentage`` and the table of results no longer follow
+        the variables of the first cluster alone.
+      - size - it no longer adds cores for ``sync``. It takes the time of a sync (``kaiwudb_size_sync_time``),
+        also for the time of a restore.
+      - status, upgrade - ``status`` and ``--check`` no longer promise a rollback
+        whose snapshot is gone.
+      - ui and pause playbooks - the plan no longer advises writing options into the
+        inventory that are there already.
+      - upgrade - a rollback ends the sessions of clients and blocks their logins,
+        because the read-only mode lets some relational writes through.
+      - upgrade - a rollback matches time series and their columns by id. Renames,
+        dropped columns, the order of columns, defaults, tag indexes and a longer
+        retention carry over before clients write. Sparse tables that the old release
+        cannot have are refused before a pod stops.
+      - upgrade - a rollback restores volumes at the size of their snapshots, and
+        expands them afterwards. Its helper pods follow the database's placement.
+      - upgrade - a successful upgrade no longer waits for the upload of its snapshots,
+        and a passing error of the storage no longer ends the way back.
+      - upgrade - after a run that was killed before its first restart, a run with
+        the old image takes the new one out of the StatefulSet. An offline upgrade
+        leaves no annotation ``stopped``, and a killed rollback is not recorded as
+        a second upgrade.
+      - upgrade - storage that could not take or restore VolumeSnapshots left the
+        database down. Both are now tried while it serves.
+      - upgrade - the backup of a rollback has the passwords and the CA if ``kaiwudb_backup_key``
+        is set.
+      - verify_backup - it no longer uses and wipes the kept volumes of another cluster
+        called ``NAME-verify``, and works in namespaces of more than 56 characters.
+      minor_changes:
+      - A plan shows one gate on each line, and names the playbook for the steps that
+        it leaves. Programs should read ``plan.gates``, which has not changed.
+      - In a loop over clusters, progress lines begin with the inventory host and
+        the cluster's name.
+      - The manual has a production checklist, a glossary, and pages on restores and
+        benchmarks.
+      - With ``-vvv``, a run prints each request, command and kind of SQL statement
+        with its outcome and duration, each retry and each ignored error, without
+        values or secrets. Backup pods do so with ``KAIWUDB_LOG=1``.
+      - backup, rebuild - ``kaiwudb_source`` migrates a KWDB from outside Kubernetes,
+        and reports writes after its last backup.
+      - backup, restore, rebuild - the default image needs much less processor time
+        for each row. Run ``deploy`` to update scheduled backups.
+      - deploy - it warns before it creates a cluster beside backups of that name.
+        ``status`` and ``backups`` alert while an empty cluster hides them, and ``rebuild``
+        prints the way on. For that, ``kaiwudb_cluster_info`` takes ``backup_options``.
+      - deploy, upgrade - the plan names an untested release of KWDB, and proposes
+        a snapshot for an unknown pair of releases.
+      - kaiwudb_cluster - ``durability=journal`` keeps time series through power failures
+        at nearly full speed, on ext4 with ``data=journal``. New production clusters
+        have ``auto``, which chooses it where it is proven. The first ``deploy`` prints
+        the mode and the time of a sync.
+      - kaiwudb_cluster - if a pod cannot start, the message gives the cause once.
+        ``evidence`` still has the events.
+      - kaiwudb_cluster and kaiwudb_backup - check mode names each object, directory
+        and backup that the run may delete, in ``plan.deletes`` and ``removed``.
+      - kaiwudb_node_decommission, kaiwudb_node_replace - warn before the first step
+        if a bare number in ``node``, which is an ordinal, is also the id of another
+        node. A pod's name gives no warning.
+      - kaiwudb_sql - ``unless`` can use ``named_args``, and an ``INSERT`` accepts
+        milliseconds since 1970 as the argument for a time.
+      - kaiwudb_sql - a large file needs much less memory. Of more than 100,000 ``results``,
+        only the first 1,000 are returned, the last, and the last with rows; ``omitted_results``
+        counts the others. ``unjudged`` lists at most 100,000 statements.
+      - kaiwudb_sql - an error names the file and its line, also in the return value
+        ``line``. Notices of the database become warnings.
+      - kaiwudb_sql - takes ``login_user`` and ``login_password`` like the other SQL
+        modules; ``user`` and ``password`` stay as aliases.
+      - kaiwudb_sql and the modules for SQL objects - they warn when they change a
+        paused cluster. ``retentions`` and ``gc_ttlseconds`` warn that ``12M`` and
+        ``12m`` mean minutes.
+      - migrate - is faster with many short statements. After a kill, the record of
+        a file tells how many of them have run at least.
+      - migrate - names its database, the files that do not run and the missing ones
+        before the first statement, and warns of another ``kaiwudb_database``.
+      - migrate - runs baseline files, repeatable files and endings in any case, and
+        fills in ``kaiwudb_migrations_placeholders`` and Flyway's built-in ones.
+      - migrate - takes over what ``flyway_schema_history`` records, and begins in
+        other existing databases at ``kaiwudb_migrations_baseline``.
+      - status and the alert ``KaiwuDBWritesWaitForDisk`` name writes that wait for
+        the disk. Pods log why their WAL level does not come into force, from the
+        next ``restart`` or change of their options on.
+      - status playbook - the column ``node`` is now called ``id``. The first line
+        counts leaving nodes, and a warning says when a run has gone silent.
+      - upgrade - ``kaiwudb_upgrade_snapshot_method`` and ``kaiwudb_upgrade_snapshot_class``
+        choose the snapshot. Reflinks now come before VolumeSnapshots.
+      - upgrade - the newer image gives up an unfinished rollback without a loss,
+        until clients can write to the old release.
+      - verify_backup - without a live cluster, it takes image and storage from the
+        inventory.
+      release_summary: Earlier releases could delete rows, backups and Kubernetes
+        objects without being asked to. ``docs/en/update.md`` says what to check.
+        After the update, run ``deploy``, which restarts no pod. Backups and restores
+        are several times faster, and a KWDB outside Kubernetes can be migrated.
+      security_fixes:
+      - migrate - a placeholder without a value no longer becomes a password. Change
+        the passwords that 1.4.0 has set in this way.
+    fragments:
+    - 1.5.0-backups.yml
+    - 1.5.0-migrations.yml
+    - 1.5.0-output.yml
+    - 1.5.0-rollback-schema.yml
+    - 1.5.0-sql.yml
+    - 1.5.0.yml
+    release_date: '2027-01-01'

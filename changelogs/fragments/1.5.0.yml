@@ -2,6 +2,7 @@
 ---
 release_summary: >-
   Earlier releases could delete rows, backups and Kubernetes objects without being asked to. ``docs/en/update.md`` says what to check.
+  After the update, run ``deploy``, which restarts no pod. Backups and restores are several times faster, and a KWDB outside Kubernetes can be migrated.
 bugfixes:
   - upgrade - storage that could not take or restore VolumeSnapshots left the database down. Both are now tried while it serves.
   - upgrade - a successful upgrade no longer waits for the upload of its snapshots, and a passing error of the storage no longer ends the way back.
@@ -73,6 +74,7 @@ bugfixes:
   - size - it no longer adds cores for ``sync``. It takes the time of a sync (``kaiwudb_size_sync_time``), also for the time of a restore.
   - examples - Telegraf and ``write.py`` send several rows of a device together. Two pods of Telegraf no longer run at once.
 minor_changes:
+  - The manual has a production checklist, a glossary, and pages on restores and benchmarks.
   - upgrade - ``kaiwudb_upgrade_snapshot_method`` and ``kaiwudb_upgrade_snapshot_class`` choose the snapshot. Reflinks now come before VolumeSnapshots.
   - upgrade - the newer image gives up an unfinished rollback without a loss, until clients can write to the old release.
   - deploy, upgrade - the plan names an untested release of KWDB, and proposes a snapshot for an unknown pair of releases.
