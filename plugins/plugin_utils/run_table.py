@@ -98,10 +98,12 @@ def _explain_how_to_connect(results: t.Mapping[str, Result]) -> list[str]:
     shells = [f"    {result['sql_shell']}" for result in new.values() if result.get("sql_shell")]
     if not shells:
         return []
+    has_backups = all(any(step.startswith("schedule/") for step in result["steps"]) for result in new.values())
+    backups = "" if has_backups else " To make backups: kaiwudb_backup_schedule."
     if new.keys() != results.keys() or shells[1:]:
         where = f"To see how to connect to one: playbook status with {awx.describe_cluster_choice('NAME')}."
-        return ["", f"New: {', '.join(new)}. {where} To make backups: kaiwudb_backup_schedule."]
-    following = "Next: playbook status shows how applications connect. To make backups: kaiwudb_backup_schedule."
+        return ["", f"New: {', '.join(new)}. {where}{backups}"]
+    following = f"Next: playbook status shows how applications connect.{backups}"
     return ["", "A SQL shell:", *shells, following]
 
 

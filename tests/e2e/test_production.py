@@ -73,9 +73,13 @@ def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(plac
         assert KEY not in output
         return output
 
-    assert "acknowledges them (journal)" in run(deployment)
+    output = run(deployment)
+    assert "durability is journal" in output
+    assert "3 of 3 nodes live" in output
+    assert "To make backups" not in output
     assert place.get("podmonitor", selector="release=kube-prometheus-stack")
     until("a backup has succeeded", lambda: any(job["status"].get("succeeded") for job in place.get("job")), 300, 2)
-    assert "identity" in run(verification)
+    assert "it has the CA and the passwords" in run(deployment.splitlines()[-1])
+    assert "same as in the backup" in run(verification)
     place.await_full_replication("orders")
     assert run(daily_job).count("changed=0") == 2

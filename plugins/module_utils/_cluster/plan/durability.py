@@ -161,7 +161,7 @@ def describe_write_limit(spec: Spec, mode: Mode, sync_seconds: float | None) -> 
         return "the time of a sync is unknown: dd with oflag=dsync gave no result in the pods"
     measured = f"a sync takes {1000 * sync_seconds:.{2 if sync_seconds < 0.001 else 1}f} ms"
     if mode is not Mode.SYNC:
-        return f"{measured} and serves whole statements, so the processors limit the rows a second (playbook size)"
+        return f"{measured}; in this mode, all rows of a statement share their syncs"
     copies = 3 if spec.is_replicated else 1
     rate = durability.format_rate(durability.calculate_synced_rows_per_second(sync_seconds) * spec.replicas / copies)
     return f"{measured}, which allows about {rate} rows a second, or that times the rows of a device in one statement"
