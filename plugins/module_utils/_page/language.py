@@ -45,6 +45,8 @@ class Translator:
     def describe_step(self, step_id: str, node_id: int | None = None) -> str:
         """Return in words what a step does: `upgrade orders-2 (node 3)` for the id `upgrade/orders-2`."""
         kind, _slash, subject = step_id.partition("/")
+        if kind in ("decommission", "recommission") and subject.isdigit():
+            subject = self("node", id=subject)
         target = subject.replace("/", " ") + (f" ({self('node', id=node_id)})" if node_id else "")
         words = STEP_WORDS[kind][self._column] if kind in STEP_WORDS else f"{kind} {{on}}"
         return words.format(on=target).strip()

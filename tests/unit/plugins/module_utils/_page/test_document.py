@@ -102,6 +102,10 @@ def test_every_step_kind_has_a_text_in_both_languages():
     assert Translator("en").describe_step("of_a_later_release/Pod/a") == "of_a_later_release Pod a"
 
 
+def test_step_on_a_node_id_says_that_it_is_a_node():
+    assert "node 4" in Translator("en").describe_step("decommission/4")
+
+
 def test_numbers_and_times_are_formatted_for_their_language():
     english, chinese = Translator("en", pages.NOW), Translator("zh", pages.NOW)
     assert english("no_majority", ranges=1).startswith("1 range without")
