@@ -111,8 +111,8 @@ def warn_of_release(spec: Spec, observed: Observed) -> list[str]:
     mode = resolve_mode(spec.durability, observed.journal)
     if mode is Mode.JOURNAL and (unproven := describe_unproven_releases([release])):
         remedy = f"Use a newer collection, or {user_option_name('durability')}=sync"
-        if warn_of_lost_last_write(spec, [release]):  # so sync is no way out
-            remedy = "Use KWDB 3.2.2"
+        if release < SAFE_AT_LEVEL_1:  # so sync is no way out
+            remedy = f"Use KWDB {format_version(max(durability.RELEASES_PROVEN_FOR_JOURNAL))}"
         return [f"{spec.name}: durability {unproven}, so a power failure may lose rows. {remedy}."]
     return warn_of_lost_last_write(spec, [release]) if mode is Mode.SYNC else []
 
