@@ -20,4 +20,5 @@
     msg: "{{ __kaiwudb_http }}"
   when: kaiwudb_result.status is defined
   vars:
-    __kaiwudb_http: "{{ kaiwudb_result.status | select('search', '^ *HTTP') | map('trim') | first }}"
+    __kaiwudb_address: "{{ kaiwudb_result.status | select('search', '^ *HTTP') | map('trim') | first }}"
+    __kaiwudb_http: "{{ 'the NodePort of this playbook is closed' if kaiwudb_ui | default('') == 'none' else __kaiwudb_address }}"

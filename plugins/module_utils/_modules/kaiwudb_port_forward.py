@@ -68,7 +68,9 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
         return {**result, "msg": f"would forward to {pod}:{number}"}
     address, seconds = params["address"], params["seconds"]
     bind = (address, choose_local_port(address, params["local_port"]))
-    scheme = "http://" if params["port"] == "http" else ""
+    scheme = ""
+    if params["port"] == "http":
+        scheme = "http://" if list_database_pods(pods, pod)[0].insecure else "https://"
     try:
         with client.port_forward(names.namespace, pod, number, bind=bind) as (host, port):
             shown = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"

@@ -148,9 +148,10 @@ class Walk:
     def port_forward(self) -> None:
         """Open the HTTP port by a port-forward for some time"""
         seen: list[str] = []
+        scheme = "https" if self.place.is_secure else "http"
 
         def fetch_forwarded_page(line: str) -> None:
-            if address := re.search(r"127\.0\.0\.1:\d+(?= leads to)", line):
+            if address := re.search(rf"(?<={scheme}://)127\.0\.0\.1:\d+(?= leads to)", line):
                 with contextlib.suppress(OSError, Failed):
                     self.page(address[0])
                     seen.append(line)
