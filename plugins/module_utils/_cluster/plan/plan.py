@@ -205,6 +205,8 @@ def _name_changed_object(step: Step, spec: Spec) -> str:
 def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
     step_id = step.id
     playbook = playbook_for_operation(step.operation)
+    if "upgrade" in spec.operations and step.operation == "reconfigure":  # deploy would refuse the new image
+        playbook += f" first, with the old {user_option_name('image')}"
     explanation = f"{step_id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
     remedy = (
         f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "

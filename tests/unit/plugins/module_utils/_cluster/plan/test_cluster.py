@@ -181,7 +181,7 @@ def test_plan_of_a_cluster_that_adds_pods_is_refused_if_too_few_kubernetes_nodes
     assert error.reason == "no_node" and "kw-2" in error.msg and "w3 is cordoned" in error.msg
     dynamic = live(options=spec(**DYNAMIC))
     says = refusal(dynamic, WORKERS[:3], replicas=4).why
-    assert re.fullmatch(r"4 replicas .* anti_affinity=required, .* 3 [\w ]+", says)
+    assert re.fullmatch(r"4 database nodes .* anti_affinity=required, .* 3 [\w ]+", says)
     one_cordoned = [*WORKERS[:3], kube_node("w4", cordoned=True)]
     assert refusal(dynamic, one_cordoned, replicas=4).why == f"{says} (w4 is cordoned)"
     assert ids(plan(dynamic, WORKERS[:2])) == [], "no pod is added"

@@ -83,6 +83,10 @@ def test_requested_change_is_refused_if_it_is_not_allowed(asked, step):
     assert "Nothing was changed" in error.msg and "create, scale_in" in error.msg
 
 
+def test_upgrade_says_in_which_order_to_change_the_image_and_another_option():
+    assert "run playbook deploy first, with the old image." in refusal(operations=["upgrade"], cache="1GiB").msg
+
+
 def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later():
     found = plan(mid_upgrade(), replicas=4, operations=["scale_out"])
     assert remaining_ids(found) == ["prepull", "upgrade/kw-1", "upgrade/kw-0"]
