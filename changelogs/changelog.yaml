@@ -663,6 +663,8 @@ releases:
         without a restart. That makes the first row of a new device slower.
       - kaiwudb_cluster and kaiwudb_account - an object of others that has a needed
         name is refused with ``foreign_object`` instead of being overwritten or deleted.
+      - kaiwudb_port_forward - the printed address of a secure cluster begins with
+        ``https``.
       - kaiwudb_restore, kaiwudb_rebuild - a zone configuration with constraints or
         lease preferences is restored. The database refused it, so it was left out.
       - kaiwudb_sql - ``FLOAT8`` keeps all its digits in results, exports and casts
@@ -716,6 +718,7 @@ releases:
         with the store of another cluster.
       - restore - a row that a time series refuses is reported with the database's
         own reason.
+      - restore - names its backup and the time of that backup before it begins.
       - rollout - it asks the Prometheus of every cluster in a wave. ``drift``, ``ui``,
         ``kaiwudb_max_fail_percentage`` and the table of results no longer follow
         the variables of the first cluster alone.

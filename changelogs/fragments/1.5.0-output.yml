@@ -12,3 +12,5 @@ bugfixes:
   - The environment variable ``JOB_ID`` of another scheduler no longer makes messages name job templates of AWX instead of commands.
   - ui and pause playbooks - the plan no longer advises writing options into the inventory that are there already.
   - The table at the end of a run no longer cuts a step's name in the middle.
+  - restore - names its backup and the time of that backup before it begins.
+  - kaiwudb_port_forward - the printed address of a secure cluster begins with ``https``.

@@ -114,7 +114,7 @@ def move_in(binary, folder, minutes):
         meters.address = source | {"login_host": plant.host, "login_port": plant.port}
         with in_background(meters.keep_writing):
             said = play(rebuild)
-            assert "clients need no change" in said
+            assert "clients keep their logins" in said
             assert "durability is fast" not in said
             until("the devices write", lambda: meters.first_write)
 
@@ -126,6 +126,7 @@ def move_in(binary, folder, minutes):
             until("all ranges have three replicas", lambda: root.execute(fewest).fetchone() == (3,), 300, 2)
         assert "shows no writes" in play(check)
         Meters(source).write([start - 1])
+        assert "cannot tell whether somebody wrote" in play(check[:-2])  # without -e @source.yml
         assert "rebuilt without these changes" in play(check, fails=True)
         print(f"{len(meters.ledger):,} rows, 0 lost, {meters.first_write - stopped:.0f} s without writes")
         return meters.first_write - stopped

@@ -80,6 +80,8 @@ def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(plac
     assert place.get("podmonitor", selector="release=kube-prometheus-stack")
     until("a backup has succeeded", lambda: any(job["status"].get("succeeded") for job in place.get("job")), 300, 2)
     assert "it has the CA and the passwords" in run(deployment.splitlines()[-1])
-    assert "same as in the backup" in run(verification)
+    output = run(verification)
+    assert "using backup orders-" in output
+    assert "same as in the backup" in output
     place.await_full_replication("orders")
     assert run(daily_job).count("changed=0") == 2

@@ -25,6 +25,7 @@ from .._cluster.state.ownership import is_own
 from .._cluster.state.rebuild import Phase, Rebuild
 from .._cluster.steps.objects import refuse_foreign_object
 from .._common.errors import InputError, Reason, Refusal, TaskError
+from .._common.log import suppress
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
 from .._engine.durability import AUTO, WAL_LEVEL, Mode, find_mode_of_level
@@ -46,6 +47,9 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
     if state and state.phase is Phase.DONE:
         if options.source:
             call.show(migration.check_no_later_writes(options.source, location, _choose_backup(task, state)))
+        else:
+            with suppress(TaskError):  # the backup may have been deleted since
+                migration.choose_source(task, _choose_backup(task, state))  # warns if one is missing
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
     guard = Guard(client, names, call)
     ends_pause = bool(observed.paused_by) and requested.get("paused") is False
@@ -140,7 +144,8 @@ def _describe(run: RebuildRun, verb: str) -> Result:
     """Return the fields of the result that check mode and the real run share."""
     backup = run.plan.backup
     content = f"{pluralize(len(run.plan.tables), 'table')}, {pluralize(backup.row_count, 'row')}"
-    clients = "some logins change" if run.logins.changes else "clients need no change"
+    unchanged = "clients keep their logins" if "address" in backup.cluster else "clients need no change"
+    clients = "some logins change" if run.logins.changes else unchanged
     return {
         "backup": backup_to_dict(backup.summary),
         "changed": True,

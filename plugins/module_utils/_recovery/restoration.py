@@ -51,6 +51,7 @@ def restore(
     open_session = task.connect(names)
     with RetryingSession(open_session) as session:
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
+    task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
     with task.protect(backup):
         result = _check_files_and_restore(task, guard, open_session, plan)
     if leftovers:
