@@ -82,6 +82,6 @@ def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(plac
     assert "it has the CA and the passwords" in run(deployment.splitlines()[-1])
     output = run(verification)
     assert "using backup orders-" in output
-    assert "same as in the backup" in output
+    assert "kaiwudb_backup_key opens it" in output
     place.await_full_replication("orders")
     assert run(daily_job).count("changed=0") == 2
