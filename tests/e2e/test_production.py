@@ -66,6 +66,7 @@ def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(plac
     password = "--vault-password-file=password"
     subprocess.run(["ansible-vault", "encrypt", password, "host_vars/orders.yml"], cwd=place.home, check=True)
     deployment, verification, daily_job = (block for language, _title, block in blocks if language == "bash")
+    status = deployment.splitlines()[-1]
 
     def run(block):
         output = "".join(place.playbook(*shlex.split(line)[1:], password, seconds=900) for line in block.splitlines())
@@ -79,9 +80,9 @@ def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(plac
     assert "To make backups" not in output
     assert place.get("podmonitor", selector="release=kube-prometheus-stack")
     until("a backup has succeeded", lambda: any(job["status"].get("succeeded") for job in place.get("job")), 300, 2)
-    assert "it has the CA and the passwords" in run(deployment.splitlines()[-1])
+    assert "it has the CA and the passwords" in run(status)
     output = run(verification)
     assert "using backup orders-" in output
     assert "kaiwudb_backup_key opens it" in output
-    place.await_full_replication("orders")
+    until("every range has its replicas", lambda: " 0 under-replicated" in run(status), 300, 2)
     assert run(daily_job).count("changed=0") == 2
