@@ -27,7 +27,7 @@ HIDDEN = ("PRIVATE KEY-----",)  # no private key may appear, not even a generate
 # Lines of the log, which is searched with the rest of the output. Most of these requests or their errors have a secret.
 LOGGED = (
     r"/secrets/kept: 200", r"sql \S+ INSERT: \w+ 23505", r"sql \S+ login: SqlError login", r"sql \S+ SET CLUSTER SETTING: ok",
-    r"exec .*: exit code 0", "retry after KubeError", "ignored KubeError 404",
+    r"exec .*: exit code 0", "retry after KubeError", "KubeError 404 NotFound",
 )  # fmt: skip
 # All options that accept a secret, as module arguments. Some runs with them succeed, others fail.
 TASKS = """
