@@ -16,6 +16,11 @@ from .spec import Spec
 CONTAINER, ORDER_KEY = "worker", "order"
 _RETRIES = 10  # for each share; evictions count too
 _RETRIES_BEFORE_SKIPPING = 4
+# Kubernetes' defaults, which it leaves out if the database's pods tolerate a dead machine. The first match counts.
+_LEAVE_DEAD_MACHINES = [
+    {"key": f"node.kubernetes.io/{taint}", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
+    for taint in ("not-ready", "unreachable")
+]
 
 
 def build_order_configmap(spec: Spec, order: WorkOrder) -> Manifest:
@@ -40,6 +45,9 @@ def build_worker_objects(
         policy = {"podSelector": {"matchLabels": names.pod_selector}, "policyTypes": ["Ingress"], "ingress": [ingress]}
         objects.append(names.build_manifest("NetworkPolicy", names.workers, spec=policy))
     template = backup_schedule.build_program_pod_template(spec, names.workers, CONTAINER)
+    tolerations = template["spec"].get("tolerations") or ()
+    if any(each.get("tolerationSeconds") is None for each in tolerations):
+        template["spec"]["tolerations"] = [*_LEAVE_DEAD_MACHINES, *tolerations]
     if has_account:
         template["spec"]["serviceAccountName"] = names.scheduled_backups
     job = {

@@ -50,6 +50,15 @@ def test_workers_are_admitted_only_where_clients_are_restricted_and_are_no_backu
     assert "hidden" not in json.dumps(job)
 
 
+@pytest.mark.parametrize(("toleration", "seconds"), [({}, 300), ({"effect": "NoExecute", "tolerationSeconds": 9}, 9)])
+def test_worker_leaves_a_dead_machine_that_the_database_tolerates(toleration, seconds):
+    options = {"image": "kwdb:1", "tolerations": [{"operator": "Exists", **toleration}]}
+    spec = resolve_spec({"name": "orders", "namespace": "shop", **options}, None, ())
+    pod = build_worker_objects(spec, ORDER, {}, 2, has_account=False)[-1]["spec"]["template"]["spec"]
+    first_match = next(each for each in pod["tolerations"] if each.get("key", "unreachable").endswith("unreachable"))
+    assert first_match["tolerationSeconds"] == seconds
+
+
 @pytest.mark.parametrize(
     ("status", "text"),
     [
