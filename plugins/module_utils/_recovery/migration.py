@@ -16,15 +16,19 @@ from . import later_writes
 from .task import BackupTask
 
 
-def choose_source(task: BackupTask[RebuildOptions], backup: Backup) -> Source | None:
-    """Return the source to compare with the backup. Warn if the options and the backup do not fit each other."""
-    source, option = task.options.source, user_option_name("source")
-    address = backup.cluster.get("address")
-    if address and not source:
+def warn_of_missing_source(task: BackupTask[RebuildOptions], backup: Backup) -> None:
+    """Warn if a backup from outside Kubernetes is not compared with its database, which may be gone by now."""
+    if (address := backup.cluster.get("address")) and not task.options.source:
+        option = user_option_name("source")
         task.warn_at_once(
             f"without {option}, this run cannot tell whether somebody wrote to {address} after the backup."
         )
-    if source and not address:
+
+
+def choose_source(task: BackupTask[RebuildOptions], backup: Backup) -> Source | None:
+    """Return the source to compare with the backup. Raise Refusal if the backup cannot be of that source."""
+    source, option = task.options.source, user_option_name("source")
+    if source and not backup.cluster.get("address"):
         problem = f"{option} is set, but backup {backup.folder} is of a cluster in Kubernetes"
         remedy = f"Leave it out, or choose the backups of {source.address} with {user_option_name('cluster')}."
         raise Refusal(problem, Reason.INVALID_OPTION, remedy, resumable=False)

@@ -49,7 +49,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
             call.show(migration.check_no_later_writes(options.source, location, _choose_backup(task, state)))
         else:
             with suppress(TaskError):  # the backup may have been deleted since
-                migration.choose_source(task, _choose_backup(task, state))  # warns if one is missing
+                migration.warn_of_missing_source(task, _choose_backup(task, state))
         return {"changed": False, "msg": f"{names.name}: was rebuilt from backup {state.backup}; nothing to do"}
     guard = Guard(client, names, call)
     ends_pause = bool(observed.paused_by) and requested.get("paused") is False
@@ -57,6 +57,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         guard.check()
     task = task.guarded_by(guard.check_cheaply)
     backup = _choose_backup(task, state)
+    migration.warn_of_missing_source(task, backup)
     source = migration.choose_source(task, backup)
     if state is None and source:  # it still answers, perhaps at the address that is to move
         migration.refuse_later_writes(source, location, backup)
