@@ -33,7 +33,7 @@ ERROR_LABELS = {
     "42804": ("value of the wrong type", "值的类型不符"),
     "42P01": ("no such table", "表不存在"),
     "57014": ("timed out", "执行超时"),
-    "XXUUU": ("other error", "其他错误"),
+    "XXUUU": ("cause not recorded", "未记录原因"),
     "XX000": ("internal error", "内部错误"),
 }
 
