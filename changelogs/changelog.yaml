@@ -728,8 +728,6 @@ releases:
         whose snapshot is gone.
       - ui and pause playbooks - the plan no longer advises writing options into the
         inventory that are there already.
-      - upgrade - a rollback ends the sessions of clients and blocks their logins,
-        because the read-only mode lets some relational writes through.
       - upgrade - a rollback matches time series and their columns by id. Renames,
         dropped columns, the order of columns, defaults, tag indexes and a longer
         retention carry over before clients write. Sparse tables that the old release
@@ -742,6 +740,9 @@ releases:
         the old image takes the new one out of the StatefulSet. An offline upgrade
         leaves no annotation ``stopped``, and a killed rollback is not recorded as
         a second upgrade.
+      - upgrade - an upgrade with a snapshot and a rollback close the Services for
+        clients, end their sessions and block their logins, because the read-only
+        mode lets some relational writes through.
       - upgrade - storage that could not take or restore VolumeSnapshots left the
         database down. Both are now tried while it serves.
       - upgrade - the backup of a rollback has the passwords and the CA if ``kaiwudb_backup_key``

@@ -5,7 +5,9 @@ bugfixes:
   - >-
     upgrade - a rollback matches time series and their columns by id. Renames, dropped columns, the order of columns, defaults, tag indexes and a longer
     retention carry over before clients write. Sparse tables that the old release cannot have are refused before a pod stops.
-  - upgrade - a rollback ends the sessions of clients and blocks their logins, because the read-only mode lets some relational writes through.
+  - >-
+    upgrade - an upgrade with a snapshot and a rollback close the Services for clients, end their sessions and block their logins, because the read-only mode
+    lets some relational writes through.
   - upgrade - the backup of a rollback has the passwords and the CA if ``kaiwudb_backup_key`` is set.
   - >-
     backup - after a rollback, a backup could have rows of another table in a time series that was created after the upgrade. If you have rolled back with

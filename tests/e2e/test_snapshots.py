@@ -4,6 +4,7 @@
 
 import json
 import re
+from contextlib import ExitStack
 from pathlib import Path
 
 import psycopg
@@ -11,7 +12,8 @@ import pytest
 
 from tests.support.background import output_of
 from tests.support.collection import find_collections
-from tests.support.kind.kindlab import IMAGE, KWBASE, REPO, STANDIN, is_ready, on_node, temporary_place, until
+from tests.support.devices import Devices
+from tests.support.kind.kindlab import IMAGE, KWBASE, REPO, STANDIN, is_ready, kubectl, on_node, temporary_place, until
 from tests.support.kind.plant import NAME, Plant
 from tests.support.kind.releases import unpack_release
 from tests.support.kind.rollbacks import (
@@ -228,6 +230,36 @@ def test_damaged_snapshot_is_refused_and_a_new_node_ends_it(tmp_path):
         assert_no_snapshot_is_left(place)
 
 
+class WritersPastReadOnly(Devices):
+    def format_write(self, rows):
+        return f"WITH new AS ({super().format_write(rows)} RETURNING ts) SELECT count(*) FROM new"
+
+
+@pytest.mark.thorough
+@pytest.mark.needs("real")
+def test_root_loses_no_write_that_passes_the_read_only_mode(tmp_path):
+    with plant_with_devices(tmp_path, **SINGLE_NODE) as (plant, _devices), ExitStack() as cleanup:
+        place = plant.place
+        plant.sql("CREATE TABLE shop.log (ts TIMESTAMPTZ, reading FLOAT8, device INT, PRIMARY KEY (ts, device))")
+        writers = WritersPastReadOnly(place.addresses(f"{NAME}-public")[0], "shop.log", "UPSERT")
+        writers.start()
+        cleanup.callback(writers.finish)
+
+        with plant.playing("upgrade", **UPGRADE):
+            until("the new release starts", lambda: place.images(NAME) == [NEW], 600)
+        place.release_lock(NAME)
+        until("it serves", lambda: is_ready(place.get("pod", f"{NAME}-0")), 300)
+        plant.play("upgrade", **ROLL_BACK)
+        assert_serves_with_all_values(plant, writers, OLD)
+
+        plant.play("upgrade", **UPGRADE)
+        assert_serves_with_all_values(plant, writers, NEW)
+        plant.play("upgrade", **ROLL_BACK)
+        plant.play("restore", restore_databases="shop=newer")
+        plant.sql("UPSERT INTO shop.log SELECT * FROM newer.log")
+        assert_serves_with_all_values(plant, writers, OLD)
+
+
 @pytest.mark.thorough
 @pytest.mark.needs("real")
 def test_no_client_logs_in_to_a_release_that_may_be_given_up(tmp_path):
@@ -236,6 +268,9 @@ def test_no_client_logs_in_to_a_release_that_may_be_given_up(tmp_path):
         plant.play("deploy")
         plant.create_table()
         plant.hand_out_logins()
+        own_service = ("--name=own", "--labels=own=yes", "--type=NodePort")
+        kubectl("expose", "--namespace", place.namespace, "service", f"{NAME}-outside", *own_service)
+        plant.port = place.get("service", "own")["spec"]["ports"][0]["nodePort"]
 
         def is_login_rejected():
             with pytest.raises(psycopg.OperationalError) as refusal:

@@ -48,6 +48,7 @@ def make_world(clock, monkeypatch):
         world = SnapshotWorld(clock)
         world.settings["ts.wal.wal_level"] = "0"
         world.streams = {"hourly": Stream({1, 2, 3})}
+        world.has_copying_client = True
         if upgraded:
             run_once(world, options=UP)
         world.writes.clear()
@@ -62,7 +63,7 @@ def stage_of(world):
 
 def assert_serves_with_all_rows(world, image):
     assert world.images() == {image} and world.ranges_whole()
-    assert world.rows == world.acknowledged and not world.is_read_only
+    assert world.rows == world.acknowledged and not world.is_read_only and world.is_service_open
     assert world.settings["ts.wal.wal_level"] == "0" and world.streams["hourly"].nodes
     assert run_once(world, options={"image": image})["steps"] == []
 

@@ -43,9 +43,12 @@ class Devices(threading.Thread):
             self.moments.append(moment)
             self.longest_gap = max(self.longest_gap, time.monotonic() - began)
 
+    def format_write(self, rows: str) -> str:
+        return f"{self._verb} INTO {self._table} VALUES {rows}"
+
     def _write(self, session: Session, rows: str) -> bool:
         try:
-            session.execute(f"{self._verb} INTO {self._table} VALUES {rows}")
+            session.execute(self.format_write(rows))
         except psycopg.Error as error:
             self.last_error = describe_error(error)
             return False

@@ -9,7 +9,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.live_snapshot import FIND_COPY
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import ordinal_in_name
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLOSED, ordinal_in_name
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.snapshots.file_copies import SCRIPTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
@@ -93,6 +93,7 @@ class SnapshotWorld(LivingWorld):
         self.seen: set[str] = set()  # uids of pods
         self.has_reflinks, self.free = False, 80 * GIB
         self.failing_action = ""
+        self.has_copying_client = False  # COPY passes the read-only mode
         self.backups = Backups(self)
         super().__init__(clock, empty=empty)
         self.settings[READ_ONLY_SETTING] = "false"
@@ -121,6 +122,10 @@ class SnapshotWorld(LivingWorld):
     def is_read_only(self) -> bool:
         return self.settings.get(READ_ONLY_SETTING) == "true"
 
+    @property
+    def is_service_open(self) -> bool:
+        return CLOSED not in self.objects["Service", "kw-public"]["spec"]["selector"]
+
     def _running_pods(self) -> list[Object]:
         return [pod for pod in self._database_pods() if pod["spec"].get("nodeName")]
 
@@ -147,7 +152,8 @@ class SnapshotWorld(LivingWorld):
                 "a newer release has the store"
             )
             self.releases[ordinal] = image
-        if sum(row["live"] for row in self.engine.values()) >= 2 and not self.is_read_only:
+        can_write = not self.is_read_only or (self.has_copying_client and self.is_service_open)
+        if sum(row["live"] for row in self.engine.values()) >= 2 and can_write:
             self.rows.add(len(self.acknowledged))
             self.acknowledged.add(len(self.acknowledged))
 

@@ -19,7 +19,7 @@ from ..spec import diff, manifests
 from ..spec.backup_schedule import mount_identity
 from ..spec.cert_manager import KINDS as CERT_MANAGER_KINDS
 from ..spec.monitoring import MONITORS
-from ..spec.names import OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
+from ..spec.names import CLOSED, OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
 from ..spec.options import BY_NAME, default_options
 from ..spec.spec import Spec
 from ..state.observed import Observed
@@ -148,6 +148,8 @@ def _plan_creation_or_repair(
         return [ObjectStep(f"create/{kind}/{name}", "it does not exist", operation, desired=desired)]
     if kind == "Service":
         desired = _keep_existing_port_names(desired, existing, observed)
+        if observed.snapshot and observed.snapshot.sealed:  # only the step that lets clients write may open it
+            existing = diff.merge_overrides(existing, {"spec": {"selector": {CLOSED: None}}})
     desired = with_additions(without_argo_annotations(diff.mark_removed_fields(desired, earlier)), existing, earlier)
     compared_fields = {key: value for key, value in desired.items() if key not in ("apiVersion", "kind")}
     differences = diff.find_differences(compared_fields, existing)

@@ -212,8 +212,11 @@ def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
 
 
 def _describe_unguarded_writes(ctx: Context) -> str:
-    who = "root" if ctx.spec.is_secure else "the clients of an insecure cluster"
-    return f"The read-only mode cannot keep {who} from writing to relational tables with COPY or inside WITH."
+    who = "as root " if ctx.spec.is_secure else ""
+    return (
+        f"Clients that connect {who}to a pod directly, or through a Service of your own, cannot be kept from "
+        "writing to relational tables with COPY or inside WITH."
+    )
 
 
 def _refuse_other_location(ctx: Context, _plan: Plan, snapshot: Snapshot) -> None:

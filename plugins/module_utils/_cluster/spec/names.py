@@ -22,6 +22,7 @@ NAMESPACE = f"{MANAGER}/namespace"  # on cluster-scoped objects: clusters in two
 OPTIONS = f"{MANAGER}/options"
 PAUSED = f"{MANAGER}/paused"  # on the StatefulSet of a paused cluster: since when and by whom
 STOPPED = f"{MANAGER}/stopped"  # on the StatefulSet of a stopped cluster: its number of nodes, since when and by whom; on its suspended CronJob
+CLOSED = f"{MANAGER}/closed"  # in the selector of a Service: no pod has this label, so no client gets through
 RESTART = f"{MANAGER}/restart-id"  # on pods: the value of option `restart_id`
 REMINDER = f"{MANAGER}/reminder"  # on the StatefulSet, for a moment: makes its controller look at it again
 ADOPTED = f"{MANAGER}/adopted"  # on adopted pods: selected by Services whose former label got another value

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Upgrades with a snapshot of all stores, and goes back to it. `state/snapshot.py` has the stages and their transitions.
 
-1. Make the database read-only, stop all pods, and copy the stores (`file_copies` or `volume_snapshots`).
+1. Shut out clients, make the database read-only, stop all pods, and copy the stores (`file_copies`, `volume_snapshots`).
 2. Start the new release, which is read-only too. If it serves, let clients write; else go to 4 (`upgrade`).
-3. For a later rollback, make the database read-only and back it up (`rollback`).
+3. For a later rollback, shut out clients again, and back up the database (`rollback`).
 4. Stop all pods, check all copies, put them back, and start the old release. This can be given up (`way_back`).
 5. Let clients write, and load the rows of time series from the backup (`rollback`).
 

@@ -14,7 +14,8 @@ from ...context.context import Context
 from ...context.waiting import wait_until_done
 from ...plan import backup_schedule
 from ...plan.step import ObjectStep
-from ...spec.names import MANAGER, OPTIONS, STOPPED, Manifest, annotations_of
+from ...spec.names import CLOSED, MANAGER, OPTIONS, STOPPED, Manifest, annotations_of
+from ...state.ownership import is_own
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
 from .. import objects, sleep
@@ -33,12 +34,24 @@ def read_if_read_only(ctx: Context, pod: str | None = None) -> bool | None:
 def shut_out_writers(ctx: Context) -> None:
     """Make the database read-only. The stores keep that, so any release that starts on them is read-only, too."""
     update_snapshot(ctx, sealed=True)
+    _switch_services(ctx, is_closed=True)
     _block_logins(ctx)
     _set_read_only(ctx, "true")
 
 
+def _switch_services(ctx: Context, *, is_closed: bool) -> None:
+    """Close or open the Services for clients, because COPY passes the read-only mode. They keep their addresses."""
+    names = ctx.names
+    for name in (names.public, names.outside, names.ui):
+        service = ctx.read_object("Service", name)
+        selector = service["spec"].get("selector") if service and is_own(names, service) else None
+        if selector and (CLOSED in selector) != is_closed:
+            patch = {"spec": {"selector": {CLOSED: "true" if is_closed else None}}}
+            ctx.client.patch("Service", name, names.namespace, patch)
+
+
 def _block_logins(ctx: Context) -> None:
-    """Let only root log in, because COPY passes the read-only mode. An insecure cluster ignores such rules."""
+    """Keep out the users who connect to a pod directly. Root and insecure clusters ignore such rules."""
     if ctx.spec.is_secure and not read_if_read_only(ctx):  # otherwise a killed run has come further
         rules = login_rules.add_block(ctx.engine.read_setting(login_rules.SETTING))
         ctx.engine.run_sql_in_pod(login_rules.format_change(rules), repeatable=True, timeout=ctx.spec.wait_timeout)
@@ -46,6 +59,7 @@ def _block_logins(ctx: Context) -> None:
 
 def let_writers_in(ctx: Context, step_id: str) -> None:
     if get_snapshot(ctx).sealed:
+        _switch_services(ctx, is_closed=False)  # first, because the network needs a moment to follow
         _set_read_only(ctx, "false")  # not RESET: the next backup learns from the time of this row
         ctx.report_progress("clients can write again")
         wait_until_nodes_have_mode(ctx, step_id, is_read_only=False)
@@ -117,6 +131,8 @@ def start_all_pods(ctx: Context, step_id: str, desired: Manifest | None) -> None
             live = statefulset.apply_template(ctx, desired)
             if image == ctx.spec.image:
                 objects.record_image_if_webhook_rewrote_it(ctx, live)
+        if get_snapshot(ctx).sealed:  # a rollback without a backup has not closed them
+            _switch_services(ctx, is_closed=True)
         ctx.report_progress(f"all nodes start with {image}")
         released = {"replicas": replicas, "template": {"spec": {"schedulingGates": _list_other_gates(live) or None}}}
         statefulset.patch_statefulset(ctx, {"metadata": {"annotations": {STOPPED: None}}, "spec": released})

@@ -92,7 +92,7 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
     outage.end_outage(ctx, step.id, Stage.KEPT)
     streams.stop_streams(ctx)  # notes those that a later step starts
     wait_for_replicas(ctx, step.id)
-    way_back.warn_if_rollback_cannot_begin(ctx)
+    way_back.report_way_back(ctx)
 
 
 def may_clients_have_written(ctx: Context) -> bool:

@@ -99,11 +99,16 @@ def give_up_rollback(ctx: Context, step: Step) -> None:
     outage.end_outage(ctx, step.id, Stage.KEPT)
     durability.bring_mode_into_force(ctx, step)  # the journal may have had the settings of the older stores
     wait_for_replicas(ctx, step.id)
-    warn_if_rollback_cannot_begin(ctx)
+    report_way_back(ctx)
 
 
-def warn_if_rollback_cannot_begin(ctx: Context) -> None:
-    if not (verdict := judge_snapshot(ctx, get_snapshot(ctx))).done:
+def report_way_back(ctx: Context) -> None:
+    """Say what the user can do with the snapshot, or warn that a rollback could not begin now."""
+    snapshot = get_snapshot(ctx)
+    if (verdict := judge_snapshot(ctx, snapshot)).done:
+        ctx.report_progress("test your applications; then playbook finalize deletes the snapshot")
+        ctx.report_progress(f"until then, playbook upgrade with the image {snapshot.image} rolls back")
+    else:
         state = "NO ROLLBACK IS POSSIBLE" if verdict.never else "a rollback would have to wait"
         ctx.warn(f"{ctx.spec.name} is upgraded, but {state}: {verdict.why}.")
 
