@@ -142,7 +142,9 @@ class Walk:
         self.play("kaiwudb.kubernetes.ui", "kaiwudb_ui=nodeport")
         [host, *_others] = [pod["status"]["hostIP"] for pod in self.kubernetes.items("pods", self.pods_of)]
         self.page(f"{host}:{self.kubernetes.node_port(f'{self.name}-ui', 'http')}")
-        self.play("kaiwudb.kubernetes.ui", "kaiwudb_ui=none")
+        lines = list[str]()
+        self.play("kaiwudb.kubernetes.ui", "kaiwudb_ui=none", each_line=lines.append)
+        check("is closed" in "".join(lines), "the run does not say that the port is closed")
         check(not self.kubernetes("get", "service", f"{self.name}-ui", "--ignore-not-found"), "the port is still open")
 
     def port_forward(self) -> None:
@@ -343,6 +345,9 @@ class Walk:
         for p in summary.phases:
             failed = f"{p.first_attempts_failed:>22} {p.retries_failed:>15}"
             print(f"{p.name:<17} {p.acknowledged:>12} {p.longest_gap:>10.2f} s {failed}")
+        for p in summary.phases:
+            if p.retries_failed:
+                print(f"most frequent error during the {p.name}: {p.errors.most_common(1)[0][0]}")
         self.record_total(title, acknowledged=summary.rows.acknowledged, lost=summary.rows.lost)
         check(summary.exit_code == 0, summary.lines())
 
