@@ -626,6 +626,8 @@ releases:
         to another storage class tries that class before it empties a node.
       - deploy - after ``remove``, an older release that is known to damage time series
         no longer starts on the kept volumes (``series_readable``).
+      - deploy - it no longer ends green while an interrupted upgrade with a snapshot
+        keeps clients out. It prints the commands that complete the upgrade.
       - deploy - the daily job of the manual and of the examples no longer replaces
         a lost cluster by an empty one. In AWX, 1.4.0 added that job as "renew certificates".
         Give daily jobs of your own ``kaiwudb_operations=reconfigure,scale_out``.

@@ -8,6 +8,7 @@ bugfixes:
   - >-
     upgrade - an upgrade with a snapshot and a rollback close the Services for clients, end their sessions and block their logins, because the read-only mode
     lets some relational writes through.
+  - deploy - it no longer ends green while an interrupted upgrade with a snapshot keeps clients out. It prints the commands that complete the upgrade.
   - upgrade - the backup of a rollback has the passwords and the CA if ``kaiwudb_backup_key`` is set.
   - >-
     backup - after a rollback, a backup could have rows of another table in a time series that was created after the upgrade. If you have rolled back with

@@ -249,7 +249,8 @@ def test_root_loses_no_write_that_passes_the_read_only_mode(tmp_path):
             until("the new release starts", lambda: place.images(NAME) == [NEW], 600)
         place.release_lock(NAME)
         until("it serves", lambda: is_ready(place.get("pod", f"{NAME}-0")), 300)
-        plant.play("upgrade", **ROLL_BACK)
+        refusal = plant.play("deploy", image=NEW, outside="nodeport", confirm=NAME, fails=True)
+        run_printed_command(place, refusal, "return to the old release")
         assert_serves_with_all_values(plant, writers, OLD)
 
         plant.play("upgrade", **UPGRADE)

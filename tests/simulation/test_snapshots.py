@@ -12,6 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     StoreSpace,
     explain_lack_of_room,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLOSED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.growth import DiskForecast
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.snapshot import Method, Snapshot, Stage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.snapshot_lines import (
@@ -240,6 +241,27 @@ def test_each_printed_command_leads_from_each_stage_to_a_serving_database(make_w
         world = deepcopy(start, {id(start.clock): start.clock})
         run_once(world, options={"confirm": None, "operations": ["upgrade"], **options})
         assert_serves_with_all_rows(world, options["image"])
+
+
+@pytest.mark.parametrize("image", [OLD, NEW])
+@pytest.mark.parametrize("stage", [Stage.TAKING, Stage.TRYING, Stage.RETURNED, Stage.LOADING])
+def test_deploy_does_not_end_green_while_clients_are_shut_out(make_world, stage, image):
+    world = kill_in_stage(make_world, stage)
+    with pytest.raises(TaskError, match=r"is unfinished.*To complete"):
+        run_once(world, options={"image": image, "operations": ["create", "reconfigure"]})
+
+
+@pytest.mark.parametrize("image", [OLD, NEW])
+def test_services_that_a_role_creates_or_repairs_during_an_upgrade_open_at_its_end(make_world, image):
+    world = make_world()
+    with killed(world, after=lambda: world.images() == {NEW}):
+        run_once(world, options=UP)
+    changes = {"outside": "nodeport", "service_type": "NodePort"}
+    run_once(world, options={"image": NEW, "operations": ["reconfigure"], "defer": True, **changes})
+    assert CLOSED in world.get("Service", "kw-outside")["spec"]["selector"] and not world.is_service_open
+    run_once(world, options={"image": image})
+    assert CLOSED not in world.get("Service", "kw-outside")["spec"]["selector"] and world.is_service_open
+    assert world.rows == world.acknowledged
 
 
 @pytest.mark.parametrize(("stage", "image", "other"), [("checking", NEW, OLD), ("returned", OLD, NEW)])

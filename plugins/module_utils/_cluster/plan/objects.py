@@ -235,7 +235,8 @@ def plan_wait_for_node_port(observed: Observed, steps: t.Sequence[Step]) -> list
     """Return a step that waits for the node port of the UI, if one of `steps` creates or changes its Service."""
     name, ids = observed.names.ui, [step.id for step in steps]
     is_port_new = f"create/Service/{name}" in ids or f"repair/Service/{name}" in ids
-    if not is_port_new or not (observed.initialized or "initialize" in ids):
+    is_closed = observed.snapshot and observed.snapshot.sealed
+    if not is_port_new or is_closed or not (observed.initialized or "initialize" in ids):
         return []
     return [Step(f"answer/{name}", "until the HTTP port answers on the Kubernetes nodes")]
 

@@ -112,10 +112,11 @@ def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:
     """Raise Refusal if an operation that restarts all nodes at once was interrupted. It must be completed first."""
     if observed.journal.switching:
         operation = observed.journal.switching.get("operation") or observed.journal.operation.name
+        ways = observed.snapshot.describe_ways_on(observed.names.name) if observed.snapshot else ""
         raise Refusal(
             f"{operation} of {observed.names.name} was interrupted while it restarted all nodes",
             Reason.INTERRUPTED,
-            f"Complete it first: run playbook {'upgrade' if operation == 'upgrade' else 'deploy'} again.",
+            ways or f"Complete it first: run playbook {'upgrade' if operation == 'upgrade' else 'deploy'} again.",
         )
 
 

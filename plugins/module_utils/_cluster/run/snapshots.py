@@ -73,10 +73,14 @@ def _choose_snapshot(ctx: Context, step: Step, snapshot_class: Object | None) ->
 def plan_rollback_if_due(ctx: Context) -> Draft | None:
     """Plan a rollback that is requested or unfinished. Return None if there is none."""
     snapshot, spec = ctx.observed.snapshot, ctx.spec
+    if snapshot and snapshot.is_upgrading:
+        _refuse_run_that_cannot_complete(ctx, snapshot, "upgrade")
     if snapshot is None or not _is_rollback_due(ctx, snapshot):
         return None
     if not snapshot.failure and not _is_image_of(snapshot, spec.image):
         return _plan_giving_up(ctx, snapshot)
+    if snapshot.is_rolling_back:
+        _refuse_run_that_cannot_complete(ctx, snapshot, "rollback")
     if snapshot.stage is Stage.CHECKING and snapshot.has_newer_stores and _has_somebody_let_writers_in(ctx, snapshot):
         remedy = f"Give it up, and then begin it anew: {format_playbook_command('upgrade', image=snapshot.target)}"
         raise Refusal("somebody has let clients write since the rollback's last backup", Reason.INTERRUPTED, remedy)
@@ -93,6 +97,14 @@ def plan_rollback_if_due(ctx: Context) -> Draft | None:
     if not has_newer_rows:
         return Draft(plan, preflight=(partial(_refuse_other_location, snapshot=snapshot), *USUAL_CHECKS))
     return Draft(plan, preflight=(partial(_check_losses, snapshot=snapshot, obstacle=obstacle), *USUAL_CHECKS))
+
+
+def _refuse_run_that_cannot_complete(ctx: Context, snapshot: Snapshot, work: str) -> None:
+    """Raise Refusal if the run would leave this work unfinished. A role may leave it to the next, and a pause to later."""
+    spec = ctx.spec
+    if not ("upgrade" in spec.operations or spec.defer or spec.paused or ctx.observed.paused_by):
+        problem = f"the {work} of {spec.name} is unfinished: {snapshot.describe_effect()}"
+        raise Refusal(problem, Reason.OPERATION_NOT_ALLOWED, snapshot.describe_ways_on(spec.name), resumable=False)
 
 
 def _has_somebody_let_writers_in(ctx: Context, snapshot: Snapshot) -> bool:

@@ -115,6 +115,10 @@ class Names:
         return {APP: "kaiwudb", INSTANCE: self.name}
 
     @property
+    def client_services(self) -> tuple[str, ...]:
+        return self.public, self.outside, self.ui
+
+    @property
     def pod_selector(self) -> dict[str, str]:
         """The selector for database pods. Helper pods do not match it."""
         return {**self.selector, COMPONENT: "database"}

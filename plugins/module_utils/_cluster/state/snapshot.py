@@ -142,6 +142,10 @@ class Snapshot:
     def format_upgrade_command(self, cluster_name: str) -> str:
         return format_playbook_command("upgrade", image=self.target, confirm=cluster_name)
 
+    def describe_effect(self) -> str:
+        """Return what clients notice of an unfinished upgrade or rollback."""
+        return "NO CLIENT CAN WRITE or connect" if self.sealed else "rows may be missing, and streams and backups wait"
+
     def describe_ways_on(self, cluster_name: str) -> str:
         """Return the commands that lead from an unfinished upgrade or rollback to a serving database; else ""."""
         back = self.format_rollback_command(cluster_name)
@@ -161,6 +165,6 @@ def warn_of_unfinished_snapshot(cluster_name: str, snapshot: Snapshot | None) ->
     """Return a warning while the database is read-only because of a snapshot, or lacks rows after a rollback."""
     if snapshot is None or not (ways := snapshot.describe_ways_on(cluster_name)):
         return []
-    state = "NO CLIENT CAN WRITE" if snapshot.sealed else "rows may be missing, and streams and backups wait"
+    state = snapshot.describe_effect()
     work = "rollback" if snapshot.is_rolling_back else "upgrade"
     return [f"{cluster_name}: {state} until the {work} is complete. Check that no run is at work. {ways}"]

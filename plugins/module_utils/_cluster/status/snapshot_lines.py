@@ -9,7 +9,7 @@ from ..plan.snapshot import explain_outdated_snapshot
 from ..state.growth import DiskForecast
 from ..state.observed import Observed
 from ..state.series import DAY
-from ..state.snapshot import Method, Snapshot
+from ..state.snapshot import Method, Snapshot, Stage
 from ..state.verdict import DONE, Verdict
 
 _FULL_PERCENT = 80
@@ -19,7 +19,7 @@ _SOON = 14 * DAY
 def format_snapshot_lines(observed: Observed, disks: DiskForecast | None, stored: Verdict = DONE) -> list[str]:
     """Return the lines. `stored` says whether the storage has the snapshot."""
     snapshot = observed.snapshot
-    if snapshot is None or snapshot.is_upgrading or snapshot.is_rolling_back:
+    if snapshot is None or snapshot.stage is Stage.SEALING or snapshot.is_upgrading or snapshot.is_rolling_back:
         return []
     if snapshot.is_useless:
         return ["  snapshot no longer needed. Playbook finalize deletes it"]

@@ -20,8 +20,8 @@ from ..context.waiting import wait_until_done
 from ..plan import rollout
 from ..plan.step import ObjectStep, Step
 from ..plan.step_kinds import Kind
-from ..spec import manifests
-from ..spec.names import PAUSED, Manifest, Names
+from ..spec import diff, manifests
+from ..spec.names import CLOSED, PAUSED, Manifest, Names
 from ..spec.spec import Spec
 from ..state import copied_namespace, pods
 from ..state.ownership import is_own
@@ -59,7 +59,15 @@ def create_object(ctx: Context, step: Step) -> None:
         refuse_older_build(ctx, step)
         _create_statefulset_and_wait_for_pods(ctx, step)
     elif isinstance(step, ObjectStep) and step.desired:
-        ctx.client.apply(dict(step.desired))
+        ctx.client.apply(_close_while_read_only(ctx, dict(step.desired)))
+
+
+def _close_while_read_only(ctx: Context, obj: Manifest) -> Manifest:
+    """Return a new Service for clients as closed as the others, if an upgrade or a rollback keeps clients out."""
+    is_for_clients = obj["kind"] == "Service" and obj["metadata"]["name"] in ctx.names.client_services
+    if is_for_clients and ctx.observed.snapshot and ctx.observed.snapshot.sealed:
+        obj = diff.merge_overrides(obj, {"spec": {"selector": {CLOSED: "true"}}})
+    return obj
 
 
 def build_statefulset(ctx: Context, spec: Spec) -> Manifest:

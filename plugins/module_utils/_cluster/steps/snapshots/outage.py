@@ -42,7 +42,7 @@ def shut_out_writers(ctx: Context) -> None:
 def _switch_services(ctx: Context, *, is_closed: bool) -> None:
     """Close or open the Services for clients, because COPY passes the read-only mode. They keep their addresses."""
     names = ctx.names
-    for name in (names.public, names.outside, names.ui):
+    for name in names.client_services:
         service = ctx.read_object("Service", name)
         selector = service["spec"].get("selector") if service and is_own(names, service) else None
         if selector and (CLOSED in selector) != is_closed:
