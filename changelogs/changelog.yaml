@@ -708,6 +708,8 @@ releases:
       - rebuild - after a finished rebuild, a run that names another backup is refused
         instead of having "nothing to do".
       - rebuild - it reads each row back once, also with thousands of devices.
+      - rebuild, restore - a sequence with ``OWNED BY`` keeps the ``START`` of its
+        definition.
       - rebuild, restore - the backup of a single node no longer leaves a larger cluster
         with one replica of its data.
       - rebuild, restore, backup - a worker on a dead machine is replaced, and workers

@@ -15,6 +15,7 @@ from ..reconnecting_session import REFUSAL_REASONS, RetryingSession
 from ..refusals import catch_and_record_refusal, ignore_failures
 from ..schema import hidden_columns
 from ..schema.broken_definitions import remove_broken_defaults
+from ..schema.items import Item
 from ..schema.table_statements import remove_unsupported_clauses
 from .restore_obstacles import Leftovers
 from .restore_plan import RestoredItem, RestorePlan, replace_database_names
@@ -98,6 +99,12 @@ def create_object_if_absent(session: RetryingSession, target: RestoredItem, crea
     hashed = (_ENABLE_HASHED_INDEXES,) if "USING HASH" in create_statement else ()
     with ignore_failures(Reason.EXISTS):
         session.run_in_database(target.database, (target.item.schema, "public"), *hashed, create_statement)
+
+
+def keep_start_of_sequence(statement: str, item: Item) -> str:
+    """Return a statement that alters this item. The engine resets the START of a sequence unless it is repeated."""
+    numbers = _SEQUENCE.search(item.create) if item.kind == "sequence" else None
+    return f"{statement} START {numbers[2]}" if numbers else statement
 
 
 def _restore_sequence_value(session: RetryingSession, target: RestoredItem) -> None:

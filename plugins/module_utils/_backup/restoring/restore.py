@@ -156,7 +156,8 @@ def _open_for_clients(
         if target.item.kind != "table" and target.name_in_backup not in missing:
             for statement in target.item.alter:
                 with catch_and_record_refusal(left_out, statement), ignore_failures(Reason.EXISTS):
-                    session.run_sql(replace_database_names(statement, plan.databases))
+                    renamed = replace_database_names(statement, plan.databases)
+                    session.run_sql(creation.keep_start_of_sequence(renamed, target.item))
     databases = [database for database in plan.backup.catalogue.databases if database.name in plan.databases]
     for database in databases:
         if retention := creation.RETENTIONS.search(database.series):

@@ -54,6 +54,7 @@ FOUND = {
     ],
     "sequence of schema public": ["ALTER TABLE side.orders ALTER COLUMN n SET DEFAULT nextval('numbers')"],
     "sequence with a later start": ["ALTER SEQUENCE numbers INCREMENT 10 START 50"],
+    "start of a sequence with an owner": ["CREATE SEQUENCE owned START 50 OWNED BY items.n"],
     "empty zone": [f"ALTER TABLE plant.meters PARTITION BY HASHPOINT (PARTITION {name} VALUES IN [1])" for name in "ab"],
     "sequence with an apostrophe": [
         """CREATE SEQUENCE "it's 温" """,
