@@ -746,7 +746,8 @@ releases:
         a second upgrade.
       - upgrade - an upgrade with a snapshot and a rollback close the Services for
         clients, end their sessions and block their logins, because the read-only
-        mode lets some relational writes through.
+        mode lets some relational writes through. A failed upgrade keeps the new stores
+        if it finds such writes in them.
       - upgrade - storage that could not take or restore VolumeSnapshots left the
         database down. Both are now tried while it serves.
       - upgrade - the backup of a rollback has the passwords and the CA if ``kaiwudb_backup_key``

@@ -7,7 +7,7 @@ bugfixes:
     retention carry over before clients write. Sparse tables that the old release cannot have are refused before a pod stops.
   - >-
     upgrade - an upgrade with a snapshot and a rollback close the Services for clients, end their sessions and block their logins, because the read-only mode
-    lets some relational writes through.
+    lets some relational writes through. A failed upgrade keeps the new stores if it finds such writes in them.
   - deploy - it no longer ends green while an interrupted upgrade with a snapshot keeps clients out. It prints the commands that complete the upgrade.
   - upgrade - the backup of a rollback has the passwords and the CA if ``kaiwudb_backup_key`` is set.
   - >-

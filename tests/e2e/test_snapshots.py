@@ -33,12 +33,17 @@ from tests.support.kind.rollbacks import (
 )
 from tests.support.kind.snapshot_storage import disks_with_snapshots, plain_disks, xfs_disks
 
-DAMAGING = f"{IMAGE.rpartition(':')[0]}:3.2.3-damaging"
 # It overwrites the files in place, which would also ruin a copy of hard links.
 DAMAGE = """#!/bin/sh
 [ "$1" = start ] || exec "$0.real" "$@"
 find /kaiwudb/deploy/kaiwudb-container -name 'kaiwudb.kubernetes.*' -prune -o -type f -exec sh -c 'echo damaged 1<>"$0"' {} ';'
 echo "F261230 panic: the new format is broken" >&2; exit 2
+"""
+CRASH_MARK = "/kaiwudb/deploy/kaiwudb-container/crash"
+CRASH_OF_LAST_NODE = f"""#!/bin/sh
+[ "$1 $HOSTNAME" = "start {NAME}-2" ] || exec "$0.real" "$@"
+until [ -e {CRASH_MARK} ]; do sleep 1; done
+echo "F261230 panic: this store is not understood" >&2; exit 2
 """
 STORAGE = {"plain copy": plain_disks, "reflinks": xfs_disks, "VolumeSnapshots": disks_with_snapshots}
 REFLINKS = pytest.param("reflinks", marks=[pytest.mark.thorough, pytest.mark.needs("mkfs.xfs")])
@@ -52,15 +57,19 @@ pytestmark = [
 ]
 
 
-@pytest.fixture(scope="module")
-def damaging_image(tmp_path_factory):
-    folder, binary = tmp_path_factory.mktemp("image"), KWBASE[-1]
-    (folder / "kwbase").write_text(DAMAGE)
+def build_broken_image(folder, name, script):
+    image, binary = f"{IMAGE.rpartition(':')[0]}:3.2.3-{name}", KWBASE[-1]
+    (folder / "kwbase").write_text(script)
     (folder / "kwbase").chmod(0o755)
     (folder / "Dockerfile").write_text(f"FROM {NEW}\nCOPY --from={NEW} {binary} {binary}.real\nCOPY kwbase {binary}\n")
-    output_of("docker", "build", "--quiet", f"--tag={DAMAGING}", folder)
-    output_of(REPO / "tests" / "lab" / "kind" / "load", DAMAGING, seconds=600)
-    return DAMAGING
+    output_of("docker", "build", "--quiet", f"--tag={image}", folder)
+    output_of(REPO / "tests" / "lab" / "kind" / "load", image, seconds=600)
+    return image
+
+
+@pytest.fixture(scope="module")
+def damaging_image(tmp_path_factory):
+    return build_broken_image(tmp_path_factory.mktemp("image"), "damaging", DAMAGE)
 
 
 def read_pumps(plant, database="shop"):
@@ -259,6 +268,32 @@ def test_root_loses_no_write_that_passes_the_read_only_mode(tmp_path):
         plant.play("restore", restore_databases="shop=newer")
         plant.sql("UPSERT INTO shop.log SELECT * FROM newer.log")
         assert_serves_with_all_values(plant, writers, OLD)
+
+
+@pytest.mark.thorough
+@pytest.mark.needs("real")
+def test_upgrade_that_fails_on_one_node_returns_only_if_no_direct_client_has_written(tmp_path, tmp_path_factory):
+    image = build_broken_image(tmp_path_factory.mktemp("image"), "crashing", CRASH_OF_LAST_NODE)
+    with plant_with_devices(tmp_path) as (plant, devices):
+        place = plant.place
+
+        def fail_after(statement):
+            with plant.playing("upgrade", image=image, upgrade_snapshot=True) as run:
+                until("the new release starts", lambda: set(place.images(NAME)) == {image}, 600)
+                until("two nodes serve", lambda: sum(map(is_ready, place.pods(NAME).values())) == 2, 300)
+                place.sql(NAME, statement)
+                place.exec(f"{NAME}-2", "touch", CRASH_MARK)
+                return " ".join(run.wait(900).output.split())
+
+        assert "No row is lost" in fail_after("SELECT * FROM shop.pumps")
+        assert_serves_with_all_values(plant, devices, OLD)
+
+        said = fail_after("WITH new AS (UPDATE shop.pumps SET state = 'new' RETURNING id) SELECT * FROM new")
+        assert "may have written to shop.pumps," in said
+        run_printed_command(place, said, "decide on the rollback")
+        assert_serves_with_all_values(plant, devices, OLD)
+        plant.play("restore", restore_databases="shop=newer")
+        assert read_pumps(plant, "newer") == ["new"]
 
 
 @pytest.mark.thorough

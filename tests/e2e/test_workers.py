@@ -44,6 +44,7 @@ def plant(place, bucket):
             single_node=True,
             backup_location=location,
             sql_clients=clients,
+            tolerations=[{"operator": "Exists", "effect": "NoExecute"}],  # workers must leave a dead machine anyway
             **options,
         )
         plant.play("deploy")
@@ -173,11 +174,9 @@ def test_share_of_a_worker_on_a_dead_machine_is_taken_over(plant, place, bucket)
     with ExitStack() as stack:
         with hold_back_rows(bucket):
             run = stack.enter_context(plant.playing("restore", restore_databases={NAME: "taken"}, restore_workers=2))
-            pods = {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in wait_for_two_workers(place)}
-            machine = max(pods.keys() - {place.kube_node_of_volume(NAME, 0)})
-            stack.enter_context(stopped_worker(machine))
-            place.kubectl("delete", "pod", pods[machine], "--wait=false")  # as Kubernetes does after five minutes
-        until("the restore has ended", lambda: not run.running, 400, 1)
+            machines = {pod["spec"]["nodeName"] for pod in wait_for_two_workers(place)}
+            stack.enter_context(stopped_worker(max(machines - {place.kube_node_of_volume(NAME, 0)})))
+        until("the restore has ended", lambda: not run.running, 800, 1)  # Kubernetes evicts after five minutes
         assert "failed=0" in run.output
         assert "moves rows itself" not in run.output
         assert read_rows(plant, "taken") == plant.rows

@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Upgrades with a snapshot, their return after a failure, and rollbacks."""
 
+import re
 from copy import deepcopy
 from dataclasses import replace
 from functools import cache
@@ -168,6 +169,34 @@ def test_failed_upgrade_returns_by_itself_even_if_it_is_killed(make_world, kill_
         upgrade_to_broken_image(world)
         assert_serves_with_all_rows(world, OLD)
         assert not world.copies and not stage_of(world)
+
+
+@pytest.mark.parametrize("is_killed", [False, True])
+@pytest.mark.parametrize("image", [OLD, NEW])
+def test_failed_upgrade_keeps_the_stores_to_which_a_direct_client_has_written(make_world, image, is_killed):
+    world = make_world()
+    world.backups.late_writes, world.failing_pod = ["shop.pumps"], ("kw-2", NEW)
+    if is_killed:
+        with killed(world, after=lambda: world.images() == {NEW}):
+            run_once(world, options=UP)
+    with pytest.raises(TaskError, match=r"may have written.*decide on the rollback"):
+        run_once(world, options=UP)
+    assert (world.images(), stage_of(world)) == ({NEW}, "kept")
+
+    world.backups.late_writes = []
+    if image == NEW:
+        world.failing_pod = None
+        del world.objects["Pod", "kw-2"]
+        world.settle()
+    run_once(world, options={"image": image})
+    assert_serves_with_all_rows(world, image)
+    assert bool(world.backups.saved) == (image == OLD)
+
+
+def test_upgrade_names_its_risk_before_and_the_next_commands_after(make_world):
+    world, lines = make_world(), []
+    run_once(world, options=UP, show=lines.append)
+    assert re.search(f"Stop such clients first.*have stopped.*finalize deletes.*{OLD} rolls back", " ".join(lines))
 
 
 def test_upgrade_does_not_return_by_itself_after_somebody_has_let_clients_write(make_world):

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import threading
 import typing as t
 from dataclasses import asdict, dataclass
 from functools import partial
@@ -37,8 +38,12 @@ class RollbackBackup:
     def _open_session(self) -> RetryingSession:
         return RetryingSession(InternalSessions(self.connect()))
 
-    def list_changed_tables(self, since: float) -> list[str]:
-        with self._open_session() as session:
+    def list_changed_tables(self, since: float, time_limit: int | None = None) -> list[str]:
+        no_retries = threading.Event()
+        with RetryingSession(InternalSessions(self.connect()), stop=no_retries) as session:
+            if time_limit:
+                session.run_sql(f"SET statement_timeout = '{time_limit}s'")
+                no_retries.set()  # another session would lack the limit
             return unchanged_slices.list_tables_changed_since(session, since)
 
     def list_sparse_tables(self) -> list[str]:

@@ -44,6 +44,7 @@ class LivingWorld(World):
         self.rights: set[str] | None = None
         self.domain = "cluster.local"
         self.devices_write = False
+        self.failing_pod: tuple[str, str] | None = None  # its name, and the image with which it crashes
         self.poisoned: set[str] = set()  # uids of pods that crash because of rows of a newer release
         self.builds: dict[str, str] = {}  # image -> its build, if its tag does not tell
         super().__init__(clock, replicas, workers)
@@ -161,7 +162,7 @@ class LivingWorld(World):
         image, uid = pod["spec"]["containers"][0]["image"], pod["metadata"]["uid"]
         if self.devices_write and image == BEFORE_NEW_ROWS and NEW_ROWS in self.images():
             self.poisoned.add(uid)
-        broken = image == BROKEN or uid in self.poisoned
+        broken = image == BROKEN or uid in self.poisoned or (pod["metadata"]["name"], image) == self.failing_pod
         if broken:
             state = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off restarting failed container"}}
             crashed = {"name": "kaiwudb", "image": image, "restartCount": 5, "state": state}

@@ -45,7 +45,7 @@ class Backups:
     sparse: list[str] = field(default_factory=list)
     late_writes: list[str] = field(default_factory=list)  # a table for each backup that a client writes past
 
-    def list_changed_tables(self, _since: float) -> list[str]:
+    def list_changed_tables(self, _since: float, _time_limit: int | None = None) -> list[str]:
         return self.late_writes if self.world.is_read_only else ["shop.pumps"]
 
     def save(self, *, is_read_only: bool) -> str:

@@ -49,8 +49,8 @@ class NewerRows(t.Protocol):
     def location(self) -> str | None:
         """The location for backups; None if the user has set none, "" if this run has not got its value."""
 
-    def list_changed_tables(self, since: float) -> list[str]:
-        """Return the relational tables that may have changed."""
+    def list_changed_tables(self, since: float, time_limit: int | None = None) -> list[str]:
+        """Return the relational tables that may have changed. With a limit in seconds, ask only once."""
 
     def save(self, *, is_read_only: bool) -> str:
         """Make a backup with all that was written until now, and return its folder."""

@@ -35,8 +35,9 @@ def plan_deployment(ctx: Context) -> Draft:
     """Plan to create or change the cluster, or to return to its snapshot. Raise TaskError if that is not allowed."""
     reading.refresh_held_cluster_version(ctx)
     if ctx.observed.snapshot:
-        from .snapshots import plan_rollback_if_due
+        from .snapshots import plan_rollback_if_due, refuse_to_leave_upgrade_unfinished
 
+        refuse_to_leave_upgrade_unfinished(ctx)
         if rollback := plan_rollback_if_due(ctx):
             return replace(rollback, plan=plan_follow_up(ctx, add_resume_step(ctx.spec, ctx.observed, rollback.plan)))
     kube_nodes = reading.read_kube_nodes(ctx)

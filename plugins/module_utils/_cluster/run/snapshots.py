@@ -9,11 +9,10 @@ from functools import partial
 
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.log import suppress
-from ..._common.times import format_rounded_duration, to_unix_time
+from ..._common.times import format_rounded_duration
 from ..._common.types import Object
 from ..._common.wording import format_playbook_command, join_first_few, user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
-from ..._sql.migrations.history import TABLE as MIGRATIONS_TABLE
 from ..context.context import Context
 from ..context.gate_checks import refuse_failed_gates
 from ..context.live_snapshot import judge_snapshot
@@ -27,7 +26,7 @@ from ..state import releases
 from ..state.observed import are_all_pods_serving
 from ..state.snapshot import Method, Snapshot, Stage
 from ..steps.rollout import release_gates
-from ..steps.snapshots import file_copies, outage, rollback, upgrade, volume_snapshots
+from ..steps.snapshots import direct_clients, file_copies, outage, rollback, upgrade, volume_snapshots
 from .preflight import USUAL_CHECKS, Draft
 
 _MOST_NAMED_TABLES = 10
@@ -43,6 +42,8 @@ def add_snapshot_to_plan(ctx: Context, plan: Plan) -> Plan:
         snapshot = _choose_snapshot(ctx, step, snapshot_class)
         if snapshot_class and snapshot.snapshot_class:
             plan = plan.with_warnings(*planned.warn_of_snapshot_class(snapshot_class))
+        advice = "Stop such clients first, because a failed upgrade can lose these writes."
+        plan = plan.with_notices(f"{direct_clients.describe_risk(ctx)} {advice}")
     elif step and ctx.spec.upgrade_snapshot and not earlier:
         plan = plan.with_early_warnings(["The interrupted upgrade has begun without a snapshot, so none is taken."])
     return planned.add_snapshot_steps(ctx.spec, ctx.observed, plan, snapshot, is_probed="probe" in ctx.handover.steps)
@@ -70,11 +71,14 @@ def _choose_snapshot(ctx: Context, step: Step, snapshot_class: Object | None) ->
     return snapshot
 
 
+def refuse_to_leave_upgrade_unfinished(ctx: Context) -> None:
+    if (snapshot := ctx.observed.snapshot) and snapshot.is_upgrading:
+        _refuse_run_that_cannot_complete(ctx, snapshot, "upgrade")
+
+
 def plan_rollback_if_due(ctx: Context) -> Draft | None:
     """Plan a rollback that is requested or unfinished. Return None if there is none."""
     snapshot, spec = ctx.observed.snapshot, ctx.spec
-    if snapshot and snapshot.is_upgrading:
-        _refuse_run_that_cannot_complete(ctx, snapshot, "upgrade")
     if snapshot is None or not _is_rollback_due(ctx, snapshot):
         return None
     if not snapshot.failure and not _is_image_of(snapshot, spec.image):
@@ -139,15 +143,12 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Draft:
 
 def _check_unguarded_writes(ctx: Context, plan: Plan, snapshot: Snapshot) -> None:
     """Raise Refusal if relational tables have changed on the stores that would be deleted."""
-    if rollback.GATE in ctx.spec.waive or not (start := to_unix_time(snapshot.returned_at)):
+    if rollback.GATE in ctx.spec.waive:
         return
-    changed: list[str] = []
-    with suppress(TaskError):  # the old release may be given up because it does not work
-        changed = rollback.open_newer_rows(ctx).list_changed_tables(start)
-    if tables := [name for name in changed if not name.endswith(f".{MIGRATIONS_TABLE}")]:  # the rollback writes that
+    if tables := direct_clients.list_written_tables(ctx, snapshot.returned_at):
         advice = (
             f"{join_first_few(tables, _MOST_NAMED_TABLES)} may have changed since {snapshot.image} started. "
-            f"{_describe_unguarded_writes(ctx)} To lose these changes, set {user_option_name('waive')} to {rollback.GATE}. "
+            f"{direct_clients.describe_risk(ctx)} To lose these changes, set {user_option_name('waive')} to {rollback.GATE}. "
             f"To keep them, complete the rollback: {snapshot.format_rollback_command(ctx.spec.name)}"
         )
         refuse_failed_gates(ctx, [Gate(rollback.GATE, "none", "one", False, advice)], plan.steps[0])
@@ -218,16 +219,8 @@ def _describe_losses(ctx: Context, snapshot: Snapshot, obstacle: str) -> str:
         f"Back to {moment} go: relational tables ({changed}), and the "
         "users, grants, settings and streams that the inventory does not declare. Dropped tables and deleted rows come "
         "back, and the longer retention holds. A backup will have the newer state of all databases, also of excluded "
-        f"ones; backups of a selection never delete it. {_describe_unguarded_writes(ctx)} Stop such clients first, or "
+        f"ones; backups of a selection never delete it. {direct_clients.describe_risk(ctx)} Stop such clients first, or "
         "what they write in the last seconds is in no backup."
-    )
-
-
-def _describe_unguarded_writes(ctx: Context) -> str:
-    who = "as root " if ctx.spec.is_secure else ""
-    return (
-        f"Clients that connect {who}to a pod directly, or through a Service of your own, cannot be kept from "
-        "writing to relational tables with COPY or inside WITH."
     )
 
 

@@ -10,6 +10,7 @@ from ...._common.errors import TaskError
 from ...._common.log import suppress
 from ...._common.times import format_utc, to_unix_time
 from ...._common.types import Object
+from ...._common.wording import join_first_few
 from ...._engine.errors import EngineError
 from ...._kube.errors import KubeError
 from ...context.context import Context
@@ -21,10 +22,11 @@ from .. import hardening, streams
 from ..part import Part
 from ..rollout import full_restart, statefulset
 from ..wait_for_replicas import wait_for_replicas
-from . import outage, storage_probe, volume_snapshots, way_back
+from . import direct_clients, outage, storage_probe, volume_snapshots, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
 
 _CREATION_SECONDS = 600  # within which the pods of a start were created, by another machine's clock
+_ANSWER_SECONDS = 60  # a query would wait for ever for a range whose nodes have crashed
 _STATUS_SECONDS = 5  # within which a kubelet first reports a pod as not ready
 
 
@@ -84,10 +86,17 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
     try:
         outage.start_all_pods(ctx, step.id, statefulset.build_updated_statefulset(ctx))
     except TaskError as error:
-        if (snapshot := get_snapshot(ctx)).stage is Stage.TRYING:
-            _undo_and_raise(ctx, step, error, Stage.CHECKING)
-        command = snapshot.format_rollback_command(ctx.spec.name)
-        error.add_remedy(f"Clients may have written since the interrupted run, so decide on the rollback: {command}")
+        snapshot, cause = get_snapshot(ctx), "Clients may have written to the new release"
+        if snapshot.stage is Stage.TRYING:
+            if error.reason in full_restart.NO_ROLLBACK_REASONS or not (tables := _list_written_tables(ctx)):
+                _undo_and_raise(ctx, step, error, Stage.CHECKING)
+                raise
+            update_snapshot(ctx, stage=Stage.KEPT)
+            cause = f"A client that bypasses the Services may have written to {join_first_few(tables, 10)}"
+        error.add_remedy(
+            f"{cause}, so the old stores were not put back. Correct the cause and run again, or decide on the rollback: "
+            f"{snapshot.format_rollback_command(ctx.spec.name)}"
+        )
         raise
     outage.end_outage(ctx, step.id, Stage.KEPT)
     streams.stop_streams(ctx)  # notes those that a later step starts
@@ -95,10 +104,14 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
     way_back.report_way_back(ctx)
 
 
+def _list_written_tables(ctx: Context) -> list[str]:
+    return direct_clients.list_written_tables(ctx, get_snapshot(ctx).tried_at, _ANSWER_SECONDS)
+
+
 def may_clients_have_written(ctx: Context) -> bool:
     """Return whether the new release may have rows of its own.
 
-    It starts read-only, but somebody may have changed that while no run was watching. That needs a node that serves.
+    It starts read-only, but somebody may have ended or passed that mode while no run was watching, if a node served.
     """
     snapshot = get_snapshot(ctx)
     if not snapshot.is_upgrading:
@@ -107,7 +120,7 @@ def may_clients_have_written(ctx: Context) -> bool:
         return False
     if ctx.observed.nodes is not None:
         with suppress(EngineError):
-            return not outage.read_if_read_only(ctx)
+            return not outage.read_if_read_only(ctx) or bool(_list_written_tables(ctx))
     return may_have_served_since(ctx, snapshot.tried_at)
 
 

@@ -141,7 +141,10 @@ def undo_failed_upgrade(ctx: Context, step: Step) -> None:
     if ctx.spec.image != snapshot.image:
         ctx.write_journal(ctx.observed.journal.end_operation(format_utc(), Outcome.ROLLED_BACK))
         failure = snapshot.failure
-        outcome = f"All pods run {snapshot.image} again, with the stores from before the upgrade. No row is lost."
+        doubt = ", unless a client has bypassed the Services with COPY or WITH" if snapshot.tried_at else ""
+        outcome = (
+            f"All pods run {snapshot.image} again, with the stores from before the upgrade. No row is lost{doubt}."
+        )
         raise TaskError(f"{failure['msg']} {outcome}", failure["reason"], node=failure.get("node"), rolled_back=True)
 
 
