@@ -193,6 +193,23 @@ def test_failed_upgrade_keeps_the_stores_to_which_a_direct_client_has_written(ma
     assert bool(world.backups.saved) == (image == OLD)
 
 
+def test_snapshot_stays_if_a_mended_image_completes_the_upgrade(make_world, kill_at_each_write):
+    def fail_after_a_write():
+        world = make_world()
+        world.backups.late_writes, world.failing_pod = ["shop.pumps"], ("kw-2", NEW)
+        failure(run_once, world, options=UP)
+        world.backups.late_writes = []
+        world.writes.clear()
+        return world
+
+    mended = {**UP, "image": "mended/kwdb:3.2.2"}
+    for _at, world in kill_at_each_write(fail_after_a_write, lambda world: run_once(world, options=mended)):
+        run_once(world, options=mended)
+        assert_serves_with_all_rows(world, mended["image"])
+        run_once(world, options=BACK)
+        assert_serves_with_all_rows(world, OLD)
+
+
 def test_upgrade_names_its_risk_before_and_the_next_commands_after(make_world):
     world, lines = make_world(), []
     run_once(world, options=UP, show=lines.append)

@@ -114,7 +114,7 @@ def add_snapshot_steps(
     steps, upgrade, earlier = list(plan.steps), find_offline_upgrade(plan), observed.snapshot
     if snapshot and upgrade:
         position = steps.index(upgrade)
-        replaced = [plan_deletion(earlier, "upgrade")] if earlier and not earlier.is_upgrading else []
+        replaced = [plan_deletion(earlier, "upgrade")] if earlier and earlier != snapshot else []
         probe = [] if is_probed else _plan_probe(snapshot)
         steps[position : position + 1] = [*probe, *replaced, *_plan_snapshot_and_trial(spec, upgrade, snapshot)]
     last = snapshot or earlier

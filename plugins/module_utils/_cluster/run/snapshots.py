@@ -35,7 +35,7 @@ _MOST_NAMED_TABLES = 10
 def add_snapshot_to_plan(ctx: Context, plan: Plan) -> Plan:
     """Return the plan with the steps that take or delete a snapshot. Raise Refusal if none can be taken."""
     step, earlier, snapshot = planned.find_offline_upgrade(plan), ctx.observed.snapshot, None
-    if step and earlier and earlier.is_upgrading:
+    if step and earlier and (earlier.is_upgrading or _continues_with_third_image(ctx, earlier)):
         snapshot = earlier
     elif step and ctx.spec.upgrade_snapshot and not ctx.observed.journal.switching:
         snapshot_class = planned.choose_snapshot_class(ctx.spec, volume_snapshots.list_snapshot_classes(ctx))
@@ -47,6 +47,15 @@ def add_snapshot_to_plan(ctx: Context, plan: Plan) -> Plan:
     elif step and ctx.spec.upgrade_snapshot and not earlier:
         plan = plan.with_early_warnings(["The interrupted upgrade has begun without a snapshot, so none is taken."])
     return planned.add_snapshot_steps(ctx.spec, ctx.observed, plan, snapshot, is_probed="probe" in ctx.handover.steps)
+
+
+def _continues_with_third_image(ctx: Context, snapshot: Snapshot) -> bool:
+    """Return whether another image is to complete the upgrade that took the snapshot, which then stays its way back."""
+    before = ctx.observed.journal.switching
+    if snapshot.stage is not Stage.KEPT or not before:
+        return False
+    is_third = ctx.spec.image != snapshot.target and not _is_image_of(snapshot, ctx.spec.image)
+    return is_third and ctx.observed.image_before_policy_rewrite(before["template"]) == snapshot.image
 
 
 def _choose_snapshot(ctx: Context, step: Step, snapshot_class: Object | None) -> Snapshot:

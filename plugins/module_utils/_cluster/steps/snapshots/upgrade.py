@@ -78,6 +78,8 @@ def _undo_and_raise(ctx: Context, step: Step, error: TaskError, stage: Stage) ->
 
 def try_new_release(ctx: Context, step: RestartStep) -> None:
     """Start the new release, and let clients write once all pods serve. Otherwise go back and raise TaskError."""
+    if not get_snapshot(ctx).sealed:  # an earlier attempt has let clients in
+        hardening.make_rows_durable(ctx)
     if may_clients_have_written(ctx):
         update_snapshot(ctx, stage=Stage.KEPT, target=ctx.spec.image)
     else:
@@ -93,10 +95,9 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
                 raise
             update_snapshot(ctx, stage=Stage.KEPT)
             cause = f"A client that bypasses the Services may have written to {join_first_few(tables, 10)}"
-        error.add_remedy(
-            f"{cause}, so the old stores were not put back. Correct the cause and run again, or decide on the rollback: "
-            f"{snapshot.format_rollback_command(ctx.spec.name)}"
-        )
+        state = ", and clients are shut out until the next run" if snapshot.sealed else ""
+        command = snapshot.format_rollback_command(ctx.spec.name)
+        error.add_remedy(f"{cause}, so the new stores stay{state}. You can also decide on the rollback: {command}")
         raise
     outage.end_outage(ctx, step.id, Stage.KEPT)
     streams.stop_streams(ctx)  # notes those that a later step starts
