@@ -283,7 +283,8 @@ def test_upgrade_that_fails_on_one_node_returns_only_if_no_direct_client_has_wri
                 until("two nodes serve", lambda: sum(map(is_ready, place.pods(NAME).values())) == 2, 300)
                 place.sql(NAME, statement)
                 place.exec(f"{NAME}-2", "touch", CRASH_MARK)
-                return " ".join(run.wait(900).output.split())
+                until("the upgrade has ended", lambda: not run.running, 900, 1)
+                return " ".join(run.output.split())
 
         assert "No row is lost" in fail_after("SELECT * FROM shop.pumps")
         assert_serves_with_all_values(plant, devices, OLD)
