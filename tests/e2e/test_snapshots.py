@@ -281,12 +281,13 @@ def test_upgrade_that_fails_on_one_node_returns_only_if_no_direct_client_has_wri
             with plant.playing("upgrade", image=image, upgrade_snapshot=True) as run:
                 until("the new release starts", lambda: set(place.images(NAME)) == {image}, 600)
                 until("two nodes serve", lambda: sum(map(is_ready, place.pods(NAME).values())) == 2, 300)
-                place.sql(NAME, statement)
+                command = (*KWBASE, "sql", "--insecure", "--format=csv", f"--execute={statement}")
+                until("they answer", lambda: place.exec(f"{NAME}-0", *command, check=False).split() == ["id", "1"], 120)
                 place.exec(f"{NAME}-2", "touch", CRASH_MARK)
                 until("the upgrade has ended", lambda: not run.running, 900, 1)
                 return " ".join(run.output.split())
 
-        assert "No row is lost" in fail_after("SELECT * FROM shop.pumps")
+        assert "No row is lost" in fail_after("SELECT id FROM shop.pumps")
         assert_serves_with_all_values(plant, devices, OLD)
 
         said = fail_after("WITH new AS (UPDATE shop.pumps SET state = 'new' RETURNING id) SELECT * FROM new")
