@@ -272,7 +272,10 @@ def test_root_loses_no_write_that_passes_the_read_only_mode(tmp_path):
 
 @pytest.mark.thorough
 @pytest.mark.needs("real")
-def test_upgrade_that_fails_on_one_node_returns_only_if_no_direct_client_has_written(tmp_path, tmp_path_factory):
+@pytest.mark.parametrize("is_mended", [False, True])
+def test_upgrade_that_fails_on_one_node_returns_only_if_no_direct_client_has_written(
+    is_mended, tmp_path, tmp_path_factory
+):
     image = build_broken_image(tmp_path_factory.mktemp("image"), "crashing", CRASH_OF_LAST_NODE)
     with plant_with_devices(tmp_path) as (plant, devices):
         place = plant.place
@@ -292,6 +295,9 @@ def test_upgrade_that_fails_on_one_node_returns_only_if_no_direct_client_has_wri
 
         said = fail_after("WITH new AS (UPDATE shop.pumps SET state = 'new' RETURNING id) SELECT * FROM new")
         assert "may have written to shop.pumps," in said
+        if is_mended:
+            plant.play("upgrade", **UPGRADE)
+            assert read_pumps(plant) == ["new"]
         run_printed_command(place, said, "decide on the rollback")
         assert_serves_with_all_values(plant, devices, OLD)
         plant.play("restore", restore_databases="shop=newer")

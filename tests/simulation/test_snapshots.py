@@ -179,7 +179,7 @@ def test_failed_upgrade_keeps_the_stores_to_which_a_direct_client_has_written(ma
     if is_killed:
         with killed(world, after=lambda: world.images() == {NEW}):
             run_once(world, options=UP)
-    with pytest.raises(TaskError, match=r"may have written.*decide on the rollback"):
+    with pytest.raises(TaskError, match=r"may have written.*decide on the rollback.*=kw   Streams"):
         run_once(world, options=UP)
     assert (world.images(), stage_of(world)) == ({NEW}, "kept")
 

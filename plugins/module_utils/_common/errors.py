@@ -198,7 +198,8 @@ class TaskError(Exception):
         return self.msg
 
     def add_remedy(self, sentence: str) -> None:
-        self.remedy = " ".join(filter(None, (self.remedy, sentence)))
+        ends_with_command = self.remedy.split()[-2:-1] == ["-e"]
+        self.remedy = ("   " if ends_with_command else " ").join(filter(None, (self.remedy, sentence)))
 
     def result(self) -> dict[str, t.Any]:
         """Return the module's result for this failure. All failures have the same fields, for playbooks to use."""

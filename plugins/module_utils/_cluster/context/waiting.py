@@ -232,7 +232,7 @@ def _build_permanent_failure_error(
         remedy = _describe_remedy_for_reason(verdict.never)
     if verdict.never != Reason.IMAGE_PULL:
         remedy += _format_new_events(verdict, evidence["events"])
-    remedy += f" Last log: {crash_cause}" if evidence["log"] else ""
+    remedy += f" Last log: {crash_cause.rstrip('.')}." if evidence["log"] else ""
     what_is_stuck = "; its Kubernetes node ".join(filter(None, (verdict.why, node_problem)))
     facts: dict[str, t.Any] = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
     if verdict.never == Reason.STORE_RETIRED:  # as where the plan refuses such a store

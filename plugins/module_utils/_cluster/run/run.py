@@ -165,7 +165,7 @@ def _check_pause(ctx: Context, plan: Plan) -> Plan:
 def _make_first_plan(task: Task, ctx: Context) -> Plan:
     """Return the first plan of this call. If this is the run's first call, keep the plan for the run's result."""
     if ctx.handover.first:
-        plan = _plan_again(task, ctx)
+        plan = replace(_plan_again(task, ctx), notices=())  # or each call would end after showing them
     else:
         plan = add_warning_of_outdated_snapshot(_plan_with_preflight(task, ctx), ctx.observed)
         plan = add_deletions_to_plan(ctx, check_names_of_plan(ctx, plan))

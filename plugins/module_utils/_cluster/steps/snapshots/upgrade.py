@@ -97,7 +97,10 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
             cause = f"A client that bypasses the Services may have written to {join_first_few(tables, 10)}"
         state = ", and clients are shut out until the next run" if snapshot.sealed else ""
         command = snapshot.format_rollback_command(ctx.spec.name)
-        error.add_remedy(f"{cause}, so the new stores stay{state}. You can also decide on the rollback: {command}")
+        error.add_remedy(
+            f"{cause}, so the new stores stay{state}. After a rollback, relational changes are only in its backup. "
+            f"To decide on the rollback: {command}"
+        )
         raise
     outage.end_outage(ctx, step.id, Stage.KEPT)
     streams.stop_streams(ctx)  # notes those that a later step starts

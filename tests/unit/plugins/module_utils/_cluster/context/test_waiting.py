@@ -68,7 +68,7 @@ def test_wait_for_a_pod_that_cannot_start_ends_soon_with_its_events_and_log(ctx,
     ctx.client.event_list = [{"reason": f"Failed{number}", "message": "said"} for number in range(10)]
     ctx.client.log_text = {True: "old line\nlast line\n", False: "never read"}
     evidence = {"events": [f"Failed{number}: said" for number in range(2, 10)], "log": ["old line", "last line"]}
-    message = r"ImagePullBackOff.* Last log: last line$"
+    message = r"ImagePullBackOff.* Last log: last line\.$"
     with refused("image_pull", message, step="upgrade/kw-2", node="kw-2", waited=3, evidence=evidence):
         wait(ctx, PULL)
     assert clock.now == 1003.0
@@ -83,7 +83,7 @@ BAD_PORT = '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "sta
     [
         (replace(UNSCHEDULABLE, why="4 Insufficient memory"), "", {}, "memory=64Gi. .* forget=memory"),
         (UNSCHEDULABLE, "", {}, "anti_affinity"),
-        (CRASH, BAD_PORT, {}, ": port not specified$"),
+        (CRASH, BAD_PORT, {}, ": port not specified[.]$"),
         (CRASH, "ERROR: permission denied", {}, "run_as"),
         (CRASH, "sh: 1: exec: /kaiwudb/bin/kwbase: Permission denied", {}, "run_as"),
         (replace(PULL, why="ImageInspectError"), "", {}, "CRI-O .* docker.io/kwdb/kwdb:3.2.1"),
