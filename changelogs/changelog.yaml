@@ -650,6 +650,8 @@ releases:
         corrects it. ``rebuild``, and ``deploy`` on kept volumes, keep the former
         mode. ``restore`` and a rollback no longer change it. A change of the WAL
         level no longer fails if its checkpoint takes more than ten seconds.
+      - kaiwudb_cluster - a plan's notices are shown once. Repeating them could keep
+        a run that is made of short calls from ending.
       - kaiwudb_cluster - after the database has refused the trial of a zone or stream,
         the later queries of the run no longer fail.
       - kaiwudb_cluster - in 1.2.0 to 1.4.0, an offline upgrade or another full restart
@@ -720,6 +722,8 @@ releases:
         others. If the account cannot list every kind, as with ``examples/rbac``,
         the namespace stays. Copies of the cluster's objects stay, and so does a directory
         with the store of another cluster.
+      - remove playbook - no longer advises writing the values of ``-e`` into the
+        inventory.
       - restore - a row that a time series refuses is reported with the database's
         own reason.
       - restore - names its backup and the time of that backup before it begins.
@@ -829,4 +833,4 @@ releases:
     - 1.5.0-rollback-schema.yml
     - 1.5.0-sql.yml
     - 1.5.0.yml
-    release_date: '2027-01-01'
+    release_date: '2027-01-02'

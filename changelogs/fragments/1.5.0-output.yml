@@ -14,3 +14,5 @@ bugfixes:
   - The table at the end of a run no longer cuts a step's name in the middle.
   - restore - names its backup and the time of that backup before it begins.
   - kaiwudb_port_forward - the printed address of a secure cluster begins with ``https``.
+  - kaiwudb_cluster - a plan's notices are shown once. Repeating them could keep a run that is made of short calls from ending.
+  - remove playbook - no longer advises writing the values of ``-e`` into the inventory.

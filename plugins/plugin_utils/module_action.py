@@ -106,7 +106,8 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             if "__kaiwudb_in_playbook" in self._variables and "reason" in result and not self._task.failed_when:
                 return short_failures.fail_once(short_failures.shorten_for_terminal(result))
         elif result.get("changed") and "operations" in self.MODULE.arguments and not self._task.check_mode:
-            result["inventory"] = self._find_extra_vars_to_save()
+            is_removal = self._task.args.get("state") == "absent"
+            result["inventory"] = {} if is_removal else self._find_extra_vars_to_save()
         return result
 
     def _collect_module_arguments(self) -> Result:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..._common.wording import pluralize
 from ..state.observed import Observed
 from ..state.snapshot import Stage
 from ..state.streams import StreamState, can_streams_start
@@ -31,9 +32,7 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
         and (snapshot.stage is Stage.KEPT or snapshot.is_useless)
         and observed.nodes is not None
     ):
-        headline = plan.headline if plan.steps else f"{observed.names.name}: open"
-        opening = Step("open", "an interrupted run has left the database read-only")
-        plan = replace(plan, headline=headline, steps=(opening, *plan.steps))
+        plan = _insert_steps(plan, observed, 0, [Step("open", "an interrupted run has left the database read-only")])
     steps: list[Step] = []
     if observed.journal.hardened and observed.nodes is not None and not observed.journal.switching:
         steps.append(
@@ -51,12 +50,16 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
         return plan
     # Streams and settings that the inventory declares come later, and so have the last word.
     end = next((index for index, step in enumerate(plan.steps) if step.id.startswith("sql/")), len(plan.steps))
-    return replace(
-        plan,
-        headline=plan.headline if plan.steps else f"{observed.names.name}: {', '.join(step.id for step in steps)}",
-        steps=(*plan.steps[:end], *steps, *plan.steps[end:]),
-        warnings=(*plan.warnings, *_warn_of_gaps(streams or ())),
-    )
+    return replace(_insert_steps(plan, observed, end, steps), warnings=(*plan.warnings, *_warn_of_gaps(streams or ())))
+
+
+def _insert_steps(plan: Plan, observed: Observed, position: int, added: t.Sequence[Step]) -> Plan:
+    """Return the plan with these steps, and with a headline that counts them."""
+    steps = (*plan.steps[:position], *added, *plan.steps[position:])
+    if not plan.steps:
+        return replace(plan, steps=steps, headline=f"{observed.names.name}: {', '.join(step.id for step in added)}")
+    old_count, new_count = (f", {pluralize(len(each), 'step')}" for each in (plan.steps, steps))
+    return replace(plan, steps=steps, headline=plan.headline.replace(old_count, new_count))
 
 
 def _warn_of_gaps(streams: t.Iterable[StreamState]) -> list[str]:

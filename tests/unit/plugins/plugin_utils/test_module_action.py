@@ -419,3 +419,10 @@ def test_action_reports_extra_vars_that_differ_from_the_inventory_after_a_run_th
     action._templar.template = render
     result = action.run(task_vars={"inventory_hostname": "kw", **extra_vars})
     assert result.get("inventory") == expected
+
+
+@pytest.mark.parametrize("state", ["present", "absent"])
+def test_values_of_a_removal_are_not_proposed_for_the_inventory(remote, state):
+    action = remote({"changed": True}, args={"state": state}, module=kaiwudb_cluster.ActionModule.MODULE)
+    action._find_extra_vars_to_save = lambda: {"kaiwudb_deletion_protection": {"wanted": False, "inventory": True}}
+    assert bool(action.run_with_this_python()["inventory"]) == (state == "present")
