@@ -22,8 +22,9 @@ REAL = "on the real database"
 NEEDS_AWX = "on the real database; needs a running AWX"
 # Of a whole run on two cores, with the cluster and the programs in place. Other tests ran beside most of them.
 MINUTES = {
-    "backups-others": 25, "conformance": 2, "faults-control": 23, "faults-mistakes": 17, "faults-scaling": 10, "histories-api-server": 35,
-    "histories-kind": 15, "lost-pods": 16, "manual": 37, "migrations": 33, "no-harm": 22, "pairs": 38, "security": 15, "sql-client": 6, "workers": 14,
+    "backups-others": 25, "backups-restores": 75, "conformance": 2, "crowd": 16, "faults-control": 23, "faults-mistakes": 17, "faults-scaling": 10,
+    "histories-api-server": 35, "histories-kind": 15, "lost-pods": 16, "manual": 37, "migrations": 33, "move-in": 18, "no-harm": 22, "pairs": 38,
+    "security": 15, "snapshots-faults": 21, "sql-client": 6, "workers": 20,
 }  # fmt: skip
 
 
