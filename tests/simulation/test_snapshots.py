@@ -193,6 +193,32 @@ def test_failed_upgrade_keeps_the_stores_to_which_a_direct_client_has_written(ma
     assert bool(world.backups.saved) == (image == OLD)
 
 
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_failed_upgrade_keeps_the_new_stores_if_serving_nodes_do_not_tell_of_writes(make_world, is_killed):
+    world = make_world()
+    world.failing_pod = ("kw-2", NEW)
+    world.backups.list_changed_tables = Mock(side_effect=TaskError("query timed out", "timeout"))
+    if is_killed:
+        with killed(world, after=lambda: world.images() == {NEW}):
+            run_once(world, options=UP)
+    assert "have written" in failure(run_once, world, options=UP).msg
+    assert (world.images(), stage_of(world)) == ({NEW}, "kept")
+    run_once(world, options=BACK)
+    assert_serves_with_all_rows(world, OLD)
+
+
+def test_failed_upgrade_returns_if_the_majority_crashes_while_it_is_asked(make_world):
+    world = make_world()
+
+    def crash(*_arguments):
+        world.objects["Pod", "kw-1"]["status"] = deepcopy(world.objects["Pod", "kw-2"]["status"])
+        raise TaskError("query timed out", "timeout")
+
+    world.failing_pod, world.backups.list_changed_tables = ("kw-2", NEW), crash
+    assert "No row is lost, unless" in failure(run_once, world, options=UP).msg
+    assert_serves_with_all_rows(world, OLD)
+
+
 def test_snapshot_stays_if_a_mended_image_completes_the_upgrade(make_world, kill_at_each_write):
     def fail_after_a_write():
         world = make_world()
@@ -208,6 +234,15 @@ def test_snapshot_stays_if_a_mended_image_completes_the_upgrade(make_world, kill
         assert_serves_with_all_rows(world, mended["image"])
         run_once(world, options=BACK)
         assert_serves_with_all_rows(world, OLD)
+
+
+def test_headline_counts_the_steps_that_let_clients_in_and_start_streams(make_world):
+    world = make_world()
+    world.backups.late_writes, world.failing_pod = ["shop.pumps"], ("kw-2", NEW)
+    failure(run_once, world, options=UP)
+    result = run_once(world, options=BACK, check=True)
+    assert {"open", "streams"} <= set(result["steps"])
+    assert f", {len(result['steps'])} steps" in result["plan_lines"][0]
 
 
 def test_upgrade_names_its_risk_before_and_the_next_commands_after(make_world):
@@ -328,6 +363,17 @@ def test_rollback_is_given_up_only_with_a_waiver_if_the_old_release_has_served_a
     with refused("rollback_backup", "no node can confirm that it is still read-only"):
         run_once(world, options={"image": NEW})
     assert run_once(world, options={**WAIVED, "image": NEW}, check=True)["steps"][0] == "give_up/kw"
+
+
+def test_rollback_is_given_up_only_with_a_waiver_if_the_search_for_writes_fails(make_world):
+    world = make_world(upgraded=True)
+    with killed(world, after=lambda: stage_of(world) == "returned" and world.images() == {OLD}):
+        run_once(world, options=BACK)
+    world.backups.list_changed_tables = Mock(side_effect=TaskError("query timed out", "timeout"))
+    with refused("rollback_backup", "query timed out.*any relational table may have changed"):
+        run_once(world, options={"image": NEW})
+    run_once(world, options={**WAIVED, "image": NEW})
+    assert_serves_with_all_rows(world, NEW)
 
 
 def test_new_pods_do_not_hide_that_the_old_release_has_served(make_world):

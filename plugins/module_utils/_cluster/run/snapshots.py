@@ -151,12 +151,16 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Draft:
 
 
 def _check_unguarded_writes(ctx: Context, plan: Plan, snapshot: Snapshot) -> None:
-    """Raise Refusal if relational tables have changed on the stores that would be deleted."""
+    """Raise Refusal if relational tables may have changed on the stores that would be deleted."""
     if rollback.GATE in ctx.spec.waive:
         return
-    if tables := direct_clients.list_written_tables(ctx, snapshot.returned_at):
+    try:
+        tables = join_first_few(direct_clients.list_written_tables(ctx, snapshot.returned_at), _MOST_NAMED_TABLES)
+    except TaskError as error:
+        tables = f"The search for changes has failed ({error.why}), so any relational table"
+    if tables:
         advice = (
-            f"{join_first_few(tables, _MOST_NAMED_TABLES)} may have changed since {snapshot.image} started. "
+            f"{tables} may have changed since {snapshot.image} started. "
             f"{direct_clients.describe_risk(ctx)} To lose these changes, set {user_option_name('waive')} to {rollback.GATE}. "
             f"To keep them, complete the rollback: {snapshot.format_rollback_command(ctx.spec.name)}"
         )

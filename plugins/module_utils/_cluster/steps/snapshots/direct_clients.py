@@ -4,8 +4,6 @@
 
 from __future__ import annotations
 
-from ...._common.errors import TaskError
-from ...._common.log import suppress
 from ...._common.times import to_unix_time
 from ...._sql.migrations.history import TABLE as MIGRATIONS_TABLE
 from ...context.context import Context
@@ -20,9 +18,11 @@ def describe_risk(ctx: Context) -> str:
 
 
 def list_written_tables(ctx: Context, since: str, time_limit: int | None = None) -> list[str]:
-    """Return the relational tables that may have changed since a read-only start; none if no node can tell."""
-    if ctx.open_newer_rows and ctx.observed.ready_pods and (start := to_unix_time(since)):
-        with suppress(TaskError):  # the release may be left because it does not work
-            changed = ctx.open_newer_rows(ctx).list_changed_tables(start, time_limit)
-            return [name for name in changed if not name.endswith(f".{MIGRATIONS_TABLE}")]  # a rollback writes that
-    return []
+    """Return the relational tables that may have changed since a read-only start; none if no node serves.
+
+    Raise TaskError if the nodes do not answer.
+    """
+    if not (ctx.open_newer_rows and ctx.observed.ready_pods and (start := to_unix_time(since))):
+        return []
+    changed = ctx.open_newer_rows(ctx).list_changed_tables(start, time_limit)
+    return [name for name in changed if not name.endswith(f".{MIGRATIONS_TABLE}")]  # a rollback writes that

@@ -88,24 +88,41 @@ def try_new_release(ctx: Context, step: RestartStep) -> None:
     try:
         outage.start_all_pods(ctx, step.id, statefulset.build_updated_statefulset(ctx))
     except TaskError as error:
-        snapshot, cause = get_snapshot(ctx), "Clients may have written to the new release"
-        if snapshot.stage is Stage.TRYING:
-            if error.reason in full_restart.NO_ROLLBACK_REASONS or not (tables := _list_written_tables(ctx)):
-                _undo_and_raise(ctx, step, error, Stage.CHECKING)
-                raise
-            update_snapshot(ctx, stage=Stage.KEPT)
-            cause = f"A client that bypasses the Services may have written to {join_first_few(tables, 10)}"
-        state = ", and clients are shut out until the next run" if snapshot.sealed else ""
-        command = snapshot.format_rollback_command(ctx.spec.name)
-        error.add_remedy(
-            f"{cause}, so the new stores stay{state}. After a rollback, relational changes are only in its backup. "
-            f"To decide on the rollback: {command}"
-        )
+        if error.reason not in full_restart.NO_ROLLBACK_REASONS:
+            _go_back_unless_written(ctx, step, error)
         raise
     outage.end_outage(ctx, step.id, Stage.KEPT)
     streams.stop_streams(ctx)  # notes those that a later step starts
     wait_for_replicas(ctx, step.id)
     way_back.report_way_back(ctx)
+
+
+def _go_back_unless_written(ctx: Context, step: Step, error: TaskError) -> None:
+    """Undo a failed start. If that could lose rows, keep the new stores and add the ways on to the error."""
+    if not (cause := _explain_possible_writes(ctx)):
+        _undo_and_raise(ctx, step, error, Stage.CHECKING)
+        return
+    update_snapshot(ctx, stage=Stage.KEPT)
+    snapshot = get_snapshot(ctx)
+    state = ", and clients are shut out until the next run" if snapshot.sealed else ""
+    error.add_remedy(
+        f"{cause}, so the new stores stay{state}. After a rollback, relational changes are only in its backup. "
+        f"To decide on the rollback: {snapshot.format_rollback_command(ctx.spec.name)}"
+    )
+
+
+def _explain_possible_writes(ctx: Context) -> str:
+    """Return why the release that has failed to start may have rows of its own; else ""."""
+    if get_snapshot(ctx).stage is not Stage.TRYING:
+        return "Clients may have written to the new release"
+    if ctx.observed.ready_pods:
+        ctx.report_progress("not all nodes have started; asking the others whether clients have written")
+    with suppress(TaskError):
+        tables = join_first_few(_list_written_tables(ctx), 10)
+        return f"A client that bypasses the Services may have written to {tables}" if tables else ""
+    ctx.refresh_pods()
+    has_majority = 2 * len(ctx.observed.ready_pods) > ctx.observed.replicas  # without one, no backup is possible either
+    return "Most nodes serve, but have not answered whether clients have written" if has_majority else ""
 
 
 def _list_written_tables(ctx: Context) -> list[str]:
@@ -123,7 +140,7 @@ def may_clients_have_written(ctx: Context) -> bool:
     if not snapshot.tried_at or snapshot.watcher == ctx.call.run_id or outage.are_pods_held(ctx):
         return False
     if ctx.observed.nodes is not None:
-        with suppress(EngineError):
+        with suppress(EngineError, TaskError):
             return not outage.read_if_read_only(ctx) or bool(_list_written_tables(ctx))
     return may_have_served_since(ctx, snapshot.tried_at)
 
