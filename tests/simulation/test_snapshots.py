@@ -201,7 +201,8 @@ def test_failed_upgrade_keeps_the_new_stores_if_serving_nodes_do_not_tell_of_wri
     if is_killed:
         with killed(world, after=lambda: world.images() == {NEW}):
             run_once(world, options=UP)
-    assert "have written" in failure(run_once, world, options=UP).msg
+    assert "have written" in failure(run_once, world, options={**UP, "wait_timeout": 900}).msg
+    assert world.backups.list_changed_tables.call_args.args[1] == 900
     assert (world.images(), stage_of(world)) == ({NEW}, "kept")
     run_once(world, options=BACK)
     assert_serves_with_all_rows(world, OLD)

@@ -121,12 +121,17 @@ def _explain_possible_writes(ctx: Context) -> str:
         tables = join_first_few(_list_written_tables(ctx), 10)
         return f"A client that bypasses the Services may have written to {tables}" if tables else ""
     ctx.refresh_pods()
-    has_majority = 2 * len(ctx.observed.ready_pods) > ctx.observed.replicas  # without one, no backup is possible either
-    return "Most nodes serve, but have not answered whether clients have written" if has_majority else ""
+    return "Most nodes serve, but have not answered whether clients have written" if _do_most_nodes_serve(ctx) else ""
+
+
+def _do_most_nodes_serve(ctx: Context) -> bool:
+    return 2 * len(ctx.observed.ready_pods) > ctx.observed.replicas
 
 
 def _list_written_tables(ctx: Context) -> list[str]:
-    return direct_clients.list_written_tables(ctx, get_snapshot(ctx).tried_at, _ANSWER_SECONDS)
+    """Give a majority time to answer: after a start, the query needs a new lease for each range."""
+    seconds = ctx.spec.wait_timeout if _do_most_nodes_serve(ctx) else _ANSWER_SECONDS
+    return direct_clients.list_written_tables(ctx, get_snapshot(ctx).tried_at, seconds)
 
 
 def may_clients_have_written(ctx: Context) -> bool:
