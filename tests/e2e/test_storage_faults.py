@@ -60,6 +60,12 @@ def test_deployment_and_rollback_wait_for_slow_volumes(tmp_path):
         roll_back(plant, devices)
 
 
+def test_longer_timeout_outlasts_a_storage_that_fails_for_minutes(tmp_path):
+    with plant_with_devices(tmp_path, FaultyStorage(busy_seconds=180), **SINGLE_NODE) as (plant, devices):
+        assert "the pool is busy" in fail_without_a_stop(plant, devices, **UPGRADE)
+        upgrade(plant, devices)
+
+
 def test_upload_of_an_hour_delays_only_the_rollback(tmp_path):
     storage = FaultyStorage(upload_seconds=HOUR)
     with plant_with_devices(tmp_path, storage, **SINGLE_NODE) as (plant, devices):

@@ -22,6 +22,7 @@ class FaultyStorage:
     """Volumes and snapshots that are directories of one worker. A test may change the faults at any time."""
 
     volume_seconds: float = 0
+    busy_seconds: float = 0  # for which each attempt to take a snapshot fails, from the first one on
     upload_seconds: float = 0
     upload_error: str = ""  # as with the real sidecar, it is shown until the snapshot is ready
     has_controller: bool = True
@@ -102,7 +103,11 @@ class FaultyStorage:
         place.create({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": metadata, "spec": spec})
 
     def _cut_and_upload(self, place: Place, snapshot: Object) -> None:
-        if "status" not in snapshot:
+        now = time.monotonic()
+        if now - self._first_seen.setdefault("snapshots", now) < self.busy_seconds:
+            _set_status(place, "volumesnapshot", snapshot, {"error": {"message": "the pool is busy"}})
+            return
+        if "creationTime" not in snapshot.get("status", {}):
             claim = place.get("persistentvolumeclaim", snapshot["spec"]["source"]["persistentVolumeClaimName"])
             paths = [
                 f"{place.local_path}/{name}" for name in (claim["spec"]["volumeName"], snapshot["metadata"]["uid"])

@@ -15,7 +15,7 @@ from ...context.waiting import wait_until_done
 from ...plan.step import SnapshotStep
 from ...state.verdict import DONE, Verdict
 from ..volumes import probes
-from .volume_snapshots import build_snapshot, convert_refusal_of_storage, restore_as_probes, wait_for_status
+from .volume_snapshots import build_snapshot, convert_refusal_of_storage, restore_as_probes
 
 _KIND = "VolumeSnapshot"
 _CLAIM_KIND = "PersistentVolumeClaim"
@@ -43,13 +43,17 @@ def _take_and_restore_probes(ctx: Context, step: SnapshotStep) -> None:
     purpose = f"upgrade to {ctx.spec.image} with {step.snapshot.snapshot_class}"
     for ordinal, name in enumerate(names):
         probes.create_probe(ctx, ordinal, build_snapshot(ctx, ordinal, name, step.snapshot.snapshot_class), purpose)
-    wait_for_status(ctx, names, "creationTime", step.id)
+
+    def check_taken() -> Verdict:  # clients write, so the driver may retry for longer than during the outage
+        verdict = judge_volume_snapshots(ctx, names, "creationTime")
+        return replace(verdict, patience=ctx.spec.wait_timeout) if verdict.patience else verdict
 
     def check_ready_or_uploading() -> Verdict:
         is_uploading = ctx.handover.timers.uploading.count_seconds_true(step.id) >= _QUICK_SECONDS
         verdict = judge_volume_snapshots(ctx, names, "readyToUse")
         return DONE if is_uploading else replace(verdict, may_last=2 * _QUICK_SECONDS)
 
+    wait_until_done(ctx, check_taken, step.id, poll_seconds=0.5)
     wait_until_done(ctx, check_ready_or_uploading, step.id, poll_seconds=0.5)
     if not judge_volume_snapshots(ctx, names, "readyToUse").done:
         ctx.report_progress(
