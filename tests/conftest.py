@@ -7,6 +7,7 @@ import gc
 import os
 
 import botocore.session
+import pytest
 
 from tests.support.collection import find_collections, make_importable
 
@@ -17,6 +18,7 @@ pytest_plugins = [
     "tests.support.cluster.fixtures",
 ]
 
+pytest.register_assert_rewrite("tests.support.cluster")  # so that their assertions show the values
 make_importable()
 os.environ["ANSIBLE_COLLECTIONS_PATH"] = find_collections()
 os.environ["AWS_EC2_METADATA_DISABLED"] = "true"  # or boto3 asks the machine's metadata service for keys
