@@ -15,7 +15,13 @@ from tests.lab.runner.stages import ROLE_SCENARIOS, SCENARIOS
 
 pytestmark = [pytest.mark.thorough, pytest.mark.independent]
 
-SUBJECTS = {"local_pv": "volumes", "prepare_ssh": "volumes", "scale": "scaling", "upgrade": "upgrades"}
+SUBJECTS = {
+    "bini": "connections",
+    "local_pv": "volumes",
+    "prepare_ssh": "volumes",
+    "scale": "scaling",
+    "upgrade": "upgrades",
+}
 
 
 def mark_scenario(name):

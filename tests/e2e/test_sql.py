@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """kaiwudb_sql and the database's command line against three nodes in the kind cluster."""
 
+import csv
 import json
 import secrets
 import time
@@ -170,6 +171,14 @@ def test_result_file_gets_all_rows_although_the_result_is_truncated(sql, tmp_pat
     lines = [json.loads(line) for line in path.read_text().splitlines()]
     assert len(lines) == 50 and lines[:3] == result["rows"]
     assert result["truncated"] and result["rowcount"] == 50 and path.stat().st_mode & 0o777 == 0o600
+
+
+def test_playbook_writes_the_rows_as_csv(client, place):
+    variables = {"kaiwudb_query": "SELECT 7 AS id, 'a,b' AS label", "kaiwudb_sql_csv_file": "out.csv"}
+    inventory = place.inventory({NAME: {}}, kaiwudb_namespace=place.namespace)
+    place.playbook("-i", inventory, "kaiwudb.kubernetes.sql", "-e", json.dumps(variables))
+    lines = (place.home / "out.csv").read_text("utf-8-sig").splitlines()
+    assert list(csv.reader(lines)) == [["id", "label"], ["7", "a,b"]]
 
 
 def test_statements_are_read_from_a_file(sql, tmp_path, key):

@@ -373,11 +373,3 @@ def test_module_local_volume_creates_and_deletes_only_volumes(cluster, admin, se
     sent()
     assert not volumes(state="absent", confirm="kw", volumes="delete")["changed"]
     assert describe_writes(sent()) == []
-
-
-def test_content_of_a_namespace_includes_kinds_that_the_collection_does_not_use(admin, api_namespace):
-    admin.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "theirs", "namespace": api_namespace}})
-    content = dict(admin.list_namespace_content(api_namespace))
-    assert [secret["metadata"]["name"] for secret in content["Secret"]] == ["theirs"]
-    assert content["Ingress"] == []
-    assert not {"Event", "Node"} & content.keys()

@@ -95,6 +95,14 @@ def test_list_with_several_pages_is_complete(client, api_namespace, monkeypatch)
     assert len(items) == 5
 
 
+def test_content_of_a_namespace_includes_kinds_that_the_collection_does_not_use(client, api_namespace):
+    client.create({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "theirs", "namespace": api_namespace}})
+    content = dict(client.list_namespace_content(api_namespace))
+    assert [secret["metadata"]["name"] for secret in content["Secret"]] == ["theirs"]
+    assert content["Ingress"] == []
+    assert not {"Event", "Node"} & content.keys()
+
+
 def test_client_reports_missing_permissions(api_user, api_namespace):
     rules = [{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["get", "list"]}]
     client = Client({"kubeconfig": str(api_user(rules))})

@@ -57,3 +57,12 @@ def test_support_bundle_is_created_with_full_normal_and_minimal_permissions(
     assert json.loads((tmp_path / "kw.json").read_text())["cluster"]["name"] == "kw"
 
     assert create_bundle(everything, dest=f"{tmp_path}/none/")["reason"] == "invalid_option"
+
+
+def test_playbook_writes_the_whole_bundle(plain_api, api_namespace, as_far, fleet, play, tmp_path):
+    cluster = {"name": "kw", "namespace": api_namespace, "image": "kwdb/kwdb:3.2.1", "security": "insecure"}
+    as_far("create/StatefulSet/kw", kubeconfig=str(plain_api.kubeconfig), storage="dynamic", **cluster)
+    done = play("-i", fleet("kw", support_bundle_dest=f"{tmp_path}/"), "kaiwudb.kubernetes.support_bundle")
+    assert done.returncode == 0, done.stdout
+    [bundle] = tmp_path.glob("*.tar.gz")
+    assert {"report.html", "kubernetes/StatefulSet.json"} <= set(read_archive(bundle))

@@ -60,7 +60,9 @@ def group_nearest_first(tests: Sequence[MarkedTest], changed_files: Sequence[str
     groups = defaultdict(list)
     for test in tests:
         groups[test.file, tuple(test.subjects), tuple(test.parts)].append(test)
-    measured = [(measure_nearness(group[0].file, group[0].subjects, changed_files), group) for group in groups.values()]
+    # Among equally near tests, those with faults come last, because one file of them can take all the time.
+    shorter_first = sorted(groups.values(), key=lambda group: group[0].file.startswith("tests/e2e/faults/"))
+    measured = [(measure_nearness(group[0].file, group[0].subjects, changed_files), group) for group in shorter_first]
     return [group for nearness, group in sorted(measured, key=lambda pair: -pair[0]) if nearness]
 
 
@@ -73,7 +75,7 @@ def _run_group(whole: Job, end: float, number: int, group: Sequence[MarkedTest])
 
     def run_tests(job: Job) -> None:
         env = needs.provide(job, {need for test in group for need in test.needs})
-        job.pytest(*(test.id for test in group), env=env, seconds=end - time.monotonic())
+        job.pytest("--exitfirst", *(test.id for test in group), env=env, seconds=end - time.monotonic())
 
     job.perform(run_tests)
     whole.checks += job.checks

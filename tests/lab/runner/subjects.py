@@ -15,10 +15,10 @@ SUBJECTS = {
     "adoption": "adopt adopted",
     "awx": "awx job_artifact artifact artifacts eda",
     "backups": "backup backups libpq_rows",
-    "buckets": "bucket destination packing scheduled backup_schedule backup_claim cron",
+    "buckets": "bucket destination packing scheduled backup_schedule backup_claim cron schedule_options",
     "connections": "exposure node_port connection_secret connection_commands login_secrets port_forward dns examples/apps",
     "controller": "plugin_utils action callback lookup filter _modules/module discreet_module playbooks/vars",
-    "fleets": "waves rollout.yml filter/rollout tasks/turn end_batch inventory drift freeze frozen gitops argocd-flux",
+    "fleets": "waves rollout.yml filter/rollout tasks/turn end_batch inventory cluster_list drift freeze frozen gitops argocd-flux",
     "histories": "support/cluster plan/cluster plan/interrupted",
     "kubernetes": "module_utils/_kube",
     "lock": "lock guard pause interruption interrupted journal",
@@ -28,7 +28,7 @@ SUBJECTS = {
     "monitoring": "monitoring metrics",
     "pages": "page live ui report module_utils/_support support_bundle",
     "playbooks": "playbooks",
-    "providers": "autoscaler openshift zone_forecast",
+    "providers": "autoscaler openshift zone_forecast quota",
     "rebuilds": "recovery rebuild _backup/source predecessors lost_cluster restoring/history identity_secrets",
     "releases": "updates older_formats stored_format fixtures/released fixtures/backups",
     "removal": "remove deletion deletions wipe ownership foreign_objects additions",
@@ -73,7 +73,7 @@ def measure_nearness(test_file: str, subjects: Sequence[str], changed_files: Ite
     """Return how much a change concerns a file of tests; 0 if not at all.
 
     A change of the test itself counts most, and one of a helper beside it least. The first subject of a test counts more than its
-    second. A test that also has a word of a changed file's name in its own comes before others of the same subject.
+    second. A test that also has a word of a changed file's name or folder in its name comes before others of the same subject.
     """
     test = PurePath(test_file)
     nearness = 0.0
@@ -84,5 +84,5 @@ def measure_nearness(test_file: str, subjects: Sequence[str], changed_files: Ite
             nearness += 0.25
         elif common := set(subjects).intersection(list_subjects(str(changed))):
             nearness += sum(1 / (1 + subjects.index(subject)) for subject in common)
-            nearness += len(set(changed.stem.split("_")) & set(test.stem.split("_")))
+            nearness += len({*changed.stem.split("_"), changed.parent.name} & set(test.stem.split("_")))
     return nearness

@@ -56,14 +56,14 @@ def test_module_listens_on_an_ipv6_address_and_shows_it_in_brackets(monkeypatch,
     monkeypatch.setattr(kaiwudb_port_forward, "DEFAULT_PORT", busy_ipv6_port)
     monkeypatch.setattr(stream, "relay_until_closed", lambda local, *_rest: local.sendall(b"pod"))
 
-    def connect_to_shown_port(line):
-        lines.append(line)
-        with socket.create_connection(("::1", int(re.search(r"\[::1\]:(\d+)", line)[1])), timeout=10) as connection:
+    def connect_to_shown_port(_seconds):
+        with socket.create_connection(("::1", int(re.search(r"\[::1\]:(\d+)", lines[0])[1])), timeout=10) as connection:
             assert connection.recv(3) == b"pod"
 
     options = {"name": "kw", "namespace": "db", "address": "::1", "local_port": busy_ipv6_port, "seconds": 5}
     monkeypatch.setattr(kaiwudb_port_forward, "time", clock := Mock(spec=["sleep"]))
-    result = run_in_process(kaiwudb_port_forward.MODULE, options, connect_to_shown_port)
+    clock.sleep.side_effect = connect_to_shown_port
+    result = run_in_process(kaiwudb_port_forward.MODULE, options, lines.append)
     assert re.fullmatch(r"\[::1\]:\d+", result["address"]) and not result["changed"]
     clock.sleep.assert_called_once_with(5)
     assert lines[0].split()[0] == result["msg"].split()[0] == f"http://{result['address']}"
