@@ -9,6 +9,8 @@ from collections.abc import Iterable, Sequence
 from functools import cache
 from pathlib import PurePath
 
+from tests import REPO
+
 # Words in the paths of the files that belong to a subject. A file can have several subjects.
 SUBJECTS = {
     "accounts": "account rbac missing_rights",
@@ -69,11 +71,18 @@ def list_subjects(path: str) -> list[str]:
     return found
 
 
+@cache
+def _runs_playbook(test_file: str, name: str) -> bool:
+    text = (REPO / test_file).read_text(encoding="utf-8")
+    return bool(re.search(rf'(play\w*\(.*"|kaiwudb\.kubernetes\.){re.escape(name)}"', text))
+
+
 def measure_nearness(test_file: str, subjects: Sequence[str], changed_files: Iterable[str]) -> float:
     """Return how much a change concerns a file of tests; 0 if not at all.
 
     A change of the test itself counts most, and one of a helper beside it least. The first subject of a test counts more than its
-    second. A test that also has a word of a changed file's name or folder in its name comes before others of the same subject.
+    second. A test that also has a word of a changed file's name or folder in its name comes before others of the same subject,
+    and so does one that runs a changed playbook.
     """
     test = PurePath(test_file)
     nearness = 0.0
@@ -85,4 +94,6 @@ def measure_nearness(test_file: str, subjects: Sequence[str], changed_files: Ite
         elif common := set(subjects).intersection(list_subjects(str(changed))):
             nearness += sum(1 / (1 + subjects.index(subject)) for subject in common)
             nearness += len({*changed.stem.split("_"), changed.parent.name} & set(test.stem.split("_")))
+            if changed.parts[0] == "playbooks" and _runs_playbook(test_file, changed.stem):
+                nearness += 2
     return nearness
