@@ -50,7 +50,7 @@ def measure():
 def collect():
     """Returns the rows of the next seconds, those of each device next to each other."""
     rows = []
-    for _ in range(SECONDS):
+    for _second in range(SECONDS):
         time.sleep(1 - time.time() % 1)
         rows += measure()
     return sorted(rows, key=lambda row: row[3])

@@ -136,7 +136,7 @@ def export(bench: Bench) -> list[Figure]:
         megabytes[f"{rows} rows"] = measure(command, bench.fleet.env, bench.home / "export.log").memory
         with file.open("rb") as lines:
             assert sum(1 for _line in lines) == 1 + rows
-    few, many = megabytes.values()
+    few, many = tuple(megabytes.values())
     return [
         Figure(
             "export", "playbook sql, memory for 5 million rows: × that for 500,000", many / few, "≤", 1.2, raw=megabytes

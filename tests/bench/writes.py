@@ -48,7 +48,7 @@ def durability(bench: Bench) -> list[Figure]:
         script = ["sh", "-c", disks.MEASURE_SYNC, "sh", nodes[Mode.SYNC].store]
         sync_seconds = disks.parse_sync_seconds(subprocess.check_output(script, text=True))
         rounds = [
-            {case: _measure_rows_per_second(node, 1000, 1) for case, node in nodes.items()} for _ in range(ROUNDS)
+            {case: _measure_rows_per_second(node, 1000, 1) for case, node in nodes.items()} for _round in range(ROUNDS)
         ]
         grouped = {case: _measure_rows_per_second(node, 66, 15) for case, node in nodes.items()}
         syncs, seconds = _store_batch_of_telegraf(nodes[Mode.SYNC])

@@ -114,7 +114,9 @@ def test_sync_loses_no_row_of_known_devices(deploy):
 def count_history_lost_after_starts(plant, writers, disks):
     """Write rows of an older partition. Then cut the power soon after each start, and yield how many of them are lost."""
     machines = list_machines(plant)
-    writers.acknowledged = {(ts, value, device) for ts, value, _, device, _ in plant.write_history([24 * 30])}
+    writers.acknowledged = {
+        (ts, value, device) for ts, value, _other_value, device, _site in plant.write_history([24 * 30])
+    }
     for level in (3, 2):  # each change writes a checkpoint
         plant.sql(f"SET CLUSTER SETTING ts.wal.wal_level = {level}")
     disks.run(machines, 'sync -f "$1"')

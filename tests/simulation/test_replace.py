@@ -469,7 +469,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(clock, loss,
     client.fail = {("get", "Node"): KubeError(403, "Forbidden", "no")} if node in ("hidden", "none") else {}
     ctx.handover.timers.ending["pod-2"] = clock.time() - (ending or 0.0)
     graces = []
-    client.delete = lambda *_what, grace, **_options: graces.append(grace)
+    client.delete = lambda *_what, **options: graces.append(options["grace"])
     kind, _comma, lost = loss.partition(", ")
     diagnosis = PodDiagnosis(kind, "x", "w3", is_confirmed_lost=bool(lost))
     step = ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=Replacement("kw-2"), loss=diagnosis)

@@ -27,7 +27,7 @@ def slow_disk():
     source = REPO / "tests" / "lab" / "slow_disk"
     _run("go", "build", "-trimpath", "-o", PROGRAM, ".", cwd=source, env={**os.environ, "CGO_ENABLED": "0"})
     with ExitStack() as stack:
-        fast, slow = (Path(stack.enter_context(tempfile.TemporaryDirectory())) for _ in range(2))
+        fast, slow = (Path(stack.enter_context(tempfile.TemporaryDirectory())) for _disk in range(2))
         _run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0", fast / "disk", "16G")
         server = stack.enter_context(subprocess.Popen([PROGRAM, fast, slow, FLUSH_DELAY]))
         stack.callback(server.terminate)

@@ -158,6 +158,7 @@ class WireSession:
             connection.set_chunked_rows_mode(_CHUNK_SIZE)
             results = self._wait_for_results()
             try:
+                # pylint: disable-next=stop-iteration-return  # libpq always ends with a result of another status
                 while (result := next(results)).status == status.TUPLES_CHUNK:
                     yield result
             except GeneratorExit:

@@ -14,6 +14,7 @@ from ..spec.names import INSTANCE, MANAGED_BY, annotations_of
 from ..state.ownership import was_written_by_collection
 
 DEFAULT_ACCOUNT = "kaiwudb-ansible"
+# pylint: disable-next=unsupported-binary-operation
 Pair = tuple[Object, Object | None]  # a desired object, and the existing one of its name
 
 

@@ -37,7 +37,7 @@ from .login_secrets import refuse_unwritable_login_secrets
 from .reading import has_pods_with_unknown_options, is_namespace_usable, is_new_cluster
 
 # A check raises TaskError to refuse the plan. It may return the plan with warnings, notices or gates added.
-Check = t.Callable[[Context, Plan], Plan | None]
+Check = t.Callable[[Context, Plan], Plan | None]  # pylint: disable=unsupported-binary-operation
 
 
 def refuse_during_pause(ctx: Context, plan: Plan) -> None:

@@ -402,7 +402,7 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
     ctx, client = context_and_server(live(options=spec(storage="dynamic"), kube_nodes=nodes), clock, volumes=policy)
     client.put(helper_pod("kw.volume-0"))
     graces = []
-    client.delete = lambda _kind, name, _namespace, *, grace, **_options: graces.append((name, grace))
+    client.delete = lambda _kind, name, _namespace, **options: graces.append((name, options["grace"]))
     remove._delete_database_pods(ctx)
     remove._delete_helper_pods(ctx)
     assert graces == [("kw-0", 1), ("kw-1", 0 if forced else 1), ("kw-2", 0), ("kw.volume-0", 0)]
