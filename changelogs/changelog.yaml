@@ -669,6 +669,8 @@ releases:
         name is refused with ``foreign_object`` instead of being overwritten or deleted.
       - kaiwudb_port_forward - the printed address of a secure cluster begins with
         ``https``.
+      - kaiwudb_rebuild - ``backup_options`` may be a text, as in ``kaiwudb_cluster``.
+        This made a rebuild with workers crash.
       - kaiwudb_restore, kaiwudb_rebuild - a zone configuration with constraints or
         lease preferences is restored. The database refused it, so it was left out.
       - kaiwudb_sql - ``FLOAT8`` keeps all its digits in results, exports and casts

@@ -5,6 +5,7 @@ minor_changes:
   - backup, restore, rebuild - the default image needs much less processor time for each row. Run ``deploy`` to update scheduled backups.
   - verify_backup - without a live cluster, it takes image and storage from the inventory.
 bugfixes:
+  - kaiwudb_rebuild - ``backup_options`` may be a text, as in ``kaiwudb_cluster``. This made a rebuild with workers crash.
   - rebuild, restore - a sequence with ``OWNED BY`` keeps the ``START`` of its definition.
   - backup - a device with a wrong clock, or a burst of rows, no longer fills the memory.
   - backup - frequent backups of a large database no longer each check and read an hour's share of its old rows.

@@ -34,17 +34,18 @@ _OPERATIONS = ("create", "initialize", "reconfigure")
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
-    requested = _parse_cluster_options(module)
+    given = parse_requested_options(module.params)
+    requested = _prepare_cluster_options(module, given)
     import_psycopg()
-    worker_env = (module.params["backup_options"] or {}).get("env")
+    worker_env = given.get("backup_options", {}).get("env")
     options = replace(RebuildOptions.from_arguments(module.params), worker_env=worker_env)
     names = Names(requested["name"], requested["namespace"])
     task = replace(backups.build_backup_task(module, call, options), names=names)
     return preparation.rebuild(task, requested, partial(deploy_cluster, task.client))
 
 
-def _parse_cluster_options(module: AnsibleModule) -> Options:
-    requested = prepare_options_for_backup_pods(parse_requested_options(module.params))
+def _prepare_cluster_options(module: AnsibleModule, given: Options) -> Options:
+    requested = prepare_options_for_backup_pods(given)
     for option in ("max_runtime", "operations"):
         if requested.pop(option, None):
             module.warn(f"{user_option_name(option)} has no effect on a rebuild, which runs until all is back.")

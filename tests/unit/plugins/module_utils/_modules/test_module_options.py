@@ -5,11 +5,13 @@
 import random
 from importlib import import_module
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils import _modules
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.connection_options import AUTH_ARGS
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_host_storage
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import backups, kaiwudb_host_storage
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.typed_arguments import (
     explain_invalid_values,
@@ -80,3 +82,11 @@ def test_every_module_names_the_option_when_it_refuses_a_random_value(given):
         if found.get("failed") and found.get("reason") not in UNRELATED_REASONS:
             named = option in found["msg"] or (name, option) in NOT_NAMED_IN_MESSAGE
             assert named or hidden, (name, option, value, found["msg"][:500])
+
+
+@pytest.mark.parametrize(("text", "env"), [(" ", None), ('{"env": {"NO_PROXY": "store"}}', {"NO_PROXY": "store"})])
+def test_rebuild_takes_its_backup_options_as_text(monkeypatch, text, env):
+    build_task = Mock(side_effect=TaskError("no backup", "not_found"))
+    monkeypatch.setattr(backups, "build_backup_task", build_task)
+    run_module_with("kaiwudb_rebuild", "backup_options", text)
+    assert build_task.call_args.args[2].worker_env == env
