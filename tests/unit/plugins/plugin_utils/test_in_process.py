@@ -5,6 +5,8 @@
 import datetime
 import json
 import os
+import re
+import socket
 import subprocess
 import sys
 import uuid
@@ -18,6 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.module
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import in_process
 
 from tests.support import trial
+from tests.support.ansible_playbook import run_playbook
 
 BASE = {"count": "7", "password": "hunter2-hunter2"}
 
@@ -127,3 +130,24 @@ def test_module_arguments_are_converted_to_plain_types():
     assert found == {"a": ["b", [3, 1.5, True, None]], "1": "2026-11-23", "c": ["d"]}
     text, (number, *_rest) = found["a"]
     assert {type(key) for key in found} == {str} and type(text) is str and type(number) is int  # pylint: disable=unidiomatic-typecheck
+
+
+@pytest.mark.exhaustive
+def test_failed_task_shows_its_log_from_any_process_unless_it_has_no_log(tmp_path):
+    (tmp_path / "python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
+    (tmp_path / "python").chmod(0o755)
+    pythons = {"inside": sys.executable, "apart": str(tmp_path / "python")}
+    hosts = {name + end: {"ansible_python_interpreter": pythons[name]} for name in pythons for end in ("", "-hidden")}
+    (tmp_path / "hosts.yml").write_text(json.dumps({"all": {"hosts": hosts}}))
+    with socket.socket() as refusing:
+        refusing.bind(("127.0.0.1", 0))
+        server = f"http://127.0.0.1:{refusing.getsockname()[1]}"
+        arguments = {"name": "kw", "namespace": "db", "query": "SELECT 1", "host": server}
+        task = {"kaiwudb.kubernetes.kaiwudb_sql": arguments, "no_log": "{{ 'hidden' in inventory_hostname }}"}
+        (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
+        callback = {"ANSIBLE_STDOUT_CALLBACK": "kaiwudb.kubernetes.plain"}
+        output = run_playbook(tmp_path, "play.yml", "-ihosts.yml", "-clocal", "-vvv", **callback).stdout
+    for line in (r"list /api\S+: KubeError ConnectionFailed \(", "retry after KubeError"):
+        assert set(re.findall(rf"<(\S+)> \S+ {line}", output)) == set(pythons)
+    assert "<apart> runs in Ansible's own process" not in output
+    assert "kaiwudb_log" not in output

@@ -6,7 +6,6 @@ import ast
 import json
 import queue
 import re
-import socket
 import subprocess
 import sys
 
@@ -15,7 +14,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError, suppress_http_status
 
 from tests import REPO
-from tests.support.ansible_playbook import run_playbook
 
 NO_ERRORS = ("SystemExit", "CallTimeOver", "ImportError", "WebSocketTimeoutException", "ExtensionNotFound")
 PARSERS = ("values.py", "quantities.py", "masking.py", "proxies.py")  # they try which form a text has
@@ -65,28 +63,6 @@ def test_slow_request_is_logged_before_its_end_and_its_error_without_message(mon
 def test_only_known_words_of_a_command_are_logged(statement, kind):
     command = ["timeout", "-s", "KILL", "9", "/bin/kwbase", "sql", "--user=s3cret", f"--execute={statement}"]
     assert log_subjects.describe_command(command) == f"kwbase sql [{kind}]"
-
-
-@pytest.mark.exhaustive
-@pytest.mark.exhaustive
-def test_failed_task_shows_its_log_from_any_process_unless_it_has_no_log(tmp_path):
-    (tmp_path / "python").write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
-    (tmp_path / "python").chmod(0o755)
-    pythons = {"inside": sys.executable, "apart": str(tmp_path / "python")}
-    hosts = {name + end: {"ansible_python_interpreter": pythons[name]} for name in pythons for end in ("", "-hidden")}
-    (tmp_path / "hosts.yml").write_text(json.dumps({"all": {"hosts": hosts}}))
-    with socket.socket() as refusing:
-        refusing.bind(("127.0.0.1", 0))
-        server = f"http://127.0.0.1:{refusing.getsockname()[1]}"
-        arguments = {"name": "kw", "namespace": "db", "query": "SELECT 1", "host": server}
-        task = {"kaiwudb.kubernetes.kaiwudb_sql": arguments, "no_log": "{{ 'hidden' in inventory_hostname }}"}
-        (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": [task]}]))
-        callback = {"ANSIBLE_STDOUT_CALLBACK": "kaiwudb.kubernetes.plain"}
-        output = run_playbook(tmp_path, "play.yml", "-ihosts.yml", "-clocal", "-vvv", **callback).stdout
-    for line in (r"list /api\S+: KubeError ConnectionFailed \(", "retry after KubeError"):
-        assert set(re.findall(rf"<(\S+)> \S+ {line}", output)) == set(pythons)
-    assert "<apart> runs in Ansible's own process" not in output
-    assert "kaiwudb_log" not in output
 
 
 CRASHING_MODULE = """
