@@ -68,10 +68,10 @@ def list_cases():
 
 
 @pytest.mark.parametrize(("kind", "operation"), list(list_cases()))
-def test_requested_state_is_reached_despite_a_fault(beds, kind, operation, tmp_path):
+def test_requested_state_is_reached_despite_a_fault(beds, kind, operation, tmp_path_factory):
     if beds and (beds[0].broken or operation == "deploy"):
         beds.pop().place.clean()
     if not beds:
-        beds.append(Bed(tmp_path))
+        beds.append(Bed(tmp_path_factory.mktemp("bed")))  # it outlasts this test
     complaints = beds[0].cell(kind, OPERATIONS[operation])
     assert not complaints, "\n".join(complaints)
