@@ -12,12 +12,13 @@ import signal
 import sys
 import threading
 import time
+from collections import Counter
 from collections.abc import Sequence
 
 from tests.lab.runner import database, parts, preflight
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.changed import run_changed
-from tests.lab.runner.job import FAILED, OUTCOMES, PASSED, Job, format_counts, format_duration
+from tests.lab.runner.job import FAILED, OUTCOMES, SKIPPED, Job, format_counts, format_duration
 from tests.lab.runner.stages import ROLE_SCENARIOS, SCENARIOS, STAGES
 
 RUNNABLE = {**STAGES, **{f"part-{part.name}": part for part in parts.PARTS}, "part-changed": run_changed}
@@ -64,11 +65,15 @@ def run_groups(groups: Sequence[Group]) -> list[Job]:
 
 
 def print_report(jobs: Sequence[Job], seconds: float, may_use_cluster: bool) -> None:
-    """Print failed and skipped tests, a table of the stages, what they ran on, and the totals."""
+    """Print skipped tests by file, failed tests, a table of the stages, what they ran on, and the totals."""
     for job in jobs:
-        for name, outcome, why, *_rest in job.checks:
-            if outcome != PASSED:
-                print(f"{outcome.upper():8}{job.name}: {name} ({' '.join(why.split())[:300]})")
+        skipped = Counter(
+            (check.name.partition("::")[0], check.why) for check in job.checks if check.outcome == SKIPPED
+        )
+        rows = [(SKIPPED, f"{count} of {file}" if count > 1 else file, why) for (file, why), count in skipped.items()]
+        rows += [(FAILED, check.name, check.why) for check in job.checks if check.outcome == FAILED]
+        for outcome, name, why in rows:
+            print(f"{outcome.upper():8}{job.name}: {name} ({' '.join(why.split())[:300]})")
     print(f"\n{'stage':<28}{''.join(f'{outcome:>9}' for outcome in OUTCOMES)}   took")
     for job in jobs:
         print(f"{job.name:<28}{''.join(f'{job.count(each):>9}' for each in OUTCOMES)}   {format_duration(job.seconds)}")

@@ -7,7 +7,8 @@ import time
 import pytest
 
 from tests.lab.runner import workspace
-from tests.lab.runner.job import FAILED, Job
+from tests.lab.runner.job import FAILED, SKIPPED, Check, Job
+from tests.lab.runner.run import print_report
 
 
 @pytest.mark.parametrize("body", ["assert False", "1 +", "import os; os._exit(1)", "import time; time.sleep(60)"])
@@ -56,3 +57,10 @@ def test_test_that_outlasts_the_time_for_a_change_is_left_out_but_earlier_failur
     job = Job("trial", end=time.monotonic() + 30)
     job.pytest(tmp_path / "test_it.py", from_source=True, seconds=30)
     assert [check.outcome for check in job.checks] == ["passed", "skipped", "failed"]
+
+
+def test_report_sums_up_skipped_tests_and_names_failed_ones_last(capsys):
+    job = Job("part")
+    job.checks = [Check("a.py::x", FAILED, "wrong"), *(Check(f"b.py::{name}", SKIPPED, "no cluster") for name in "yz")]
+    print_report([job], 1, may_use_cluster=False)
+    assert capsys.readouterr().out.startswith("SKIPPED part: 2 of b.py (no cluster)\nFAILED  part: a.py::x (wrong)\n")
