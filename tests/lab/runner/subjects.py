@@ -74,7 +74,7 @@ def list_subjects(path: str) -> list[str]:
 @cache
 def _runs_playbook(test_file: str, name: str) -> bool:
     text = (REPO / test_file).read_text(encoding="utf-8")
-    return bool(re.search(rf'(play\w*\(.*"|kaiwudb\.kubernetes\.){re.escape(name)}"', text))
+    return bool(re.search(rf'(play\w*\(.*"|Job\("|kaiwudb\.kubernetes\.){re.escape(name)}"', text))
 
 
 def measure_nearness(test_file: str, subjects: Sequence[str], changed_files: Iterable[str]) -> float:

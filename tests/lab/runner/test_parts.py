@@ -47,7 +47,6 @@ def test_markers_and_tables_agree(tests):
         (f"{UTILS}/_backup/restoring/restore.py", ["tests/integration/backup/test_restore.py"]),
         (f"{UTILS}/_kube/client.py", ["tests/integration/api_server/test_kube_client.py"]),
         (f"{UTILS}/_cluster/steps/decommission.py", ["tests/e2e/test_large_ranges.py"]),
-        ("playbooks/tasks/restore.yml", ["tests/e2e/test_backup.py"]),
         ("roles/scale/tasks/main.yml", ["tests/e2e/test_molecule.py"]),
         ("docs/en/backup.md", ["tests/e2e/test_docs.py"]),
         ("tests/e2e/test_workers.py", ["tests/e2e/test_workers.py"]),
@@ -58,9 +57,17 @@ def test_change_finds_its_nearest_test(tests, path, nearest):
     assert [group[0].file for group in changed.group_nearest_first(tests, [path])][:1] == nearest
 
 
-def test_tests_that_are_named_after_the_folder_of_a_change_begin_at_once(tests):
-    groups = changed.group_nearest_first(tests, [f"{UTILS}/_cluster/steps/volumes/directories.py"])
-    assert "tests/e2e/test_volumes.py" in [group[0].file for group in groups[: changed.LANES]]
+@pytest.mark.parametrize(
+    ("path", "file"),
+    [
+        (f"{UTILS}/_cluster/steps/volumes/directories.py", "test_volumes.py"),
+        ("playbooks/tasks/restore.yml", "test_backup.py"),
+        ("playbooks/drift.yml", "test_awx.py"),
+    ],
+)
+def test_tests_of_a_changed_folder_or_playbook_begin_at_once(tests, path, file):
+    groups = changed.group_nearest_first(tests, [path])
+    assert f"tests/e2e/{file}" in [group[0].file for group in groups[: changed.LANES]]
 
 
 def test_change_is_what_is_not_pushed_or_else_the_last_commit(tmp_path, monkeypatch):
