@@ -37,9 +37,10 @@ CHART = (
 )
 
 
-# The same cluster with certificates from a Secret of the user.
+# The same cluster with certificates from a Secret of the user, and a budget of our name in the other form.
 SECURE = (
     BY_HAND.replace("--insecure", "--certs-dir /certs")
+    .replace("maxUnavailable: 1", "minAvailable: 2")
     .replace("port: http}", "port: http, scheme: HTTPS}")
     .replace("--join bini-0.bini,bini-1.bini,bini-2.bini", "--join bini-0.bini.NAMESPACE.svc.cluster.local")
     .replace("volumeMounts: [", "volumeMounts: [{name: certs, mountPath: /certs}, ")
