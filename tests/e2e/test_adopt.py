@@ -24,7 +24,7 @@ from tests.support.kind.kindlab import IMAGE, SQL, UPGRADE_IMAGE, WAIVED, kubect
 from tests.support.kind.unmanaged import BY_HAND, create_unmanaged_cluster, read_pods
 from tests.support.workload import Options, Workload
 
-pytestmark = [pytest.mark.subjects("adoption"), pytest.mark.part("fleets")]
+pytestmark = [pytest.mark.subjects("adoption"), pytest.mark.part("fleets"), pytest.mark.independent]
 
 ADOPT = "kaiwudb.kubernetes.kaiwudb_cluster_adopt"
 
