@@ -127,6 +127,7 @@ def list_replays():
 
 
 @pytest.mark.parametrize(("release", "objects", "state"), list_replays())
+@pytest.mark.subjects("releases")
 def test_run_of_an_earlier_release_is_completed(release, objects, state, monkeypatch):
     """A second run writes nothing. Pods restart only if the earlier release had not restarted them."""
     world, story = restore_world(release, objects, state, monkeypatch), STORY_BY_NAME[state["story"]]

@@ -40,6 +40,12 @@ def list_changed_files(base: str) -> list[str]:
     return untracked
 
 
+def collect_long_tests(job: Job) -> list[MarkedTest]:
+    """Return the tests of the long folders, and the long variants of unit tests and simulations."""
+    variants = job.collect("tests/unit", "tests/simulation", "--part=local", "-m", "thorough")
+    return job.collect(*stages.LONG_FOLDERS) + variants
+
+
 def explain_obstacle(test: MarkedTest) -> str:
     """Return why a test is left to its part; an empty text if it can run."""
     if "real" in test.needs and not database.is_real():
@@ -86,7 +92,7 @@ def run_changed(job: Job) -> None:
     if not minutes.isdecimal():
         raise ws.StageError(f"MINUTES={minutes} is no whole number; write MINUTES=30, or MINUTES=0 to list the tests")
     files = list_changed_files(os.environ.get("BASE", ""))
-    tests = [test for group in group_nearest_first(job.collect(*stages.LONG_FOLDERS), files) for test in group]
+    tests = [test for group in group_nearest_first(collect_long_tests(job), files) for test in group]
     print(f"changed files: {len(files)}; tests that concern them: {len(tests)}; MINUTES={minutes}", flush=True)
     groups = group_nearest_first([test for test in tests if not explain_obstacle(test)], files)
     if int(minutes) and groups:

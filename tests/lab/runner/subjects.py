@@ -22,6 +22,7 @@ SUBJECTS = {
     "controller": "plugin_utils action callback lookup filter _modules/module discreet_module playbooks/vars",
     "fleets": "waves rollout.yml filter/rollout tasks/turn end_batch inventory cluster_list drift freeze frozen gitops argocd-flux",
     "histories": "support/cluster plan/cluster plan/interrupted",
+    "inputs": "_modules options allowed_values text_files",
     "kubernetes": "module_utils/_kube",
     "lock": "lock guard pause interruption interrupted journal",
     "maintenance": "maintenance maintain_node machines",
@@ -66,8 +67,8 @@ def list_subjects(path: str) -> list[str]:
         for subject, words in SUBJECTS.items()
         if any(re.search(rf"(?<![a-z]){re.escape(word)}(?![a-z])", path) for word in words.split())
     ]
-    if not found and path.startswith((*SOURCE, *TEST_DATA)):
-        return ["core"]
+    if set(found) <= {"inputs"} and path.startswith((*SOURCE, *TEST_DATA)):  # tests of inputs run nothing on a cluster
+        return [*found, "core"]
     return found
 
 

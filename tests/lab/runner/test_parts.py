@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from tests.lab.runner import changed, markers, needs, parts, programs, stages, subjects
+from tests.lab.runner import changed, markers, needs, parts, programs, subjects
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.job import Job
 
@@ -15,7 +15,7 @@ UTILS = "plugins/module_utils"
 
 @pytest.fixture(scope="module")
 def tests(worker_id):
-    return Job(f"collected-{worker_id}").collect(*stages.LONG_FOLDERS)
+    return changed.collect_long_tests(Job(f"collected-{worker_id}"))
 
 
 def test_part_is_chosen_by_number_or_name():
@@ -68,6 +68,12 @@ def test_change_finds_its_nearest_test(tests, path, nearest):
 def test_tests_of_a_changed_folder_or_playbook_begin_at_once(tests, path, file):
     groups = changed.group_nearest_first(tests, [path])
     assert f"tests/e2e/{file}" in [group[0].file for group in groups[: changed.LANES]]
+
+
+def test_changed_module_finds_the_long_unit_test_of_its_options_and_tests_on_a_cluster(tests):
+    groups = changed.group_nearest_first(tests, [f"{UTILS}/_modules/kaiwudb_cluster.py"])
+    assert f"tests/unit/{UTILS}/_modules/test_module_options.py" in [group[0].file for group in groups]
+    assert any("cluster" in group[0].needs for group in groups)
 
 
 def test_change_is_what_is_not_pushed_or_else_the_last_commit(tmp_path, monkeypatch):

@@ -128,6 +128,7 @@ def test_every_kind_of_file_is_refused_without_a_known_encoding(kind, tmp_path):
 
 @pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 4_000), marks=pytest.mark.thorough)])
 @pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.subjects("inputs")
 def test_damaged_file_of_every_kind_is_read_or_refused_without_a_crash(kind, seeds, tmp_path):
     """The files have a missing end, a changed byte or a repeated line."""
     forms = list(saved_forms(KINDS[kind][0]).values())

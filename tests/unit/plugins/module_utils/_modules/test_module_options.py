@@ -75,6 +75,7 @@ def run_module_with(name, option, value):
 @pytest.mark.parametrize(
     "given", [random.Random(1).sample(ALL, 300), pytest.param(ALL, marks=pytest.mark.thorough)], ids=["some", "all"]
 )
+@pytest.mark.subjects("inputs")
 def test_every_module_names_the_option_when_it_refuses_a_random_value(given):
     for name, option, value in given:
         found = run_module_with(name, option, value)

@@ -158,6 +158,7 @@ class Plant:
 @pytest.mark.parametrize(
     "seed", [*range(6), *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(6, 40))]
 )
+@pytest.mark.subjects("backups")
 def test_kept_backups_have_their_rows_and_no_other_file_stays(directory, seed):
     chance = random.Random(seed)
     moves = [(name, chance.choice(MOVES[name])) for name in chance.choices(list(MOVES), k=7)]

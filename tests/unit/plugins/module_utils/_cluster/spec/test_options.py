@@ -52,6 +52,7 @@ def test_all_forms_of_an_option_value_have_the_same_meaning(option):
 
 
 @pytest.mark.parametrize("seeds", [range(2_000), pytest.param(range(2_000, 60_000), marks=pytest.mark.thorough)])
+@pytest.mark.subjects("inputs")
 def test_random_option_value_is_either_refused_or_survives_saving_and_loading(seeds):
     for seed in seeds:
         generator = random.Random(seed)
