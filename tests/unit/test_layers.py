@@ -113,6 +113,7 @@ def test_deployment_imports_no_code_that_only_changes_or_backups_need():
     code = "import sys, plugins.action.kaiwudb_cluster; print(*sys.modules)"
     names = subprocess.check_output([sys.executable, "-c", code], cwd=UTILS.parents[1], text=True).split()
     unneeded = r"boto|_recovery|_live|_backup\.(saving|schema)|dry_run|steps\.(actions|snapshots|helper_pods|scale)"
+    unneeded += r"|run\.execution|context\.waiting|release_gates|_sql\.run|state\.(backups|series|lost_node)"
     assert "plugins.module_utils._cluster.run.run" in names
     assert [name for name in names if re.search(unneeded, name)] == []
 

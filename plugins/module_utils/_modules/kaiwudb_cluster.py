@@ -14,6 +14,7 @@ from functools import partial
 from ansible.module_utils.basic import AnsibleModule
 
 from .._cluster.context.context import Context
+from .._cluster.context.objects import build_statefulset
 from .._cluster.plan.deferred import (
     ROLE_CALL,
     RoleCall,
@@ -36,7 +37,6 @@ from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.options import BY_NAME, Options, argument_spec
 from .._cluster.spec.spec import Spec
 from .._cluster.state.observed import Observed
-from .._cluster.steps.objects import build_statefulset
 from .._cluster.steps.rollout import rollback
 from .._common.call import Handover, ModuleCall
 from .._common.wording import user_option_name

@@ -17,13 +17,13 @@ from .._backup.options import LATEST, RebuildOptions
 from .._backup.restoring import choice, restore, restore_plan, users_and_settings
 from .._backup.storage.destination import Destination
 from .._cluster.context.guard import Guard
+from .._cluster.context.objects import refuse_foreign_object
 from .._cluster.spec import manifests
 from .._cluster.spec.options import Options
 from .._cluster.state import look
 from .._cluster.state.observed import Observed
 from .._cluster.state.ownership import is_own
 from .._cluster.state.rebuild import Phase, Rebuild
-from .._cluster.steps.objects import refuse_foreign_object
 from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.log import suppress
 from .._common.times import format_duration

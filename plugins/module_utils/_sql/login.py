@@ -16,9 +16,8 @@ from .._common.log import log_retry
 from .._kube.client import Client
 from .._kube.secrets import decode_secret
 from .errors import POD_UNAVAILABLE, SqlError
-from .pods import DatabasePod
+from .pods import PODS_TO_TRY, DatabasePod
 from .psycopg_session import WireSession
-from .run import PODS_TO_TRY
 from .session import Login
 
 _ADMIN_TIMEOUT = 300  # statement timeout in seconds; DROP and GRANT wait for other schema changes

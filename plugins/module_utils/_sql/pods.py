@@ -10,6 +10,8 @@ from typing import Any
 
 from .._engine import start_command
 
+PODS_TO_TRY = 3
+
 
 @dataclass(frozen=True)
 class DatabasePod:

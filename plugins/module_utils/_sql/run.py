@@ -19,7 +19,7 @@ from .._kube.masking import mask_sql_error_message
 from .arguments import has_named_placeholder
 from .effects import Effect
 from .errors import POD_UNAVAILABLE, SqlError, classify_sql_error
-from .pods import DatabasePod
+from .pods import PODS_TO_TRY, DatabasePod
 from .result_rows import KEEP_ALL, RowCollector
 from .script import Statements
 from .session import Arguments, Outcome, Session
@@ -27,7 +27,6 @@ from .statements import Statement, add_limit_all
 from .table_names import list_table_names
 
 SERIALIZATION_RETRIES = 3
-PODS_TO_TRY = 3
 MAX_OUTCOMES = 100_000  # Ansible needs kilobytes for each
 FIRST_OUTCOMES = 1000  # so many stay if there are more
 _MAX_NOTICES = 20

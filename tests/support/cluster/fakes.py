@@ -15,7 +15,10 @@ import pytest
 
 # A run imports its steps only when it needs them, which is too late for `use_clock`.
 # pylint: disable-next=unused-import
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import actions  # noqa: F401
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import execution  # noqa: F401
+
+# pylint: disable-next=unused-import
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import series  # noqa: F401
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult, KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.resources import KINDS
 

@@ -14,7 +14,6 @@ from ..plan.step import Step
 from ..state.revisions import is_processed_by_controller
 from ..state.verdict import DONE, Verdict
 from .context import Context
-from .waiting import wait_until_done
 
 # Gates that never pass with the same options, so that resuming the run cannot help.
 _PERMANENT_REFUSALS = (
@@ -36,6 +35,7 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
 
     `evaluate_gates` returns the gates for the newest state of the cluster; [] if the step needs none.
     """
+    from .waiting import wait_until_done
 
     def refresh_state_and_judge_gates() -> Verdict:
         ctx.refresh_database_nodes()

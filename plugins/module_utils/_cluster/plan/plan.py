@@ -12,12 +12,14 @@ from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
 from ..gates.gate import Gate, format_gate_lines
 from ..spec.spec import Spec
-from ..state.lost_node import Replacement
 from ..state.observed import Observed
 from ..state.pause import build_pause_refusal
 from . import kept_options
 from .step import Changes, Step, VolumeStep
 from .step_kinds import Kind, Trait
+
+if t.TYPE_CHECKING:
+    from ..state.lost_node import Replacement
 
 Rows = tuple[t.Mapping[str, t.Any], ...]  # of a table: each has the values by column
 

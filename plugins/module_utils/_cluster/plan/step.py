@@ -14,9 +14,11 @@ from dataclasses import dataclass, field
 from ..._common.types import Object
 from ..._engine.profiles import RequiredSetting
 from ..spec.names import ordinal_in_name
-from ..state.lost_node import PodDiagnosis, Replacement
 from ..state.snapshot import Snapshot
 from .step_kinds import STEP_KINDS, Kind, StepKind, Trait, kind_of_step
+
+if t.TYPE_CHECKING:
+    from ..state.lost_node import PodDiagnosis, Replacement
 
 # Object and field: (value before, value after). All planning functions add to it.
 Changes = dict[str, tuple[t.Any, t.Any]]

@@ -19,6 +19,7 @@ from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
 from ..._kube.errors import KubeError
 from ..context.context import Context
+from ..context.objects import build_statefulset
 from ..plan.plan import Plan
 from ..plan.step import AdoptStep, ObjectStep, PullImageStep, RestartStep, Step, VolumeStep
 from ..plan.step_kinds import Trait
@@ -27,7 +28,7 @@ from ..spec.names import COMPONENT
 from ..spec.options import OPTIONS
 from ..spec.spec import Spec
 from ..state import quota
-from ..steps import helper_pods, objects, pod_dry_run
+from ..steps import helper_pods, pod_dry_run
 from ..steps.pod_dry_run import NAME_SUFFIX
 from ..steps.rollout import pre_pull, statefulset
 from ..steps.volumes import directories
@@ -173,7 +174,7 @@ def _writes_pod_template(ctx: Context, step: Step) -> bool:
 
 
 def _build_statefulset(ctx: Context, spec: Spec) -> Object:
-    build = statefulset.build_updated_statefulset if ctx.observed.statefulset else objects.build_statefulset
+    build = statefulset.build_updated_statefulset if ctx.observed.statefulset else build_statefulset
     return build(ctx, spec)
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..context.context import Context
+from ..context.objects import refuse_foreign_name
 from ..plan.plan import Plan
 from ..plan.step import CertificateStep, ObjectStep, ScheduleStep, Step, VolumeStep
 from ..plan.step_kinds import Kind, Trait
@@ -14,7 +15,6 @@ from ..spec.backup_schedule import list_required_program_archives
 from ..state.observed import ordinals_to_add
 from ..state.ownership import is_own, was_written_by_collection
 from ..state.volumes import ordinals_of
-from ..steps.objects import refuse_foreign_name
 
 _USING_VOLUME_PODS = (
     Kind.FREE,

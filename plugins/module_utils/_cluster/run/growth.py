@@ -18,8 +18,7 @@ from ..context.context import Context
 from ..plan.volumes import growth
 from ..plan.volumes.growth import VolumeUsage
 from ..spec.spec import Spec
-from ..state import growth as forecast
-from ..state import look, pods, series, volumes
+from ..state import look, pods, volumes
 from ..state.engine_health import Store
 from . import claim_sizes, storage_class
 
@@ -100,6 +99,9 @@ def _has_crashed_on_full_volume(ctx: Context, pod_name: str, claim: Object | Non
 
 def _estimate_daily_growth_bytes(ctx: Context, stores: t.Sequence[Store]) -> float | None:
     """Return how many bytes time series add to each volume on an average day of the next weeks; None without nodes."""
+    from ..state import growth as forecast
+    from ..state import series
+
     live = {node.id for node in ctx.observed.live_nodes()}
     if not live or not stores:
         return None

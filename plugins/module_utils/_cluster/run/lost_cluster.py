@@ -18,13 +18,13 @@ from ..plan.plan import Plan
 from ..spec.backup_schedule import parse_backup_options
 from ..spec.names import Names
 from ..spec.options import Options
-from ..state.backups import BackupState
 from ..state.journal import Journal
 from ..state.observed import Observed
 from ..state.rebuild import Rebuild
 
 if t.TYPE_CHECKING:
     from ..._backup.format.summary import Summary
+    from ..state.backups import BackupState
 
 _NOT_CHECKED = "not checked for backups of a lost cluster"
 

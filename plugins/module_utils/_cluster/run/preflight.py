@@ -13,6 +13,7 @@ from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..context.context import Context
 from ..context.gate_checks import refuse_failed_gates
+from ..context.objects import refuse_foreign_object
 from ..gates import remove as removal
 from ..gates.gate import mark_waived_gates
 from ..plan import kept_options, login_secrets, new_cluster
@@ -28,9 +29,7 @@ from ..state.look import list_objects_if_allowed
 from ..state.no_cluster import warn_of_same_name_in_other_namespace
 from ..state.ownership import is_own
 from ..state.store_identity import identity_from_annotations
-from ..steps import objects, sql_objects
-from ..steps.rollout import release_gates, upgrade_warnings
-from ..steps.volumes import last_release
+from ..steps import sql_objects
 from . import missing_rights, storage_class
 from .growth import read_database_stores
 from .login_secrets import refuse_unwritable_login_secrets
@@ -149,6 +148,10 @@ def check_effects_on_database(ctx: Context, plan: Plan) -> Plan:
     if ctx.spec.strict:
         kept_options.refuse_options_kept_from_earlier_runs(plan.kept)
     plan = plan.with_warnings(*sql_objects.warn_of_missing_objects(ctx))
+    if not plan.steps:
+        return plan
+    from ..steps.rollout import upgrade_warnings
+
     if any(step.operation == "upgrade" for step in plan.steps):
         plan = upgrade_warnings.add_upgrade_warnings(ctx, plan)
     if is_new_cluster(ctx.observed) and any(step.creates_object("StatefulSet") for step in plan.steps):
@@ -172,6 +175,11 @@ def _add_notices_of_earlier_data(ctx: Context, plan: Plan) -> Plan:
 
 def refuse_unproven_releases(ctx: Context, plan: Plan) -> None:
     """Raise Refusal if the plan would start a pod with a release that does not suit, even after many other steps."""
+    if not plan.steps:
+        return
+    from ..steps.rollout import release_gates
+    from ..steps.volumes import last_release
+
     if creation := next((step for step in plan.steps if step.creates_object("StatefulSet")), None):
         last_release.refuse_older_tag(ctx, creation)
     if step := next((step for step in plan.steps if step.has(Trait.STARTS_PODS)), None):
@@ -203,7 +211,7 @@ def refuse_foreign_objects(ctx: Context, plan: Plan) -> None:
         elif step.creates_object("StatefulSet"):
             desired = {"kind": "StatefulSet", "metadata": {"name": ctx.names.name, "namespace": ctx.names.namespace}}
         if desired is not None:
-            objects.refuse_foreign_object(ctx.client, ctx.names, desired)
+            refuse_foreign_object(ctx.client, ctx.names, desired)
 
 
 def _refuse_missing_backup_claim(ctx: Context, plan: Plan) -> None:

@@ -11,7 +11,7 @@ from ..._common.call import ModuleCall
 from ..._common.errors import TaskError
 from ..._kube.client import Client
 from ..context.context import Context
-from ..plan.plan import Plan
+from ..plan.plan import Plan, add_warning_of_pause, refuse_steps_during_pause
 from ..plan.step import Step
 from ..spec.names import Names
 from ..spec.spec import Spec
@@ -86,3 +86,16 @@ class Task:
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         """Return the run's result, with this task's own return values added."""
         return result
+
+
+def plan_with_preflight(task: Task, ctx: Context) -> Plan:
+    return _check_pause(ctx, task.plan(ctx).run_preflight(ctx))
+
+
+def plan_again(task: Task, ctx: Context) -> Plan:
+    return _check_pause(ctx, task.plan(ctx).run_recheck(ctx))
+
+
+def _check_pause(ctx: Context, plan: Plan) -> Plan:
+    refuse_steps_during_pause(ctx.observed, plan.steps)
+    return add_warning_of_pause(ctx.spec, ctx.observed, plan)

@@ -5,48 +5,27 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import replace
 
-from ..._common.errors import Reason, Refusal
+from ..._common.errors import Reason
 from ..._common.times import format_utc
 from ..._common.types import Object
 from ..._common.wording import pluralize
-from ..._kube.answers import parse_server_version
-from ..._kube.client import Client
 from ..._kube.errors import suppress_http_status
 from ..context.context import Context
 from ..context.deletion import delete_object
+from ..context.objects import build_statefulset
 from ..context.waiting import wait_until_done
 from ..plan import rollout
 from ..plan.step import ObjectStep, Step
 from ..plan.step_kinds import Kind
 from ..spec import diff, manifests
-from ..spec.names import CLOSED, PAUSED, Manifest, Names
-from ..spec.spec import Spec
-from ..state import copied_namespace, pods
-from ..state.ownership import is_own
+from ..spec.names import CLOSED, PAUSED, Manifest
+from ..state import pods
 from ..state.verdict import DONE, Verdict
 from .health import wait_until_containers_run
 from .part import Part
 from .volumes.binding import create_and_bind_claims
 from .volumes.last_release import refuse_older_build
-
-
-def refuse_foreign_object(client: Client, names: Names, obj: Object) -> None:
-    """Raise Refusal if an object of the same kind and name exists, but is not the cluster's own."""
-    kind, meta = obj["kind"], obj["metadata"]
-    live = client.get(kind, meta["name"], meta.get("namespace"))
-    if live is not None and not is_own(names, live):
-        place = f"exists in {meta.get('namespace') or 'the Kubernetes cluster'}"
-        cause = f"{kind} {meta['name']} {place}, but does not belong to KaiwuDB cluster {names.name}, according to its labels"
-        remedy = "Choose another name for the cluster, or delete that object."
-        raise Refusal(cause, Reason.FOREIGN_OBJECT, remedy, resumable=False)
-
-
-def refuse_foreign_name(ctx: Context, kind: str, name: str) -> None:
-    """Raise Refusal if somebody else's object has this name in the cluster's namespace."""
-    if ctx.observed.namespace is not None:
-        refuse_foreign_object(ctx.client, ctx.names, ctx.names.build_manifest(kind, name))
 
 
 def create_object(ctx: Context, step: Step) -> None:
@@ -68,13 +47,6 @@ def _close_while_read_only(ctx: Context, obj: Manifest) -> Manifest:
     if is_for_clients and ctx.observed.snapshot and ctx.observed.snapshot.sealed:
         obj = diff.merge_overrides(obj, {"spec": {"selector": {CLOSED: "true"}}})
     return obj
-
-
-def build_statefulset(ctx: Context, spec: Spec) -> Manifest:
-    """Return the StatefulSet for these options, with the fields that this API server's version supports."""
-    version = parse_server_version(ctx.client.server_version())
-    spec = replace(spec, guards_namespace=copied_namespace.is_guarded(ctx.observed))
-    return manifests.build_statefulset(spec, ctx.profile, supports_sleep_action=version >= (1, 30))
 
 
 def _create_statefulset_and_wait_for_pods(ctx: Context, step: Step) -> None:

@@ -24,6 +24,7 @@ from ..._sql.pods import list_database_pods
 from ..._sql.psycopg_session import import_psycopg
 from ..._sql.table_names import list_table_names
 from ..context.context import Context
+from ..context.objects import refuse_foreign_name
 from ..plan.maintenance import STORE_DEAD_SETTING
 from ..plan.rollout import list_outdated_pods
 from ..plan.step import Step
@@ -31,9 +32,7 @@ from ..plan.step_kinds import STEP_KINDS, Kind, Trait, kind_of_step
 from ..spec import manifests
 from ..spec.certificates import APP_USER
 from ..state.login_secrets import LoginSecrets, read_login_secrets
-from .objects import refuse_foreign_name
 from .part import Part
-from .streams import wait_until_tables_are_readable
 
 
 def plan_sql_objects(ctx: Context, logins: LoginSecrets) -> tuple[list[Change], t.Sequence[users.User]]:
@@ -110,6 +109,8 @@ def _build_cached_query_function(ctx: Context) -> RunQuery:
 
 def apply_sql_changes(ctx: Context, steps: t.Sequence[Step], omitted_options: t.Collection[str] = ()) -> None:
     """Bring SQL objects to their declared state. Plan again first, because the database may have changed."""
+    from .streams import wait_until_tables_are_readable
+
     current_step = steps[0].id
     has_changed_nodes = any(Trait.STOPS_STREAMS in STEP_KINDS[kind_of_step(done)].traits for done in ctx.handover.steps)
     if has_changed_nodes and any(step.id.startswith("sql/stream/") for step in steps):

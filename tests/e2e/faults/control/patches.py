@@ -46,7 +46,7 @@ PATCHES = {
         "steps/remove.py:check_deletion_protection": "return removal.check_deletion_protection([], is_enabled=False)",
     }),
     "whole": Patch("an upgrade does not wait for the ranges", {"steps/rollout/restart.py:_wait_for_pods_and_ranges": "return"}),
-    "foreign": Patch("an object of somebody else's is taken over", {"steps/objects.py:refuse_foreign_object": "return"}),
+    "foreign": Patch("an object of somebody else's is taken over", {"context/objects.py:refuse_foreign_object": "return"}),
 }  # fmt: skip
 
 

@@ -18,7 +18,6 @@ from ...spec.spec import Spec
 from ...state.journal import INTERRUPTING_OPERATIONS, UNFINISHED_OUTCOMES, Journal, Operation
 from ...state.observed import Observed
 from ...state.records import EarlierCluster, Rollback
-from . import release_gates
 
 # Reasons for which a rollback begins: the pod failed to start with its new image or options. A rollback does not help
 # against other failures.
@@ -68,6 +67,8 @@ def begin_rollback_if_possible(ctx: Context, step: Step, error: TaskError) -> Sp
 
     If the earlier release could not read the data, add that to the error's remedy.
     """
+    from . import release_gates
+
     journal = ctx.observed.journal
     origin = journal.operation.origin
     is_failed_restart = step.has(Trait.RESTARTS_PODS) and step.pod and error.reason in ROLLBACK_REASONS

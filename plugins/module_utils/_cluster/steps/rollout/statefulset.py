@@ -10,6 +10,7 @@ from dataclasses import replace
 from ...._common.types import Object
 from ...context.context import Context
 from ...context.deletion import delete_object
+from ...context.objects import build_statefulset
 from ...context.waiting import wait_until_done
 from ...plan.step import RestartStep
 from ...spec import manifests
@@ -32,7 +33,7 @@ def build_updated_statefulset(ctx: Context, spec: Spec | None = None) -> dict[st
 
     It has the current number of replicas, and a partition above all pods.
     """
-    desired = objects.build_statefulset(ctx, spec or ctx.spec)
+    desired = build_statefulset(ctx, spec or ctx.spec)
     desired["spec"]["replicas"] = ctx.observed.replicas
     desired["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = ctx.observed.replicas
     # Claim templates are immutable, so keep the current ones.
@@ -51,7 +52,7 @@ def apply_template(ctx: Context, desired: Object) -> Object:
     if managed_fields.find_importer(live["metadata"].get("managedFields") or ()):
         options = [name for name, option in BY_NAME.items() if option.scope not in ("run", "identity")]
         earlier = ctx.spec.with_options_in_force(options, ctx.observed.options_in_force or {})
-        template = objects.build_statefulset(ctx, earlier)["spec"]["template"]
+        template = build_statefulset(ctx, earlier)["spec"]["template"]
         live = ctx.client.get("StatefulSet", ctx.names.name, ctx.names.namespace) or live
         if entries := managed_fields.reclaim_template_fields(live, template):
             condition = {key: value for key, value in desired["metadata"].items() if key == "resourceVersion"}

@@ -11,6 +11,7 @@ from ...._common import types
 from ...._common.quantities import parse_quantity
 from ...context.context import Context
 from ...context.deletion import delete_object
+from ...context.objects import refuse_foreign_name
 from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
 from ...gates.scale import check_data_fits_volumes
@@ -23,7 +24,6 @@ from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
 from .. import adopt, decommission, scale
 from ..additions import remember_additions
-from ..objects import refuse_foreign_name
 from ..part import Part
 from ..rollout import pod_places, statefulset
 from . import claims, identity, probes

@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.rollout import plan_rollout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import execution
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.restart import restart_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -280,4 +280,4 @@ ONE_DOWN = {"kw-0": pod(0), "kw-1": pod(1), "kw-2": pod(2, ready=False)}
 )
 def test_next_batch_is_chosen_again_after_all_pods_of_a_batch_serve(snapshot, is_planned_again):
     step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", batch=("kw-2", "kw-1"))
-    assert run._needs_new_plan(context(Client(Clock()), snapshot, spec(image=NEW)), step, []) is is_planned_again
+    assert execution._needs_new_plan(context(Client(Clock()), snapshot, spec(image=NEW)), step, []) is is_planned_again

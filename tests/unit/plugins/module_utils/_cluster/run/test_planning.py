@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning, preflight, reading
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import upgrade_warnings
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
@@ -101,7 +102,7 @@ def test_warnings_about_streams_and_upgrades_appear_only_in_runs_that_they_conce
 ):
     monkeypatch.setattr(preflight.sql_objects, "warn_of_missing_objects", lambda _ctx: ["stream"])
     monkeypatch.setattr(
-        preflight.upgrade_warnings, "add_upgrade_warnings", lambda _ctx, plan: plan.with_early_warnings(["upgrade"])
+        upgrade_warnings, "add_upgrade_warnings", lambda _ctx, plan: plan.with_early_warnings(["upgrade"])
     )
     result = run_once(world, task, requested, check=True)
     assert sorted(text for text in result["warnings"] if text in ("stream", "upgrade")) == warnings

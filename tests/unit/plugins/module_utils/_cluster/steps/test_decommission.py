@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import execution
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
@@ -187,14 +187,14 @@ def test_decommission_over_several_calls_has_one_duration_in_the_history(clock):
 
 
 def test_completed_decommission_succeeds_if_the_database_does_not_answer_afterwards(clock, monkeypatch):
-    finish = run._end_operation_and_build_result
+    finish = execution._end_operation_and_build_result
 
     def silent(task, ctx, *more):
         found = finish(task, ctx, *more)
         ctx.observed = replace(ctx.observed, nodes=None, engine_silence="no pod serves")
         return found
 
-    monkeypatch.setattr(run, "_end_operation_and_build_result", silent)
+    monkeypatch.setattr(execution, "_end_operation_and_build_result", silent)
     assert run_once(World(clock, 4), DecommissionTask, node="kw-3", state="decommissioned")["node"]["id"] == 4
 
 

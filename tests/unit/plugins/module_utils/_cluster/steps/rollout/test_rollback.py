@@ -12,7 +12,12 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries, result, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import (
+    execution,
+    journal_entries,
+    result,
+    run,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
@@ -247,7 +252,7 @@ def cluster_during_rollback(**why):
 def do_steps(ctx, *steps):
     plan = Plan("kw", steps)
     ctx.handover.first = result.build_plan_result(plan)
-    return run._run_planned_steps(CLUSTER, ctx, plan)
+    return execution.run_planned_steps(CLUSTER, ctx, plan)
 
 
 @pytest.mark.parametrize(("run_id", "mark"), [("r1", {"paused": True}), ("r2", {})])
@@ -314,7 +319,7 @@ def test_continued_rollback_fails_with_the_reason_of_the_first_run(monkeypatch, 
     ctx.turn_back_to(rollback.build_spec_for_rollback(ctx.spec, ctx.observed.journal))
     ctx.read_health = lambda: None
     ctx.observed = ctx.observed.with_replaced_objects(Pod=index_by_name(pod(0), pod(1), pod(2, ready=ready)))
-    monkeypatch.setattr(run, "_run_step_batch", lambda *_what: None)
+    monkeypatch.setattr(execution, "_run_step_batch", lambda *_what: None)
     error = failure(do_steps, ctx, Step("record", "x"))
     assert error.msg.startswith("pod kw-2 cannot start.") and OLD in error.msg and outcome in error.msg
     assert error.reason == "image_pull" and error.facts["rolled_back"]
@@ -415,5 +420,5 @@ def test_progress_after_a_restart_shows_pods_done_and_time_left(step, later, don
     journal = journal_during("upgrade", "upgrade/kw-1", steps=times) if earlier else JOURNAL
     ctx = upgrade_context(live(replicas, options=spec(replicas=replicas), journal=journal), replicas=replicas)
     ctx.handover.times = [] if earlier else list(times)
-    run._report_restart_progress(ctx, step, later)
+    execution._report_restart_progress(ctx, step, later)
     assert ctx.handover.lines == ([said] if said else [])
