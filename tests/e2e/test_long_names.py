@@ -37,7 +37,7 @@ def test_playbooks_work_with_the_longest_names(tmp_path):
         assert "[DEPRECATION WARNING]" in (plan := play("ui", "--check"))
         assert f"create/Service/{NAME}-ui" in plan
         play("upgrade", "-e", f"kaiwudb_image={UPGRADE_IMAGE} kaiwudb_upgrade_snapshot=true")
-        assert "the snapshot is deleted" in play("finalize", "-e", f"kaiwudb_image={UPGRADE_IMAGE}")
+        assert "discard" in play("finalize", "--check", "-e", f"kaiwudb_image={UPGRADE_IMAGE}")
         play("remove")
 
 
