@@ -11,7 +11,7 @@ import subprocess
 import sys
 import threading
 import urllib.request
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 from itertools import pairwise
 
 import pytest
@@ -121,8 +121,8 @@ def commands(alone, place):
     return Commands(place, ALONE)
 
 
-@pytest.fixture(scope="module")
-def running_port_forward(commands):
+@contextmanager
+def forwarding(commands):
     """Keep the printed port-forward command running."""
     forward = commands.start("forward", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
@@ -135,6 +135,12 @@ def running_port_forward(commands):
     finally:
         forward.terminate()
         forward.wait(20)
+
+
+@pytest.fixture(scope="module")
+def running_port_forward(commands):
+    with forwarding(commands):
+        yield
 
 
 def test_single_node_needs_no_initialization_and_cannot_scale_out(alone, place):
@@ -170,6 +176,17 @@ def test_client_commands_printed_by_status_work_through_the_port_forward(command
     address = commands.printed["HTTP"].split()[0]
     with urllib.request.urlopen(address, timeout=20) as answer:
         assert answer.status == 200
+
+
+@pytest.mark.thorough
+@pytest.mark.independent
+def test_psql_command_printed_by_status_logs_in_to_a_secure_cluster(place):
+    with reserve_port() as one, reserve_port() as other:
+        ports = {"sql_port": one.getsockname()[1], "http_port": other.getsockname()[1]}
+        place.good("safe", **SINGLE, **ports, security="generated")
+        commands = Commands(place, "safe")
+        with forwarding(commands):
+            assert "42" in commands.run("psql", "SELECT 40 + 2;\n")
 
 
 def test_python_example_connects_with_the_values_of_the_secret(commands, running_port_forward, place):
