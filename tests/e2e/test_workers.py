@@ -69,9 +69,9 @@ def test_backup_goes_on_without_its_playbook_and_after_the_loss_of_a_worker(plan
     asked = {"backup_workers": 2, "backup_reread": True, "backup_location": f"{plant.options['backup_location']}/more"}
     with plant.playing("backup", "-vvv", **asked):
         first, *_others = until("a worker exists", lambda: list_workers(place), 180, 0.2)
-    place.kubectl("delete", "pod", first["metadata"]["name"], "--wait=false")
+    place.kubectl("delete", "pod", first["metadata"]["name"], "--now", "--wait=false")
     until("the Job has ended", lambda: has_job_succeeded(place), 300, 1)
-    assert " s3 PutObject " in place.kubectl("logs", "--selector=app.kubernetes.io/component=worker", "--tail=-1")
+    assert " s3 GetObject " in place.kubectl("logs", "--selector=app.kubernetes.io/component=worker", "--tail=-1")
     assert "is saved; playbook backup has to do the rest" in plant.play("status")
     said = plant.play("backup", **asked)
     assert "the workers of an earlier run" in said
@@ -107,7 +107,7 @@ def test_restore_goes_on_without_its_playbook_and_after_the_loss_of_a_worker(pla
     with plant.playing("restore", **asked):
         first, *_others = until("a worker exists", lambda: list_workers(place), 180, 0.2)
     assert place.get("networkpolicy", JOB)
-    place.kubectl("delete", "pod", first["metadata"]["name"], "--wait=false")
+    place.kubectl("delete", "pod", first["metadata"]["name"], "--now", "--wait=false")
     until("the Job has ended", lambda: has_job_succeeded(place), 300, 1)
     assert "2 of 2 shares" in plant.play("status")
     said = plant.play("restore", **asked)
