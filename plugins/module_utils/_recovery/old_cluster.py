@@ -53,6 +53,8 @@ def refuse_existing_cluster(observed: Observed, location: Destination) -> None:
         if len(newest) > 1:
             rebuild = partial(rebuild, restore_cluster="ONE_OF_THESE")
         remedy = f"{advice} To replace it by a backup of {choices}, {_WAY_ON.format(remove(), rebuild())}"
+        if observed.namespace is None:
+            remedy += f" Before that, create the namespace {names.namespace}, in which a pod has to move the data."
     else:
         remedy = f"{advice} {location.url} has no backup of it."
     raise Refusal(problem, Reason.EXISTS, remedy, resumable=False)
