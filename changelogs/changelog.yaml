@@ -724,6 +724,9 @@ releases:
         others. If the account cannot list every kind, as with ``examples/rbac``,
         the namespace stays. Copies of the cluster's objects stay, and so does a directory
         with the store of another cluster.
+      - remove - on a single node, ``deletion_protection`` overlooked relational tables
+        that were created after a time series. If that was dropped, the cluster was
+        not protected.
       - remove playbook - no longer advises writing the values of ``-e`` into the
         inventory.
       - restore - a row that a time series refuses is reported with the database's

@@ -38,18 +38,30 @@ from .part import Part
 from .volumes import last_release, old_stores
 from .volumes.directories import DataDirectory, refuse_missing_helper_image
 
+_TABLES = "SELECT table_id, database_name, name FROM {}.tables WHERE state != 'DROP' LIMIT ALL"
 _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHERE application_name = '{}'"
 
 
 def check_deletion_protection(ctx: Context) -> Gate:
     """Return the gate that prevents the removal of a cluster in which users have tables."""
-    is_enabled, tables = ctx.spec.deletion_protection, set[str]()
-    if is_enabled and ctx.observed.initialized:
-        health = ctx.read_health() if ctx.observed.nodes else None
-        if health is None:
-            return removal.check_deletion_protection(None, is_enabled=True)
-        tables = {item.name for item in health.ranges if "." in item.name and not item.name.startswith("system.")}
-    return removal.check_deletion_protection(sorted(tables), is_enabled=is_enabled)
+    is_enabled = ctx.spec.deletion_protection
+    tables = _list_user_tables(ctx) if is_enabled and ctx.observed.initialized else []
+    return removal.check_deletion_protection(tables, is_enabled=is_enabled)
+
+
+def _list_user_tables(ctx: Context) -> list[str] | None:
+    """Return the tables of the catalogue, and dropped ones that still have ranges; None if the database does not tell.
+
+    Ranges alone are not enough. With only one replica, a relational table stays in the range of the time series that was
+    created before it (pkg/kv/kvserver/split_queue.go, shouldQueue, of KWDB 3.2.1).
+    """
+    with suppress(EngineError):
+        if ctx.observed.nodes and (health := ctx.read_health()):
+            rows = ctx.engine.run_query(_TABLES.format(ctx.profile.virtual_schema))
+            names = {f"{row['database_name']}.{row['name']}" for row in rows if row["database_name"]}
+            names |= {item.name for item in health.ranges if "." in item.name}
+            return sorted(name for name in names if not name.startswith("system."))
+    return None
 
 
 def check_no_backup_runs(ctx: Context) -> Gate:

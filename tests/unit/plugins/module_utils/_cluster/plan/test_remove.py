@@ -6,6 +6,7 @@ import contextlib
 import re
 from dataclasses import replace
 from itertools import chain
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import SESSION_STATEMENTS
@@ -20,6 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import remove
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.engine import Engine
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 
@@ -420,10 +422,26 @@ def test_removal_force_deletes_a_pod_on_an_unreachable_node_only_if_its_volume_i
 def test_removal_counts_only_tables_of_users_for_the_deletion_protection(clock, tables, answers, value, holds):
     ctx, _client = context_and_server(live() if answers else without_engine(live()), clock)
     ctx.fixed_health = tables and engine_health([*chain(*(ranges(name=name, count=2) for name in tables))])
+    ctx.engine.run_query = Mock(return_value=[])
     gate = remove.check_deletion_protection(ctx)
     assert (gate.value, gate.holds) == (value, holds)
     ctx.observed = observed()
     assert remove.check_deletion_protection(ctx).holds, "a cluster that was never initialised has no tables"
+
+
+@pytest.mark.parametrize(
+    ("answer", "value"),
+    [
+        ([{"database_name": database, "name": "x"} for database in ("shop", "system", None)], "1 table"),
+        (EngineError("hung", "did not answer", "kw-0", "sql"), "unknown"),
+    ],
+)
+def test_table_without_a_range_of_its_own_protects_the_cluster(clock, answer, value):
+    ctx, _client = context_and_server(live(), clock)
+    ctx.fixed_health = engine_health(ranges(name="system.jobs", count=1))
+    ctx.engine.run_query = Mock(side_effect=[answer])
+    gate = remove.check_deletion_protection(ctx)
+    assert (gate.value, gate.holds) == (value, False)
 
 
 def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_and_the_pods(clock):
