@@ -41,9 +41,9 @@ def list_changed_files(base: str) -> list[str]:
 
 
 def collect_long_tests(job: Job) -> list[MarkedTest]:
-    """Return the tests of the long folders, and the long variants of unit tests and simulations."""
-    variants = job.collect("tests/unit", "tests/simulation", "--part=local", "-m", "thorough")
-    return job.collect(*stages.LONG_FOLDERS) + variants
+    """Return the tests of the long folders, and others that have subjects because they have long variants."""
+    tests = job.collect("tests/integration", "tests/e2e", "tests/simulation", "tests/unit")
+    return [test for test in tests if test.subjects or test.file.startswith(stages.LONG_FOLDERS)]
 
 
 def explain_obstacle(test: MarkedTest) -> str:
