@@ -39,6 +39,7 @@ from .volumes import last_release, old_stores
 from .volumes.directories import DataDirectory, refuse_missing_helper_image
 
 _TABLES = "SELECT table_id, database_name, name FROM {}.tables WHERE state != 'DROP' LIMIT ALL"
+_VIEWS = 'SELECT descriptor_id FROM "".{}.table_indexes WHERE index_id = 0 LIMIT ALL'  # not the materialized ones
 _BACKUP_SESSIONS = "SELECT user_name, session_start FROM {}.cluster_sessions WHERE application_name = '{}'"
 
 
@@ -57,7 +58,9 @@ def _list_user_tables(ctx: Context) -> list[str] | None:
     """
     with suppress(EngineError):
         if ctx.observed.nodes and (health := ctx.read_health()):
-            rows = ctx.engine.run_query(_TABLES.format(ctx.profile.virtual_schema))
+            schema = ctx.profile.virtual_schema
+            views = {row["descriptor_id"] for row in ctx.engine.run_query(_VIEWS.format(schema))}
+            rows = [row for row in ctx.engine.run_query(_TABLES.format(schema)) if row["table_id"] not in views]
             names = {f"{row['database_name']}.{row['name']}" for row in rows if row["database_name"]}
             names |= {item.name for item in health.ranges if "." in item.name}
             return sorted(name for name in names if not name.startswith("system."))

@@ -432,14 +432,15 @@ def test_removal_counts_only_tables_of_users_for_the_deletion_protection(clock, 
 @pytest.mark.parametrize(
     ("answer", "value"),
     [
-        ([{"database_name": database, "name": "x"} for database in ("shop", "system", None)], "1 table"),
+        ([{"table_id": "7", "database_name": name, "name": "x"} for name in ("shop", "system", None)], "1 table"),
+        ([{"table_id": name, "database_name": "shop", "name": name} for name in ("table", "view")], "1 table"),
         (EngineError("hung", "did not answer", "kw-0", "sql"), "unknown"),
     ],
 )
 def test_table_without_a_range_of_its_own_protects_the_cluster(clock, answer, value):
     ctx, _client = context_and_server(live(), clock)
     ctx.fixed_health = engine_health(ranges(name="system.jobs", count=1))
-    ctx.engine.run_query = Mock(side_effect=[answer])
+    ctx.engine.run_query = Mock(side_effect=[[{"descriptor_id": "view"}], answer])
     gate = remove.check_deletion_protection(ctx)
     assert (gate.value, gate.holds) == (value, False)
 
