@@ -33,7 +33,7 @@ PLAY = """
       kaiwudb.kubernetes.kaiwudb_cluster_info: {host: "https://127.0.0.1:9", api_key: hunter2-hunter2, validate_certs: false}
       register: secret
       ignore_errors: true
-    - {name: g, kaiwudb.kubernetes.kaiwudb_cluster: {<<: *cluster, max_runtime: 3}, register: begun}
+    - {name: g, kaiwudb.kubernetes.kaiwudb_cluster: {<<: *cluster, max_runtime: 8}, register: begun}
     - {name: h, kaiwudb.kubernetes.kaiwudb_cluster: *cluster, check_mode: true, diff: true, register: rest}
     - {name: i, kaiwudb.kubernetes.kaiwudb_cluster: *cluster, timeout: 4, register: late, ignore_errors: true}
     - {name: j, kaiwudb.kubernetes.kaiwudb_cluster_info: {}, async: 60, poll: 1, register: beside}
