@@ -8,6 +8,7 @@ import os
 import re
 import typing as t
 
+_LEADING_COMMENTS = re.compile(r"^(?:\s+|--[^\n]*|/\*.*?\*/)+", re.DOTALL)
 _KEYWORDS = re.compile(
     r"(?:\s*(?:ALTER|BEGIN|CALL|CANCEL|COMMENT|COMMIT|CREATE|DELETE|DROP|EXPLAIN|EXPORT|GRANT|IMPORT|INSERT|RESET|REVOKE"
     r"|ROLLBACK|SELECT|SET|SHOW|TRUNCATE|UPDATE|UPSERT|USE|VALUES|WITH|CLUSTER|DATABASE|FUNCTION|INDEX|PROCEDURE|RANGE"
@@ -21,6 +22,7 @@ _SUBCOMMANDS = ("init", "sql", "node", "status", "decommission", "recommission",
 
 def describe_statement(text: str) -> str:
     """Return the kind of a statement, such as `ALTER USER` or `SELECT FROM system.settings`."""
+    text = _LEADING_COMMENTS.sub("", text, count=1)
     keywords = _KEYWORDS.match(text)
     if not keywords:
         return "other statement"

@@ -16,8 +16,8 @@ from datetime import datetime
 from functools import partial
 from ipaddress import ip_address, ip_network
 
-from .._common.log import suppress
 from .._common.times import UTC_FORMAT
+from .._common.values import is_ip_address
 from .certificates import (
     WEAK_HASHES,
     CertificateError,
@@ -225,7 +225,7 @@ def _find_validity_problem(certificate: CertificateFacts, now: datetime) -> tupl
 
 def _is_valid_for_name(leaf: CertificateFacts, name: str) -> bool:
     """Return whether a certificate is valid for a host name or IP address, by the rules of Go and libpq."""
-    with suppress(ValueError):
+    if is_ip_address(name):
         return str(ip_address(name)) in leaf.ips
     wanted = name.lower().rstrip(".").split(".")
     for pattern in leaf.dns:

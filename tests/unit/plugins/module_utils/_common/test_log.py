@@ -58,6 +58,7 @@ def test_slow_request_is_logged_before_its_end_and_its_error_without_message(mon
     ("SELECT value FROM system.settings WHERE name = 's3cret'", "SELECT FROM system.settings"),
     ("SELECT ' FROM system.s3cret'", "SELECT"),
     ("BEGIN READ ONLY; SHOW USERS", "BEGIN READ ONLY; SHOW USERS"),
+    ("-- s3cret\n/* drop\ns3cret */ insert into s3cret", "INSERT"),
     ("selects3cret", "other statement"),
 ])  # fmt: skip
 def test_only_known_words_of_a_command_are_logged(statement, kind):
