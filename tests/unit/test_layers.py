@@ -29,19 +29,19 @@ def parse(path):
     return ast.parse(path.read_text(encoding="utf-8"))
 
 
-def imported(path, *, for_types=False):
+@cache
+def list_nodes(path, kinds):
+    return [node for node in ast.walk(parse(path)) if isinstance(node, kinds)]
+
+
+def imported(path):
     """Yield the imports of a file, each as the parts of its name. Names of the collection begin below module_utils."""
-    tree = parse(path)
-    typing = {id(inner) for node in ast.walk(tree) if isinstance(node, ast.If) and "TYPE_CHECKING" in ast.unparse(node.test)
-              for inner in ast.walk(node)}  # fmt: skip
-    if for_types:
-        typing.clear()
-    for node in ast.walk(tree):
-        if isinstance(node, ast.ImportFrom) and id(node) not in typing:
+    for node in list_nodes(path, (ast.Import, ast.ImportFrom)):
+        if isinstance(node, ast.ImportFrom):
             home = path.relative_to(UTILS).parts[: -node.level] if node.level else ()
             base = (*home, *(node.module or "").split(".")) if node.module else home
             yield from ((*base, name.name) for name in node.names)
-        elif isinstance(node, ast.Import) and id(node) not in typing:
+        else:
             yield from (tuple(name.name.split(".")) for name in node.names)
 
 
@@ -57,13 +57,13 @@ def test_no_file_imports_a_higher_layer():
     files = {path: path.relative_to(UTILS) for path in UTILS.rglob("*.py")}
     assert {layer_of(file.parts) for file in files.values()} >= {*range(len(LAYERS))}
     for path, file in files.items():
-        assert [name for name in imported(path, for_types=True) if layer_of(name) > layer_of(file.parts)] == [], file
+        assert [name for name in imported(path) if layer_of(name) > layer_of(file.parts)] == [], file
 
 
 def test_no_files_import_each_other_in_a_circle():
     graph = TopologicalSorter()
     for path in UTILS.rglob("*.py"):
-        for name in imported(path, for_types=True):
+        for name in imported(path):
             graph.add(path.relative_to(UTILS).with_suffix("").parts, name, name[:-1])  # a module, or a name in it
     order = list(graph.static_order())  # raises CycleError, which names the files
     assert order.index(("_cluster", "plan", "step_kinds")) < order.index(("_cluster", "steps", "scale"))
@@ -89,8 +89,7 @@ def test_only_the_progress_of_a_run_is_assigned_to_its_context_and_never_by_plan
     """A value that is planted on the context hides who depends on whom."""
     progress = {"observed", "current_steps", "run_progress", "measurements", "deadline", "has_next_call"}
     for path in UTILS.rglob("*.py"):
-        attributes = [node for node in ast.walk(parse(path)) if isinstance(node, ast.Attribute)]
-        assigned = [node for node in attributes if isinstance(node.ctx, ast.Store)]
+        assigned = [node for node in list_nodes(path, ast.Attribute) if isinstance(node.ctx, ast.Store)]
         names = {node.attr for node in assigned if ast.unparse(node.value).endswith("ctx")}
         assert names <= (set() if path.stem in ("planning", "preflight", "snapshots") else progress), path
 
