@@ -726,7 +726,7 @@ releases:
         with the store of another cluster.
       - remove - on a single node, ``deletion_protection`` overlooked relational tables
         that were created after a time series. If that was dropped, the cluster was
-        not protected.
+        not protected. It also overlooked databases with a name such as ``system.prod``.
       - remove playbook - no longer advises writing the values of ``-e`` into the
         inventory.
       - restore - a row that a time series refuses is reported with the database's

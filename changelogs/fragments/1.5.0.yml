@@ -4,7 +4,7 @@ release_summary: >-
   Earlier releases could delete rows, backups and Kubernetes objects without being asked to. ``docs/en/update.md`` says what to check.
   After the update, run ``deploy``, which restarts no pod. Backups and restores are several times faster, and a KWDB outside Kubernetes can be migrated.
 bugfixes:
-  - remove - on a single node, ``deletion_protection`` overlooked relational tables that were created after a time series. If that was dropped, the cluster was not protected.
+  - remove - on a single node, ``deletion_protection`` overlooked relational tables that were created after a time series. If that was dropped, the cluster was not protected. It also overlooked databases with a name such as ``system.prod``.
   - upgrade - storage that could not take or restore VolumeSnapshots left the database down. Both are now tried while it serves.
   - upgrade - a successful upgrade no longer waits for the upload of its snapshots, and a passing error of the storage no longer ends the way back.
   - upgrade - a rollback restores volumes at the size of their snapshots, and expands them afterwards. Its helper pods follow the database's placement.

@@ -15,7 +15,7 @@ pytestmark = [
 ]
 
 
-def test_table_in_the_range_of_a_dropped_time_series_protects_the_cluster(place):
+def test_table_without_its_own_range_or_with_a_name_like_system_protects_the_cluster_but_no_view(place):
     plant = Plant(place, **SINGLE_NODE)
     plant.play("deploy")
     plant.create_table()
@@ -24,4 +24,8 @@ def test_table_in_the_range_of_a_dropped_time_series_protects_the_cluster(place)
     plant.sql(f"DROP DATABASE {NAME} CASCADE")
     assert "1 table (defaultdb.orders)" in plant.play("remove", confirm=NAME, fails=True)
     plant.sql("DROP TABLE defaultdb.orders")
+    plant.sql('CREATE DATABASE "system.prod"')
+    plant.sql('CREATE TABLE "system.prod".orders (id INT PRIMARY KEY)')
+    assert "1 table (system.prod.orders)" in plant.play("remove", confirm=NAME, fails=True)
+    plant.sql('DROP DATABASE "system.prod" CASCADE')
     plant.play("remove", confirm=NAME)

@@ -434,6 +434,7 @@ def test_removal_counts_only_tables_of_users_for_the_deletion_protection(clock, 
     [
         ([{"table_id": "7", "database_name": name, "name": "x"} for name in ("shop", "system", None)], "1 table"),
         ([{"table_id": name, "database_name": "shop", "name": name} for name in ("table", "view")], "1 table"),
+        ([{"table_id": "7", "database_name": "system.prod", "name": "x"}], "1 table"),
         (EngineError("hung", "did not answer", "kw-0", "sql"), "unknown"),
     ],
 )
