@@ -61,8 +61,9 @@ def _list_user_tables(ctx: Context) -> list[str] | None:
             schema = ctx.profile.virtual_schema
             views = {row["descriptor_id"] for row in ctx.engine.run_query(_VIEWS.format(schema))}
             rows = [row for row in ctx.engine.run_query(_TABLES.format(schema)) if row["table_id"] not in views]
-            tables = [[row["database_name"], row["name"]] for row in rows]
-            tables += [item.name.rsplit(".", 1) for item in health.ranges if "." in item.name]
+            tables = [(row["database_name"], row["name"]) for row in rows]
+            range_names = (item.name.rpartition(".") for item in health.ranges)
+            tables += [(database, name) for database, _dot, name in range_names]
             return sorted({f"{database}.{name}" for database, name in tables if database and database != "system"})
     return None
 
