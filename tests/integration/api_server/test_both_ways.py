@@ -97,8 +97,8 @@ TASKS = ("nothing", "planned", "refused", "unknown", "elsewhere", "secret", "beg
 @pytest.mark.parametrize("task", TASKS)
 def test_module_returns_the_same_result_inside_ansible_and_in_its_own_process(results_by_way, task):
     here, modules = (normalize(results_by_way[way][task]) for way in WAYS)
-    if task == "begun":  # it ends by max_runtime, so its number of requests varies
-        del here["requests"], modules["requests"]
+    if task == "begun":  # it ends by max_runtime, so its requests and its last reading vary; `rest` reads again
+        del here["requests"], modules["requests"], here["cluster"], modules["cluster"]
     if task == "beside":  # only the result of an async task keeps the log
         del here["kaiwudb_log"], modules["kaiwudb_log"]
     assert here == modules
