@@ -33,7 +33,8 @@ PLAY = """
       kaiwudb.kubernetes.kaiwudb_cluster_info: {host: "https://127.0.0.1:9", api_key: hunter2-hunter2, validate_certs: false}
       register: secret
       ignore_errors: true
-    - {name: g, kaiwudb.kubernetes.kaiwudb_cluster: {<<: *cluster, max_runtime: 8}, register: begun}
+    # After five seconds, a module in its own process would be called again, and return a newer reading of the cluster.
+    - {name: g, kaiwudb.kubernetes.kaiwudb_cluster: {<<: *cluster, max_runtime: 5}, register: begun}
     - {name: h, kaiwudb.kubernetes.kaiwudb_cluster: *cluster, check_mode: true, diff: true, register: rest}
     - {name: i, kaiwudb.kubernetes.kaiwudb_cluster: *cluster, timeout: 4, register: late, ignore_errors: true}
     - {name: j, kaiwudb.kubernetes.kaiwudb_cluster_info: {}, async: 60, poll: 1, register: beside}
@@ -97,8 +98,8 @@ TASKS = ("nothing", "planned", "refused", "unknown", "elsewhere", "secret", "beg
 @pytest.mark.parametrize("task", TASKS)
 def test_module_returns_the_same_result_inside_ansible_and_in_its_own_process(results_by_way, task):
     here, modules = (normalize(results_by_way[way][task]) for way in WAYS)
-    if task == "begun":  # it ends by max_runtime, so its requests and its last reading vary; `rest` reads again
-        del here["requests"], modules["requests"], here["cluster"], modules["cluster"]
+    if task == "begun":  # it ends by max_runtime, so its number of requests varies
+        del here["requests"], modules["requests"]
     if task == "beside":  # only the result of an async task keeps the log
         del here["kaiwudb_log"], modules["kaiwudb_log"]
     assert here == modules
