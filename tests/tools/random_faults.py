@@ -116,7 +116,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(dir="/tmp") as home:
         copy = Path(home, "ansible_collections", "kaiwudb", "kubernetes")
         shutil.copytree(ROOT, copy, ignore=shutil.ignore_patterns(".git", ".lab", "__pycache__"))
-        if failed := find_failing_test(copy, list_test_files(copy), "-p", "random_faults"):
+        if failed := find_failing_test(copy, list_test_files(copy), "-p", "tests.tools.random_faults"):
             sys.exit(f"Even without a fault: {failed}")
         coverage: Coverage = json.loads((copy / COVERAGE).read_text(encoding="utf-8"))
         faults = [
