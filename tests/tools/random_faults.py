@@ -73,7 +73,8 @@ def find_failing_test(copy: Path, tests: t.Iterable[str], *options: str) -> str:
     """Run these tests in the copy, and return the first one that fails; "" if all pass."""
     home = str(copy.parents[2])
     env = dict.fromkeys(("HOME", "TMPDIR", "ANSIBLE_HOME", "ANSIBLE_COLLECTIONS_PATH", "KAIWUDB_COLLECTIONS"), home)
-    command = [sys.executable, "-m", "pytest", "-xq", "--import-mode=importlib", "-m", "not thorough", "--tb=no"]
+    env["ANSIBLE_REMOTE_TMP"] = home  # its default ignores HOME
+    command = [sys.executable, "-m", "pytest", "-xq", "-m", "not (exhaustive or thorough)", "--tb=no"]
     command += ["-o", f"faulthandler_timeout={MAX_TEST_SECONDS}", "-o", "faulthandler_exit_on_timeout=true"]
     ended = subprocess.run(
         [*SANDBOX, *command, *options, *tests],
