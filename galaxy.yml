@@ -2,7 +2,7 @@
 ---
 namespace: kaiwudb
 name: kubernetes
-version: 1.5.0
+version: 1.6.0
 readme: README.md
 authors:
   - kaiwudb.kubernetes contributors

@@ -18,7 +18,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: ansible
-          image: registry.example.com/kaiwudb-ee:1.5.0 # from examples/awx/execution-environment
+          image: registry.example.com/kaiwudb-ee:1.6.0 # from examples/awx/execution-environment
           env:
             - {name: HOME, value: /tmp}
             - {name: OPTIONS, value: ""} # daily.yml has its own

@@ -63,7 +63,7 @@ class Repository:
         self.path = path
         shutil.copytree(REPO / "examples" / "argocd-flux", path)
         self.edit("kustomization.yml", "namespace: orders", f"namespace: {namespace}")
-        self.edit("job.yml", "registry.example.com/kaiwudb-ee:1.5.0", ANSIBLE_IMAGE)
+        self.edit("job.yml", "registry.example.com/kaiwudb-ee:1.6.0", ANSIBLE_IMAGE)
         self.edit("inventory.yml", "kaiwudb_namespace: orders", f"kaiwudb_namespace: {namespace}")
         image = yaml.safe_load((path / "inventory.yml").read_text())["kaiwudb"]["vars"]["kaiwudb_image"]
         self.edit("inventory.yml", image, f"{IMAGE}\n    kaiwudb_resources: {{}}")

@@ -70,7 +70,7 @@ class Administrator:
         for placeholder, value in {
             "~/.ansible/collections": self.place.collections,
             "https://git.example.com/databases/kaiwudb.git": self.git_url,
-            "registry.example.com/kaiwudb-ee:1.5.0": os.environ["KAIWUDB_AWX_IMAGE"],
+            "registry.example.com/kaiwudb-ee:1.6.0": os.environ["KAIWUDB_AWX_IMAGE"],
             "https://awx.example.com": "$KAIWUDB_AWX_URL",
             "TOKEN=...": "TOKEN=$KAIWUDB_AWX_TOKEN",
             "KEY_ID=...": f"KEY_ID={self.bucket['s3_access_key']}",

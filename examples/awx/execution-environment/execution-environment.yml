@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The image in which AWX runs the jobs. ansible-builder finds the collection's Python packages by itself. No system packages are needed.
-#   ansible-builder build --tag REGISTRY/kaiwudb-ee:1.5.0 && podman push REGISTRY/kaiwudb-ee:1.5.0
+#   ansible-builder build --tag REGISTRY/kaiwudb-ee:1.6.0 && podman push REGISTRY/kaiwudb-ee:1.6.0
 ---
 version: 3
 images:

@@ -5,4 +5,4 @@ collections:
   - {name: https://git.example.com/databases/kaiwudb.kubernetes.git, type: git, version: main} # your clone of the collection
 
   # Or a file next to this one, from ansible-galaxy collection build:
-  # - {name: collections/kaiwudb-kubernetes-1.5.0.tar.gz, type: file}
+  # - {name: collections/kaiwudb-kubernetes-1.6.0.tar.gz, type: file}
