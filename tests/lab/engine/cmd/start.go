@@ -339,6 +339,10 @@ func (o *startOptions) serve(cfg node.Config) error {
 	select {
 	case err := <-n.Done():
 		n.Close()
+		if errors.As(err, new(node.DiskFull)) {
+			fmt.Fprintln(os.Stderr, node.LogLine('F', "kv/kvserver/store_raft.go:529", err.Error()))
+			os.Exit(255)
+		}
 		if err != nil {
 			return shout(fmt.Errorf("%s server exited with error: %w", build.Product, err))
 		}

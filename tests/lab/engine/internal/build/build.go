@@ -27,6 +27,9 @@ func Legacy() bool { return Product == "bini" }
 // NewRows is whether this release writes time series as 3.2.2 and later do, which earlier ones cannot read.
 func NewRows() bool { return !VersionLess(strings.TrimPrefix(Tag, "V"), "3.2.2") }
 
+// MixesDevices is whether this release can give a device the values of another one when it recovers, as those after 3.2.1 can.
+func MixesDevices() bool { return VersionLess("3.2.1", strings.TrimPrefix(Tag, "V")) }
+
 // Version takes a cluster version apart: 20.1-3 is major 20, minor 1, unstable 3. What is missing is 0.
 func Version(text string) (parts [3]int) {
 	_, _ = fmt.Sscanf(strings.NewReplacer(".", " ", "-", " ").Replace(text), "%d %d %d", &parts[0], &parts[1], &parts[2])

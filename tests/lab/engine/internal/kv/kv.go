@@ -40,6 +40,19 @@ const Closed = "\x01"
 // NewRows is the key that goes with every write of a time series in the format of 3.2.2 and later.
 const NewRows = "\x02"
 
+// SeriesSpan is the key under which a range of a time series has its Span, as JSON.
+const SeriesSpan = "\x03"
+
+// Damaged is the key that a replica has once it differs from the others; its copies have it too. The value is another one for each damage, and every Delta
+// has it, so that a reader notices when a replica with other rows answers.
+const Damaged = "\x04"
+
+// Span is the part of a time series that one range holds: the devices with a hash from First to Last.
+type Span struct {
+	Table       uint64
+	First, Last int
+}
+
 // HistoryKept is for how long the past can be read. The product keeps it for 25 hours.
 const HistoryKept = 5 * time.Minute
 
@@ -47,6 +60,7 @@ var (
 	ErrConflict    = errors.New("conflict")          // an Expect did not hold; nothing was written
 	ErrUnavailable = errors.New("range unavailable") // no majority answered in time; nothing was acknowledged
 	ErrDraining    = errors.New("server is shutting down")
+	ErrNoReplica   = errors.New("node have no replica of this range")
 	ErrForgotten   = errors.New("batch timestamp must be after replica GC threshold") // what was then is not kept any more
 )
 
@@ -59,7 +73,7 @@ type Descriptor struct {
 	Leaseholder           int
 	Wanted                int          /* num_replicas of its zone */
 	Constraints           []Constraint /* of its zone */
-	Points                int          /* hash points of a time series in it; 0 for relational data */
+	Points, FirstPoint    int          /* number and first of the hash points of a time series in it; 0 for relational data */
 }
 
 // Constraint names a tier of a node's locality that is required or prohibited.
@@ -98,6 +112,8 @@ type Store interface {
 	SetZone(ctx context.Context, id RangeID, wanted int, all []Constraint) error
 	Nodes(ctx context.Context) ([]Node, error) // gossip view incl. dead, decommissioned ones; needs no quorum
 	Ranges(ctx context.Context) ([]Descriptor, error)
+	// CountRows counts the rows of a time series in one node's replica, without those before oldest.
+	CountRows(ctx context.Context, id RangeID, node int, oldest time.Time) (int, error)
 	// Setting reads a cluster setting the store itself obeys are pushed with SetSetting (kv.snapshot_*, server.time_until_store_dead, version ...).
 	SetSetting(ctx context.Context, name, value string) error
 	// Activate tells this node's store the cluster version that is in force: no older binary may open it from then on.

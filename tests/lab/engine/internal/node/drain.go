@@ -57,14 +57,7 @@ func (n *Node) drainStep(ctx context.Context) (remaining int, err error) {
 		}
 		views := n.views()
 		for _, s := range led {
-			// Of those that have everything: one that came back a moment ago may not have been heard of in a quiet group.
-			ready := slices.DeleteFunc(slices.Clone(s.Voters), func(id int) bool { return id != n.id && !s.CaughtUp[id] })
-			if to := handover(n.id, ready, views); to != 0 && !s.Transferring {
-				n.engine.Transfer(s.ID, to)
-				v := views[to]
-				v.Leads++
-				views[to] = v
-			}
+			n.handOver(s, views)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
@@ -82,6 +75,18 @@ func (n *Node) drainStep(ctx context.Context) (remaining int, err error) {
 	}
 	n.drained.Store(true)
 	return max(remaining, 1), nil
+}
+
+// handOver asks another voter to lead a range, and counts that in views.
+func (n *Node) handOver(s replica.Status, views map[int]nodeView) {
+	// Of those that have everything: one that came back a moment ago may not have been heard of in a quiet group.
+	ready := slices.DeleteFunc(slices.Clone(s.Voters), func(id int) bool { return id != n.id && !s.CaughtUp[id] })
+	if to := handover(n.id, ready, views); to != 0 && !s.Transferring {
+		n.engine.Transfer(s.ID, to)
+		v := views[to]
+		v.Leads++
+		views[to] = v
+	}
 }
 
 func (n *Node) conns() int {

@@ -216,12 +216,18 @@ func (n *Node) openEngine() error {
 		Build: n.cfg.Build, Locality: n.cfg.Locality, StartMode: n.cfg.StartMode, ServerVersion: n.cfg.ServerVersion,
 		StartedAt: n.startedAt, Stamp: time.Now()})
 	n.peers = &raftPeers{queues: map[int]chan raftMessage{}, address: n.gossip.address, cluster: n.clusterID, secure: n.secure, ctx: n.ctx}
-	engine, err := replica.Open(n.db, n.id, n.peers.send, func() {
+	engine, err := replica.Open(n.db, n.id, n.newSeries(), n.peers.send, func() {
 		select {
 		case n.publish <- struct{}{}:
 		default:
 		}
-	}, func(err error) { n.quit(fmt.Errorf("store %s: %w", n.cfg.Store, err)) })
+	}, func(err error) {
+		if isDiskFull(err) {
+			n.quit(DiskFull{n.cfg.Store})
+			return
+		}
+		n.quit(fmt.Errorf("store %s: %w", n.cfg.Store, err))
+	})
 	if err != nil {
 		return err
 	}
@@ -265,7 +271,7 @@ func (n *Node) bootstrap() error {
 		if n.cfg.StartMode != "start" {
 			d.Wanted = 1
 		}
-		if err := n.engine.Create(d.ID, d.Voters); err != nil {
+		if err := n.engine.Create(d.ID, d.Voters, nil); err != nil {
 			return err
 		}
 		n.engine.Campaign(d.ID)

@@ -131,14 +131,6 @@ type Node struct {
 	heard   []string
 }
 
-// StoreLocked says that another process has the store open.
-type StoreLocked struct{ Dir string }
-
-func (e StoreLocked) Error() string {
-	return fmt.Sprintf("could not cleanup temporary directories from record file: could not lock temporary directory %s, "+
-		"may still be in use: IO error: lock: Resource temporarily unavailable", e.Dir)
-}
-
 var (
 	bucketIdent = []byte("ident")
 	keyCluster  = []byte("cluster")
@@ -148,7 +140,7 @@ var (
 // Start opens the store and the ports and goes on in the background. Done tells how it ended.
 func Start(cfg Config) (*Node, error) {
 	if err := os.MkdirAll(filepath.Join(cfg.Store, "logs"), 0o750); err != nil {
-		return nil, err
+		return nil, explainStart(cfg.Store, err)
 	}
 	n := &Node{cfg: cfg, exit: make(chan error, 4), identified: make(chan struct{}), engineSet: make(chan struct{}),
 		publish: make(chan struct{}, 1), poked: make(chan struct{}, 1), startedAt: time.Now().UTC(),
@@ -158,7 +150,7 @@ func Start(cfg Config) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	if err := n.open(); err != nil {
 		n.Close()
-		return nil, err
+		return nil, explainStart(cfg.Store, err)
 	}
 	go n.run()
 	return n, nil
@@ -248,7 +240,7 @@ func (n *Node) Close() {
 
 func (n *Node) run() {
 	if err := n.identify(); err != nil {
-		n.quit(err)
+		n.quit(explainStart(n.cfg.Store, err))
 		return
 	}
 	if err := n.takePart(); err != nil && n.ctx.Err() == nil {
@@ -288,6 +280,9 @@ func (n *Node) takePart() error {
 	n.refreshInfo()
 	go n.gossipLoop(n.ctx)
 	go n.campaignOrphans()
+	if !n.cfg.Legacy {
+		go n.checkpointLoop(n.ctx)
+	}
 	if err := n.firstBeat(n.ctx); err != nil {
 		return err
 	}

@@ -86,6 +86,10 @@ func (n *Node) replicateOnce(ctx context.Context) {
 			}
 			continue
 		}
+		if n.drained.Load() { // it has won an election since, but must neither serve nor send copies
+			n.handOver(s, views)
+			continue
+		}
 		me := views[n.id]
 		to := handover(n.id, s.Voters, views)
 		fit := to != 0 && s.CaughtUp[to] && !me.Draining // a drain hands over by itself
@@ -267,7 +271,7 @@ func (n *Node) sweep(ctx context.Context) {
 		d, known := descs[s.ID]
 		switch {
 		case !known:
-			_ = n.engine.Destroy(s.ID, ^uint64(0))
+			_ = n.engine.Destroy(s.ID, replica.Dropped)
 		case !s.Leading && !slices.Contains(d.Voters, n.id) && d.Generation > s.ConfIndex && len(s.Learners) == 0 && s.Initialised:
 			_ = n.engine.Destroy(s.ID, d.Generation)
 		}

@@ -39,6 +39,7 @@ type CreateArgs struct {
 	Node      int // for whom: a new node may answer at the address of one that is gone
 	ID        kv.RangeID
 	Voters    []int
+	Span      *kv.Span
 }
 
 // DestroyArgs removes a replica that was placed before a membership change.
@@ -189,7 +190,7 @@ func (s *Service) CreateReplica(a *CreateArgs, _ *struct{}) error {
 	if err := s.meant(a.ClusterID, a.Node); err != nil {
 		return err
 	}
-	return s.n.engine.Create(a.ID, a.Voters)
+	return s.n.engine.Create(a.ID, a.Voters, a.Span)
 }
 
 // DestroyReplica removes a replica.

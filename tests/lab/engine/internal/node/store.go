@@ -363,10 +363,18 @@ func (n *Node) CreateRange(ctx context.Context, d kv.Descriptor) (kv.RangeID, er
 	if _, err := n.Commit(ctx, rangeMeta, []kv.Write{{Key: descKey(desc.ID), Value: data}}); err != nil {
 		return 0, err
 	}
-	if err := n.createReplicas(ctx, desc); err != nil {
+	if err := n.createReplicas(ctx, desc, spanOf(d)); err != nil {
 		return 0, err
 	}
 	return desc.ID, nil
+}
+
+// spanOf returns what a new range holds of a time series; nil for relational data.
+func spanOf(d kv.Descriptor) *kv.Span {
+	if d.Points == 0 {
+		return nil
+	}
+	return &kv.Span{Table: d.TableID, First: d.FirstPoint, Last: d.FirstPoint + d.Points - 1}
 }
 
 // last returns the range that reaches to the end of all keys.
@@ -447,13 +455,13 @@ func (n *Node) place(wanted int) []int {
 }
 
 // createReplicas makes the first replicas and returns when a majority has them.
-func (n *Node) createReplicas(ctx context.Context, d descriptor) error {
+func (n *Node) createReplicas(ctx context.Context, d descriptor, span *kv.Span) error {
 	results := make(chan bool, len(d.Voters))
 	ctx, cancel := context.WithCancel(ctx)
 	for _, id := range d.Voters {
 		go func() {
 			for ctx.Err() == nil {
-				if n.createReplica(ctx, id, d) == nil {
+				if n.createReplica(ctx, id, d, span) == nil {
 					results <- true
 					return
 				}
@@ -481,13 +489,13 @@ func (n *Node) createReplicas(ctx context.Context, d descriptor) error {
 	return nil
 }
 
-func (n *Node) createReplica(ctx context.Context, id int, d descriptor) error {
+func (n *Node) createReplica(ctx context.Context, id int, d descriptor, span *kv.Span) error {
 	if id == n.id {
-		return n.engine.Create(d.ID, d.Voters)
+		return n.engine.Create(d.ID, d.Voters, span)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	return n.rpc.call(ctx, n.gossip.address(id), "CreateReplica", CreateArgs{n.clusterID, id, d.ID, d.Voters}, &struct{}{})
+	return n.rpc.call(ctx, n.gossip.address(id), "CreateReplica", CreateArgs{n.clusterID, id, d.ID, d.Voters, span}, &struct{}{})
 }
 
 // DropRange implements kv.Store.
@@ -497,7 +505,7 @@ func (n *Node) DropRange(ctx context.Context, id kv.RangeID) error {
 		return err
 	}
 	for _, v := range voters {
-		go n.destroyReplica(v, id, ^uint64(0)) // who misses this finds out by itself
+		go n.destroyReplica(v, id, replica.Dropped) // who misses this finds out by itself
 	}
 	return nil
 }

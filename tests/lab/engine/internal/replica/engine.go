@@ -7,6 +7,7 @@ package replica
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -77,6 +78,8 @@ type Engine struct {
 	readSeq  uint64
 	lastSync time.Time
 	fatal    func(error)
+	failed   bool // fatal was called
+	series   *Series
 }
 
 type incoming struct {
@@ -85,11 +88,15 @@ type incoming struct {
 }
 
 // Open loads every replica from the database and starts the loop. fatal is called when the disk fails: a node that
-// cannot write must not go on.
-func Open(db *bolt.DB, self int, send Sender, onChange func(), fatal func(error)) (*Engine, error) {
-	e := &Engine{self: self, db: db, send: send, onChange: onChange, fatal: fatal,
+// cannot write must not go on. series is nil for a product without time series.
+func Open(db *bolt.DB, self int, series *Series, send Sender, onChange func(), fatal func(error)) (*Engine, error) {
+	e := &Engine{self: self, db: db, send: send, onChange: onChange, series: series,
 		groups: map[kv.RangeID]*group{}, calls: make(chan func(), 64), inbox: make(chan incoming, 4096),
 		stop: make(chan struct{}), done: make(chan struct{})}
+	e.fatal = func(err error) {
+		e.failed = true
+		fatal(err)
+	}
 	err := db.Update(func(tx *bolt.Tx) error {
 		for _, name := range [][]byte{bucketRanges, bucketTombs} {
 			if _, err := tx.CreateBucketIfNotExists(name); err != nil {
@@ -111,6 +118,9 @@ func Open(db *bolt.DB, self int, send Sender, onChange func(), fatal func(error)
 		return nil, err
 	}
 	e.dropUnreadableRows()
+	if series != nil {
+		e.recoverSeries()
+	}
 	go e.loop()
 	return e, nil
 }
@@ -150,15 +160,16 @@ func (e *Engine) Step(id kv.RangeID, m *pb.Message) {
 }
 
 // Create makes a first replica of a range that starts with exactly these voters. Creating it again changes nothing.
-func (e *Engine) Create(id kv.RangeID, voters []int) error {
+// span is nil unless the range belongs to a time series.
+func (e *Engine) Create(id kv.RangeID, voters []int, span *kv.Span) error {
 	var err error
-	if derr := e.do(func() { err = e.create(id, voters) }); derr != nil {
+	if derr := e.do(func() { err = e.create(id, voters, span) }); derr != nil {
 		return derr
 	}
 	return err
 }
 
-func (e *Engine) create(id kv.RangeID, voters []int) error {
+func (e *Engine) create(id kv.RangeID, voters []int, span *kv.Span) error {
 	if g := e.groups[id]; g != nil {
 		return nil
 	}
@@ -169,6 +180,11 @@ func (e *Engine) create(id kv.RangeID, voters []int) error {
 	g := e.newGroup(id, raftID(e.self, 0))
 	g.conf, g.confIndex = conf, firstIndex
 	g.state.applied, g.state.base = firstIndex, firstIndex
+	if span != nil {
+		data, _ := json.Marshal(span)
+		g.state.put(kv.SeriesSpan, data, firstIndex)
+		g.dirtyKeys[kv.SeriesSpan] = true
+	}
 	hard := pb.HardState{Term: new(uint64(firstTerm)), Commit: new(uint64(firstIndex))}
 	proto.Merge(&g.hard, &hard)
 	gone := false
@@ -211,14 +227,20 @@ func (e *Engine) Campaign(id kv.RangeID) {
 	})
 }
 
+// Dropped is the argument of Destroy for a range that no longer exists.
+const Dropped = ^uint64(0)
+
 // Destroy removes this node's replica and remembers that it did. olderThan spares an incarnation that was added by a
-// later membership change; ^uint64(0) spares none.
+// later membership change; Dropped spares none.
 func (e *Engine) Destroy(id kv.RangeID, olderThan uint64) error {
 	var err error
 	if derr := e.do(func() {
 		g := e.groups[id]
 		if g == nil || generation(g.raftID) >= olderThan {
 			return
+		}
+		if olderThan != Dropped {
+			g.noteLeaving()
 		}
 		err = e.destroy(g)
 	}); derr != nil {

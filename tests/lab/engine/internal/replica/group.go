@@ -44,6 +44,7 @@ func (s *storage) Snapshot() (*pb.Snapshot, error) {
 	}
 	snap := snapshotMeta(s.g.state.applied, term, s.g.conf)
 	snap.Data = s.g.state.encode()
+	s.g.noteSending()
 	return snap, nil
 }
 
@@ -84,6 +85,9 @@ type group struct {
 
 	downgraded int64 // when this process found rows of a later release in the range; 0 if it did not
 
+	series *Series
+	saved  uint64 // the index up to which the last checkpoint covers the rows of a time series
+
 	dirty        bool // state differs from the disk
 	wholeDirty   bool // ... entirely: a snapshot replaced it
 	dirtyKeys    map[string]bool
@@ -99,7 +103,7 @@ type group struct {
 }
 
 func (e *Engine) newGroup(id kv.RangeID, rid uint64) *group {
-	g := &group{id: id, raftID: rid, state: newState(), conf: &pb.ConfState{},
+	g := &group{id: id, raftID: rid, series: e.series, state: newState(), conf: &pb.ConfState{},
 		dirtyKeys: map[string]bool{}, proposals: map[uint64][]chan proposeReply{},
 		reads: map[uint64][]*pendingRead{}, readAge: map[uint64]time.Time{}, snapSince: map[uint64]time.Time{}}
 	g.storage = &storage{raft.NewMemoryStorage(), g}
@@ -142,6 +146,7 @@ func (g *group) receive(snap *pb.Snapshot) error {
 	s.applied = snap.GetMetadata().GetIndex()
 	s.base = s.applied
 	g.state = s
+	g.storeReceivedRows()
 	g.conf = proto.Clone(snap.GetMetadata().GetConfState()).(*pb.ConfState)
 	g.confIndex = s.applied
 	g.dirty, g.wholeDirty = true, true
@@ -164,6 +169,9 @@ func (g *group) applyEntry(entry *pb.Entry) error {
 			return err
 		}
 		_, again := g.state.results[c.id]
+		if !again {
+			g.noteDeletedDevices(c)
+		}
 		res, touched := g.state.apply(entry.GetIndex(), c)
 		for _, k := range touched {
 			g.dirtyKeys[k] = true

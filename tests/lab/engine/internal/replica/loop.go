@@ -25,6 +25,10 @@ func (e *Engine) loop() {
 		select {
 		case <-e.stop:
 			e.process(true)
+			if e.series != nil && !e.failed {
+				e.series.log(logClose)
+				e.checkpoint()
+			}
 			for _, g := range e.groups {
 				g.fail(ErrClosed)
 			}
@@ -99,6 +103,7 @@ func (e *Engine) step(in incoming) {
 		if generation(to) <= generation(g.raftID) {
 			return
 		}
+		g.noteLeaving()
 		if err := e.destroy(g); err != nil { // added again after a removal we did not hear of
 			e.fatal(err)
 			return

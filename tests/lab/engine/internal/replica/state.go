@@ -41,7 +41,7 @@ type result struct {
 }
 
 // state is the replicated content of one range. It changes only by apply and by a snapshot, so replicas that applied
-// the same index are equal.
+// the same index are equal, apart from the faults of Series.
 type state struct {
 	applied uint64
 	values  map[string]value
@@ -272,6 +272,9 @@ func (s *state) delta(since uint64) kv.Delta {
 		}
 		seen[c.key] = true
 		d.Entries = append(d.Entries, kv.Entry{Key: c.key, Value: s.values[c.key].data, Version: c.version})
+	}
+	if mark, ok := s.values[kv.Damaged]; ok {
+		d.Entries = append(d.Entries, kv.Entry{Key: kv.Damaged, Value: mark.data, Version: mark.version})
 	}
 	return d
 }

@@ -3,6 +3,7 @@
 package sql
 
 import (
+	"context"
 	"crypto/md5"
 	"fmt"
 	"hash/crc32"
@@ -50,6 +51,7 @@ type backend interface {
 	clusterID() string
 	execVersion() string
 	committed() bool
+	countRows(ctx context.Context, id, node int) (int, error)
 }
 
 type backendKey struct{}
@@ -136,6 +138,10 @@ func init() {
 	define("unique_rowid", impure, over(types.Int, func(c *tree.EvalContext, _ tree.Datums) (tree.Datum, error) {
 		return num(uniqueRowID(back(c).nodeID()))
 	}))
+	define("get_range_count", impure, over(types.Int, func(c *tree.EvalContext, a tree.Datums) (tree.Datum, error) {
+		count, err := back(c).countRows(c.Context, i(a[0]), i(a[1]))
+		return tree.NewDInt(tree.DInt(count)), err
+	}, types.Int, types.Int))
 
 	// strings and bytes
 	define("length", none,

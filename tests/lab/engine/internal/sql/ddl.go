@@ -282,10 +282,10 @@ func (p *planner) saveTable(n *tree.CreateTable, t *tableDesc) error {
 	}
 	t.ID = id
 	wanted, all := p.cat.placement("TABLE "+t.full(), "DATABASE "+t.Database, "RANGE default")
-	create := func(points int) (id kv.RangeID, err error) {
+	create := func(first, points int) (id kv.RangeID, err error) {
 		for {
 			id, err = store.CreateRange(p.ctx, kv.Descriptor{Name: t.full(), Database: t.Database, Table: t.Name, TableID: t.ID,
-				Wanted: wanted, Constraints: all, Points: points})
+				Wanted: wanted, Constraints: all, Points: points, FirstPoint: first})
 			if !errors.Is(err, kv.ErrUnavailable) {
 				return id, err
 			}
@@ -295,14 +295,14 @@ func (p *planner) saveTable(n *tree.CreateTable, t *tableDesc) error {
 		}
 	}
 	if t.Series == nil {
-		t.Range, err = create(0)
+		t.Range, err = create(0, 0)
 	} else {
 		if t.Series.Retentions == "" {
 			t.Series.Lifetime = p.cat.databases[t.Database].Retentions
 		}
 		for point := 0; point < t.Series.Points && err == nil; point += pointsPerRange {
 			var id kv.RangeID
-			id, err = create(min(pointsPerRange, t.Series.Points-point))
+			id, err = create(point, min(pointsPerRange, t.Series.Points-point))
 			t.Series.Ranges = append(t.Series.Ranges, id)
 		}
 		t.Range = t.Series.Ranges[0]

@@ -40,6 +40,7 @@ var clusterSettings = []clusterSetting{
 	{"kv.snapshot_recovery.max_rate", "z", "16 MiB", "the rate limit (bytes/sec) to use for recovery snapshots"},
 	{"lab.decommission.stuck", "b", "false", "fault of this stand-in: no decommission makes progress"},
 	{"lab.entries_behind", "i", "0", "fault of this stand-in: each store reports that its followers lack so many Raft entries"},
+	{"lab.failing_receivers", "s", "", "fault of this stand-in: node, …; these nodes cannot write the rows of a time series that they receive"},
 	{"lab.range_size", "i", "0", "fault of this stand-in: each range of a table is reported with so many bytes more"},
 	{"lab.replica_away", "s", "", "fault of this stand-in: range:node, …; that node's replica stays away and none takes its place"},
 	{"lab.replica_move_interval", "d", "2.5s", "fault of this stand-in: pause between two moves of one leader"},
@@ -58,6 +59,7 @@ var clusterSettings = []clusterSetting{
 	{isolationSetting, "e", "serializable", "default cluster transactions isolation"},
 	{"ts.force_sync_file.enabled", "b", "false", "force to sync data files of time series"},
 	{"ts.raft_log.sync_period", "d", "0s", "the period of syncing the raft log of time series ranges"},
+	{"ts.wal.checkpoint_interval", "d", "1m0s", "time between two checkpoints of time series"},
 	{"ts.wal.wal_level", "i", "2", "ts WAL level, default 2(flush)"},
 	{"version", "m", "", "set the active cluster version in the format '<major>.<minor>'"},
 }

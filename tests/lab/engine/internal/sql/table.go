@@ -5,7 +5,9 @@ package sql
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -59,6 +61,7 @@ type cacheKey struct {
 type cachedTable struct {
 	mu      sync.Mutex
 	version uint64
+	damage  string // the value of kv.Damaged in the replica that the rows come from
 	rows    *rowSet
 	unique  *uniqueSet
 }
@@ -90,14 +93,35 @@ func (c *tableCache) snapshot(ctx context.Context, t *tableDesc, gone func(conte
 	ct.mu.Lock()
 	since := ct.version
 	ct.mu.Unlock()
-	d, err := readRange(ctx, c.store, t.Range, since, gone)
-	if err != nil {
-		return nil, nil, err
+	for {
+		d, err := readRange(ctx, c.store, t.Range, since, gone)
+		if err != nil {
+			return nil, nil, err
+		}
+		rows, unique, err := ct.take(t, d, since)
+		if !errors.Is(err, errOtherReplica) {
+			return rows, unique, err
+		}
+		since = 0
+	}
+}
+
+var errOtherReplica = errors.New("the cached rows come from a replica with other rows")
+
+// take adds what has changed after since, and returns a private copy.
+func (ct *cachedTable) take(t *tableDesc, d kv.Delta, since uint64) (*rowSet, *uniqueSet, error) {
+	damage := ""
+	if found := slices.IndexFunc(d.Entries, func(e kv.Entry) bool { return e.Key == kv.Damaged }); found >= 0 {
+		damage = string(d.Entries[found].Value)
 	}
 	ct.mu.Lock()
 	defer ct.mu.Unlock()
-	if whole := d.Full || since == 0; whole && d.Version >= ct.version {
-		ct.rows, ct.unique, ct.version = newRowSet(), newUniqueSet(), 0
+	whole := d.Full || since == 0
+	if !whole && (damage != ct.damage || since > ct.version) {
+		return nil, nil, errOtherReplica
+	}
+	if whole && (damage != ct.damage || d.Version >= ct.version) {
+		ct.rows, ct.unique, ct.version, ct.damage = newRowSet(), newUniqueSet(), 0, damage
 	}
 	for _, e := range d.Entries {
 		if e.Key == kv.Closed {
@@ -113,7 +137,7 @@ func (c *tableCache) snapshot(ctx context.Context, t *tableDesc, gone func(conte
 
 // apply is idempotent and ignores what is older than what is there, so overlapping deltas do no harm.
 func (ct *cachedTable) apply(t *tableDesc, e kv.Entry) error {
-	if e.Key == kv.NewRows || e.Version <= ct.version && ct.version > 0 {
+	if e.Key == kv.NewRows || e.Key == kv.SeriesSpan || e.Key == kv.Damaged || e.Version <= ct.version && ct.version > 0 {
 		return nil
 	}
 	if strings.HasPrefix(e.Key, "u") {

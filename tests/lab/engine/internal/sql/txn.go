@@ -163,7 +163,7 @@ func (tt *txnTable) unindex(r *row) error {
 
 func (tt *txnTable) remove(r *row) {
 	tt.rows.Delete(r)
-	tt.write(r.key, nil, r.version)
+	tt.write(r.key, nil, pick(tt.desc.Series != nil, kv.Any, r.version)) // a damaged replica may lack the row
 }
 
 // clear deletes rows.
