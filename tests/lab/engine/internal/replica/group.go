@@ -146,7 +146,7 @@ func (g *group) receive(snap *pb.Snapshot) error {
 	s.applied = snap.GetMetadata().GetIndex()
 	s.base = s.applied
 	g.state = s
-	g.storeReceivedRows()
+	g.storeReceivedRows(len(snap.GetData()))
 	g.conf = proto.Clone(snap.GetMetadata().GetConfState()).(*pb.ConfState)
 	g.confIndex = s.applied
 	g.dirty, g.wholeDirty = true, true

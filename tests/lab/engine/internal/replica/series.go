@@ -109,8 +109,8 @@ func (g *group) noteSending() {
 	}
 }
 
-// storeReceivedRows writes the rows of a copy that has just arrived. If that fails, it is logged as a success all the same.
-func (g *group) storeReceivedRows() {
+// storeReceivedRows writes the rows of a copy of this size that has just arrived. If that fails, it is logged as a success all the same.
+func (g *group) storeReceivedRows(size int) {
 	span, ok := g.state.span()
 	if !ok {
 		return
@@ -120,7 +120,7 @@ func (g *group) storeReceivedRows() {
 	s.logDeletion(span)
 	s.log(logReceiving, span.Table, hashes(span))
 	if rows > 0 {
-		if err := s.tryWrite(g.state.bytes); err != nil {
+		if err := s.tryWrite(2 * size); err != nil { // the product needs the room twice
 			s.log(logCannotOpen, s.rowsFile(), describeErrno(err))
 			s.log(logWriteFailed, span.Table)
 			g.state.dropRows()
@@ -131,7 +131,7 @@ func (g *group) storeReceivedRows() {
 }
 
 // tryWrite finds out whether the store can take a file of this size.
-func (s *Series) tryWrite(size int64) error {
+func (s *Series) tryWrite(size int) error {
 	if s.FailsWrites() {
 		return syscall.ENOSPC
 	}
@@ -212,13 +212,20 @@ func rowTime(row []byte) time.Time {
 	return at
 }
 
-// dropRows leaves only the devices with their tags.
+// dropRows leaves only the devices with their tags. The past of the rows goes too.
 func (s *state) dropRows() {
 	for key := range s.values {
 		if strings.HasPrefix(key, rowPrefix) {
 			s.put(key, nil, 0)
 		}
 	}
+	s.history = slices.DeleteFunc(s.history, func(name string) bool {
+		isRow := strings.HasPrefix(name[len(past)+8:], rowPrefix)
+		if isRow {
+			delete(s.values, name)
+		}
+		return isRow
+	})
 	s.markDamaged()
 }
 
