@@ -116,3 +116,7 @@ def test_simulated_database_prints_the_same_as_the_real_one_during_a_decommissio
         cluster, "decommission_wait", "decommission_again", "node_status_decommission", "recommission"
     )
     assert_recorded_outputs(cluster, "decommission_begun")
+
+
+def test_simulated_database_prints_the_same_as_the_real_one_for_a_drain(cluster):
+    assert_recorded_outputs(cluster, "drain")
