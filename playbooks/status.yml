@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Shows the state of clusters: one in full, several in a line each, or all in full with kaiwudb_details. Changes nothing. With kaiwudb_alert it fails if a
-# cluster has a problem, so that cron or AWX can tell somebody.
+# Shows the state of clusters: one in full, several in a line each, or all in full with kaiwudb_details. Changes nothing, but records damaged replicas. With
+# kaiwudb_alert it fails if a cluster has a problem, so that cron or AWX can tell somebody.
 ---
 - name: Show the status of KaiwuDB clusters
   hosts: "{{ query('kaiwudb.kubernetes.clusters', kaiwudb_hosts | default('')) }}"

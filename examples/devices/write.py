@@ -3,13 +3,14 @@
 
 PGHOST, PGUSER and so on say where."""
 
+import itertools
 import os
 import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 
-from psycopg import OperationalError
+from psycopg import InternalError, OperationalError
 from psycopg_pool import ConnectionPool
 
 DEVICES = int(os.environ.get("DEVICES", "3000"))
@@ -30,12 +31,16 @@ def store(rows):
     """Returns when the database has stored the rows. A row that is stored twice replaces
     itself, because time and device are the same: so it is safe to try again."""
     values = ", ".join(["(%s, %s, %s, %s, %s)"] * len(rows))
-    while True:
+    for attempt in itertools.count(1):
         try:
             with pool.connection() as connection:
                 connection.execute(INSERT + values, [value for row in rows for value in row])
                 return
         except OperationalError:  # a node restarts, or the connection is lost
+            time.sleep(0.5)
+        except InternalError as error:  # XXUUU is also the code of faults that last
+            if "failed to send RPC" not in str(error) or attempt > 120:
+                raise
             time.sleep(0.5)
 
 

@@ -13,8 +13,8 @@ version_added: 1.0.0
 author:
   - kaiwudb.kubernetes contributors (@kaiwudb)
 description:
-  - Returns the nodes with their pods, volumes and replicas, the ranges that lack replicas, the backups, and the present and the last operations. It changes
-    nothing.
+  - Returns the nodes with their pods, volumes and replicas, the ranges that lack replicas, the backups, and the present and the last operations.
+  - It compares the replicas of time series for up to ten seconds. It changes nothing, except that it records damaged or suspect nodes beside the journal.
   - The state of the ranges comes from their replicas and the live nodes. The database's own metric lags behind.
   - If the cluster does not exist, the module succeeds with RV(exists=false).
   - You can give the same options as to M(kaiwudb.kubernetes.kaiwudb_cluster). RV(plan) and RV(drift) then show what a run with them would do.
@@ -306,6 +306,47 @@ power_failure:
     why:
       description: The consequence and the remedy, as a sentence.
       type: str
+replica_check:
+  description:
+    - Whether the replicas of time series have equal numbers of rows, and whether the nodes' logs show a risk. Values are not compared.
+    - V(null) if there are no time series. With O(healthy_for), it has only what earlier checks have found.
+  returned: success
+  type: dict
+  version_added: 1.6.0
+  contains:
+    answer:
+      description: V(equal), V(damaged), V(suspect) or V(unknown).
+      type: str
+    ranges:
+      description: The number of ranges of time series.
+      type: int
+    compared:
+      description: How many of them were compared.
+      type: int
+    tables:
+      description: The number of tables with a compared range.
+      type: int
+    rows:
+      description: The rows in the ranges whose replicas are equal.
+      type: int
+    logs:
+      description: The number of nodes whose log was read.
+      type: int
+    gaps:
+      description: What could not be checked, and why.
+      type: list
+      elements: str
+    nodes:
+      description: The nodes with damaged or suspect replicas, each with C(id), C(pod), C(answer), C(tables) and C(evidence).
+      type: list
+      elements: dict
+    replace:
+      description: The pod that M(kaiwudb.kubernetes.kaiwudb_node_replace) should repair next, or V(null).
+      type: str
+    restore:
+      description: The tables that only a backup can repair.
+      type: list
+      elements: str
 streams:
   description: The database's streams. Read together with RV(time_series); empty if no node answers.
   returned: success

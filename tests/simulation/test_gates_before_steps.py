@@ -197,7 +197,7 @@ def test_step_checks_exactly_the_gates_listed_for_its_kind(kind, clock, monkeypa
 def test_gate_catalog_has_exactly_the_gates_that_are_checked():
     # Before a removal, while planning, or for some releases.
     elsewhere = {"confirmed", "protected", "rolling_proven", "series_readable", "setting_lasts"}
-    elsewhere |= {"snapshot_possible", "rollback_backup"}
+    elsewhere |= {"snapshot_possible", "rollback_backup", "replicas_equal"}
     assert {name for first, again in GATES.values() for name in first + again} | elsewhere == set(gate_catalog.BY_NAME)
 
 

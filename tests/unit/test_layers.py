@@ -80,8 +80,8 @@ def test_dataclasses_are_frozen_except_in_files_that_do_input_and_output():
     not_frozen = re.compile(r"(?m)^@dataclass(?!.*frozen=True)")
     mutable = {path.name for path in UTILS.parent.rglob("*.py") if not_frozen.search(path.read_text(encoding="utf-8"))}
     assert mutable <= {
-        "call.py", "command_line_session.py", "context.py", "engine.py", "errors.py", "reading.py", "run.py",
-        "stream.py", "unchanged_slices.py",
+        "call.py", "command_line_session.py", "context.py", "engine.py", "errors.py", "reading.py", "replica_counts.py",
+        "run.py", "stream.py", "unchanged_slices.py",
     }  # fmt: skip
 
 

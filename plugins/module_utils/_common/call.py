@@ -39,6 +39,7 @@ class Timers:
     ending: Timer = field(default_factory=Timer)  # the pod with this uid is ending
     resizing: Timer = field(default_factory=Timer)  # the file system of this claim waits for a restart of its pod
     uploading: Timer = field(default_factory=Timer)  # the storage has cut snapshots, but not completed them
+    checkpoint: Timer = field(default_factory=Timer)  # this step waits for a checkpoint of time series
     refused: Timer = field(default_factory=Timer)  # a node port refuses connections
 
 
@@ -88,6 +89,8 @@ class Notes(t.TypedDict, total=False):
     found: t.Sequence[str]  # remarks on an adopted cluster
     lost_on: str  # the Kubernetes node whose loss the user has confirmed
     loss: dict[str, str | None]  # the first diagnosis of a lost node
+    replica_check: dict[str, t.Any]  # the last check of replicas, its time, and the processes that ran then
+    move_watched_at: float  # when the nodes were last looked at during a move
 
 
 @dataclass

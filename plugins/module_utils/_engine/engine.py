@@ -225,6 +225,10 @@ class Engine:
         """Undo the decommissioning of nodes, so that they get replicas again."""
         self._run_node_subcommand("recommission", node_ids)
 
+    def drain(self, pod: str, timeout: float) -> None:
+        """Let a node give up its leases and its clients until it restarts. It keeps its replicas up to date."""
+        self._run_in_any_pod(["node", "drain"], [pod], timeout=timeout)
+
     def _run_node_subcommand(
         self, verb: str, node_ids: Sequence[int], pods: Sequence[str] | None = None, *flags: str
     ) -> ExecResult:

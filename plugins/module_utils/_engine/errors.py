@@ -14,13 +14,13 @@ from dataclasses import dataclass
 from .._kube.errors import ExecResult
 
 # Message of `start` if another process uses the store. For some seconds that may be the previous container.
-STORE_IN_USE = "IO error: lock: Resource temporarily unavailable"
+STORE_IN_USE = re.compile(r"IO error: (While )?lock.*: Resource temporarily unavailable")
 
 # Message of `start` if it has not reached another node for 30 s.
 UNREACHABLE = "unable to contact the other nodes"
 
-# The end of the message with which the database stops if its disk is full (KWDB 3.2.1).
-NO_SPACE = "no space left on device"
+# Part of the message with which the database stops if its disk is full. RocksDB begins it with a capital letter.
+NO_SPACE = re.compile("no space left on device", re.IGNORECASE)
 
 # Reason -> parts of its messages. The order matters: "cannot dial server" may be followed by a more exact cause.
 _MESSAGES_BY_REASON = {

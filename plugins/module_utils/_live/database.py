@@ -38,7 +38,11 @@ JOBS_QUERY = (
 
 
 def build_table_summaries(
-    sizes: t.Sequence[Row] | None, health: EngineHealth | None, observed: Observed, figures: Figures
+    sizes: t.Sequence[Row] | None,
+    health: EngineHealth | None,
+    observed: Observed,
+    figures: Figures,
+    with_bad_replicas: t.Collection[str] = (),
 ) -> tuple[list[Table], int]:
     """Return the database's most important tables for the page, and the number of those that are left out.
 
@@ -78,6 +82,7 @@ def build_table_summaries(
                 "ranges": len(ranges),
                 "underreplicated": sum(item.id in underreplicated for item in ranges),
                 "unavailable": sum(item.id in unavailable for item in ranges),
+                "bad_replicas": ".".join(key) in with_bad_replicas,
                 "newest": "" if series and series.empty else newest_text,
                 "age": None if newest is None else max(0.0, report.queried_at - newest),
                 "rate": series.rate if series else None,
@@ -86,7 +91,7 @@ def build_table_summaries(
         )
 
     def sort_key_by_urgency_then_size(item: Table) -> tuple[t.Any, ...]:
-        problems = -item["unavailable"], -item["underreplicated"], not item["silent"]
+        problems = -item["unavailable"], not item["bad_replicas"], -item["underreplicated"], not item["silent"]
         return *problems, -(item["size"] or 0), item["database"], item["name"]
 
     return sorted(tables, key=sort_key_by_urgency_then_size)[:_MAX_TABLES], max(0, len(tables) - _MAX_TABLES)

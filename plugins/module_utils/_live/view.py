@@ -18,6 +18,7 @@ from .._cluster.state.backups import BackupState
 from .._cluster.state.engine_health import EngineHealth
 from .._cluster.state.kube_nodes import zones_by_kube_node
 from .._cluster.state.observed import Observed
+from .._cluster.state.replica_check import ReplicaCheck, add_stored_findings
 from .._cluster.state.run_progress import RunProgress
 from .._cluster.state.series import SeriesReport, SilenceLimits
 from .._cluster.status import status
@@ -49,6 +50,7 @@ class EngineAnswers:
     health: EngineHealth | None = None
     plan: dict[str, t.Any] = field(default_factory=lambda: status.NO_PLAN)
     series: SeriesReport = field(default_factory=SeriesReport)
+    replicas: ReplicaCheck = field(default_factory=ReplicaCheck)
     sizes: tuple[Row, ...] | None = None
     jobs: tuple[Row, ...] | None = None
 
@@ -101,6 +103,7 @@ def build_report_operation_and_statistics(
     engine = snapshot.engine or EngineAnswers()
     zones = zones_by_kube_node(snapshot.kube_nodes)
     figures = Figures(engine.series, snapshot.errors, snapshot.points[-1].errors if snapshot.points else None, limits)
+    replicas = add_stored_findings(engine.replicas, ctx.observed)
     cluster_info = status.build_cluster_info(
         ctx,
         engine.health,
@@ -109,6 +112,7 @@ def build_report_operation_and_statistics(
         snapshot.backup,
         has_active_run=snapshot.is_run_active,
         database_figures=figures,
+        replicas=replicas,
     )
     pods: t.Sequence[t.Any] = tuple(ctx.observed.pods.values())
     report_data = build_report(cluster_info, {"Pod": pods, "Node": snapshot.kube_nodes, "Event": snapshot.events})
@@ -118,12 +122,12 @@ def build_report_operation_and_statistics(
     return (
         mask.mask_data(report_data),
         mask.mask_data(under_way),
-        _build_database_statistics(snapshot, ctx.observed, figures, mask),
+        _build_database_statistics(snapshot, ctx.observed, figures, replicas, mask),
     )
 
 
 def _build_database_statistics(
-    snapshot: ClusterSnapshot, observed: Observed, figures: Figures, mask: Masker
+    snapshot: ClusterSnapshot, observed: Observed, figures: Figures, replicas: ReplicaCheck, mask: Masker
 ) -> Insight | None:
     """Return the data for charts, tables, statements and jobs; None if neither metrics nor SQL could be read."""
     engine, statements = snapshot.engine or EngineAnswers(), snapshot.statements
@@ -131,7 +135,8 @@ def _build_database_statistics(
         return None
     tables, more = None, 0
     if figures.series_report.queried_at:  # dropped tables still have ranges, so wait for the list of existing tables
-        tables, more = database.build_table_summaries(engine.sizes, engine.health, observed, figures)
+        with_bad_replicas = {finding.table for finding in replicas.findings}
+        tables, more = database.build_table_summaries(engine.sizes, engine.health, observed, figures, with_bad_replicas)
     return {
         "lines": metrics.group_points_by_chart(snapshot.points),
         "tables": tables,

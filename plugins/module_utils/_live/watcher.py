@@ -17,6 +17,7 @@ from types import MappingProxyType
 
 from .._cluster.context import lock
 from .._cluster.context.context import Context
+from .._cluster.context.replica_check import check_replicas_briefly
 from .._cluster.spec.names import Names, has_cluster_labels
 from .._cluster.spec.spec import Spec, resolve_spec
 from .._cluster.state import backups, look, series
@@ -58,7 +59,7 @@ _METRICS_AFTER_CLOSING = 600.0  # seconds for which metrics are still read after
 # memory. It is slow only when a session is opened, which is no reason for a long pause.
 _QUERY_INTERVALS = {
     "nodes": (3, 5), "ranges": (30, 120), "plan": (30, 120),
-    "series": (30, 300), "sizes": (120, 120), "jobs": (15, 120),
+    "series": (30, 300), "sizes": (120, 120), "jobs": (15, 120), "replicas": (120, 1200),
 }  # fmt: skip
 _INCOMPLETE_SERIES_INTERVALS = (30, 60)
 _QUERIES_BY_OPEN_PAGE = {"none": ("nodes",), "all": ("nodes", "ranges", "plan"), "one": tuple(_QUERY_INTERVALS)}
@@ -393,6 +394,8 @@ class Watcher:
         if name == "plan":
             requested = {"name": self.names.name, "namespace": self.names.namespace}
             return replace(engine, plan=status.plan_run_with_inventory_options(ctx, requested))
+        if name == "replicas":
+            return replace(engine, replicas=check_replicas_briefly(ctx, engine.health, stores_findings=False))
         if name == "series":
             # Without a majority the query might never end.
             if engine.health is None or engine.health.assess_replication(ctx.observed).unavailable:

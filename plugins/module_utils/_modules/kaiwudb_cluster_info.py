@@ -24,7 +24,7 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     requested, client = parse_requested_options(module.params), Client(read_connection_options(module))
     seconds, silence_limits = module.params["healthy_for"], parse_silence_limits(module.params["max_silence"])
     if seconds is None:
-        result = status.read_cluster_info(client, requested, call, silence_limits)
+        result = status.read_cluster_info(client, requested, call, silence_limits, checks_replicas=True)
         result["problems"] = describe_cluster_problems(result)
     else:
         read_info = partial(status.read_cluster_info, client, requested, call)

@@ -13,13 +13,14 @@ from .._cluster.plan import node_numbers, single_replica
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.replace import plan_replacement
 from .._cluster.plan.step import Step
-from .._cluster.run import planning, preflight, reading, storage_class
+from .._cluster.run import planning, preflight, reading, repair, storage_class
 from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_optional_boolean, parse_requested_options
 from .._cluster.spec.names import ordinal_in_name
 from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state import lost_node
+from .._cluster.state.replica_check import describe_repair
 from .._common import values
 from .._common.errors import InputError, Reason, Refusal, TaskError
 from .._common.wording import user_option_name
@@ -52,12 +53,15 @@ class ReplaceTask(Task):
         self.node = node
         self.pod, self.target, self.lost = parse_pod_name(requested["name"], node), kubernetes_node, lost
 
+    def read_database(self, ctx: Context) -> Context:
+        return repair.keep_old_store(super().read_database(ctx), self.pod)
+
     def plan(self, ctx: Context) -> Draft:
         reading.refuse_missing_cluster(ctx)
         self._refuse_irreplaceable_pod(ctx)
         ordinal, nodes = ordinal_in_name(self.pod) or 0, fallback_if_forbidden(lambda: ctx.client.list("Node")[0], None)
         health = ctx.read_health() if ctx.observed.nodes is not None else None
-        loss = lost_node.diagnose_pod(ctx.observed, ordinal, nodes)
+        loss = repair.add_damage_to_diagnosis(ctx, self.pod, lost_node.diagnose_pod(ctx.observed, ordinal, nodes))
         loss = replace(loss, is_confirmed_lost=self._is_confirmed_lost(ctx, loss))
         keeps_volume = self._does_volume_outlive_claim(ctx, ordinal)
         plan = plan_replacement(
@@ -69,10 +73,16 @@ class ReplaceTask(Task):
             loss=loss,
             target_kube_node=self.target,
             keeps_volume=keeps_volume,
+            drained_pods=repair.list_pods_to_drain(ctx, self.pod),
         )
         self._save_loss_for_result(ctx, plan, loss)
         obstacles = (preflight.refuse_foreign_objects, storage_class.refuse_missing_storage_class)
-        checks = (*preflight.PAUSE_AND_GATES, *obstacles, preflight.refuse_missing_rights)
+        checks = (
+            *preflight.PAUSE_AND_GATES,
+            *obstacles,
+            preflight.refuse_missing_rights,
+            preflight.check_replicas_before_moves,
+        )
         return Draft(planning.plan_follow_up(ctx, plan), preflight=(*checks, self._warn_of_ambiguous_number))
 
     def _warn_of_ambiguous_number(self, ctx: Context, plan: Plan) -> Plan:
@@ -112,9 +122,10 @@ class ReplaceTask(Task):
     def _refuse_irreplaceable_pod(self, ctx: Context) -> None:
         if ctx.spec.single_node:
             explanation = f"{ctx.spec.name} is a single node, so no other node has its data"
-            raise Refusal(
-                explanation, Reason.SINGLE_NODE, "Bring its volume back, or restore a backup.", resumable=False
-            )
+            remedy = "Bring its volume back, or restore a backup."
+            if (check := repair.check_replicas_before_replacement(ctx, self.pod)).findings:
+                remedy = " ".join(describe_repair(check, ctx.observed))
+            raise Refusal(explanation, Reason.SINGLE_NODE, remedy, resumable=False)
         if ctx.observed.keeps_single_copy:
             raise single_replica.build_replacement_refusal(ctx.observed, self.pod)
         if self.pod not in ctx.observed.expected_pods():

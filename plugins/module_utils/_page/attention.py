@@ -9,12 +9,13 @@ from shlex import quote
 
 from .._cluster.state.engine_health import MAX_FILL_PERCENT
 from .._cluster.state.journal import Operation
+from .._cluster.state.replica_check import format_restore_names
 from .._cluster.status.condition import ClusterInfo, State
 from .._tls import expiry
 from .model import Concern, Sentence
 
 Data = t.Mapping[str, t.Any]
-_MAX_NAMED_TABLES = 5  # silent tables that are listed by name
+_MAX_NAMED_TABLES = 5  # tables that are listed by name
 _DISK_WARNING_DAYS = 30  # days before the disks are full: time enough to buy one
 _PLAYBOOKS = {
     "create": "deploy",
@@ -49,6 +50,7 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
     rebuild = cluster_info.get("rebuild")
     concerns = [
         *_find_stuck_upgrade_concerns(cluster),
+        *_find_replica_concerns(cluster_info.get("replica_check") or {}),
         *_find_stuck_range_concerns(ranges),
         *_find_node_concerns(nodes, is_majority_lost=bool(ranges.get("unavailable") or cluster.get("upgrade_stuck"))),
         *_find_restart_concerns(nodes),
@@ -93,11 +95,31 @@ def _find_stream_concerns(cluster_info: ClusterInfo) -> t.Iterator[Concern]:
             yield build_concern(State.WARNING, "stream_stopped", "start", name=stream["name"], why=stream["trouble"])
 
 
+def _find_replica_concerns(check: Data) -> t.Iterator[Concern]:
+    """Yield the nodes with damaged or suspect replicas. Only the one that comes first has a remedy."""
+    for node in check.get("nodes") or ():
+        is_next = node["pod"] and node["pod"] == check["replace"]
+        remedy = f"replace_node -e kaiwudb_node={quote(node['pod'])}" if is_next else ""
+        figures = {"tables": _join_tables(node["tables"]), "why": node["evidence"]}
+        yield build_concern(
+            State.BAD, f"replicas_{node['answer']}", remedy, node["pod"] or f"node {node['id']}", **figures
+        )
+    if tables := check.get("restore"):
+        remedy = f"restore -e kaiwudb_restore_tables={quote(format_restore_names(tables))}"
+        yield build_concern(State.BAD, "no_sound_replica", remedy, tables=_join_tables(tables))
+    if check.get("gaps"):
+        figures = {"compared": check["compared"], "ranges": check["ranges"], "why": "; ".join(check["gaps"])}
+        yield build_concern(State.HINT, "replicas_unknown", **figures)
+
+
+def _join_tables(tables: t.Sequence[str]) -> str:
+    return ", ".join(tables[:_MAX_NAMED_TABLES]) + (" …" if tables[_MAX_NAMED_TABLES:] else "")
+
+
 def _find_stuck_range_concerns(ranges: Data) -> t.Iterator[Concern]:
     """Yield a warning for each cause that keeps the database from replicating ranges."""
     for item in ranges.get("stuck") or ():
-        tables = ", ".join(item["tables"][:5]) + (" …" if item["tables"][5:] else "")
-        figures = {"tables": tables, "setting": item["setting"], "value": item["value"]}
+        figures = {"tables": _join_tables(item["tables"]), "setting": item["setting"], "value": item["value"]}
         yield build_concern(State.WARNING, f"stuck_{item['cause']}", item["remedy"], **figures)
 
 

@@ -116,6 +116,9 @@ def format_state_line(cluster: ClusterData, translator: Translator) -> str:
 def classify_data_availability(report: Report) -> str:
     """Return whether applications can use all data, as a code in words.py; "" if that is not known."""
     ranges = report.get("cluster", {}).get("ranges")
+    replicas = report.get("replica_check") or {}
+    if replicas.get("nodes") and ranges != "unavailable":
+        return f"data_{replicas['answer']}"
     return {None: "", "whole": "data_all", "unavailable": "data_lacking"}.get(ranges, "data_served")
 
 

@@ -49,6 +49,7 @@ class Table(t.TypedDict):
     ranges: int
     underreplicated: int  # ranges with too few replicas
     unavailable: int  # ranges without a majority
+    bad_replicas: bool  # whether a time series has damaged or suspect replicas
     newest: str | None  # time of the newest value of a time series; empty if it has none, None if not known
     age: float | None  # age of the newest value in seconds, when the table was read
     rate: float | None  # new rows a second of a time series

@@ -64,6 +64,7 @@ def build_report(
             **{key: cluster.get(key) for key in _CLUSTER_FIELDS},
         },
         "total_ranges": (known_info.get("ranges") or {}).get("total"),
+        "replica_check": known_info.get("replica_check"),
         "backups": known_info.get("backup"),
         "backup": _extract_backup_status_line(known_info),
         "attention": concerns,

@@ -25,7 +25,7 @@ STEP_WORDS: dict[str, tuple[str, str]] = {
     Kind.SQL: ("set up in the database: {on}", "在数据库中配置：{on}"),
     Kind.LOGIN: ("write or delete Secret {on}", "写入或删除 Secret {on}"),
     Kind.STREAMS: ("start the streams again, on all nodes", "在所有节点上重新启动流计算"),
-    Kind.RELAX: ("restore the settings from before the stop of all nodes", "恢复全部节点停止之前的设置"),
+    Kind.RELAX: ("restore the settings that a run has changed for a while", "恢复运行期间临时更改的设置"),
     Kind.SCHEDULE: ("set up the backup schedule", "配置定时备份"),
     Kind.VOLUME: ("make a volume for {on}", "为 {on} 创建卷"),
     Kind.REUSE: ("put the old data of {on} aside, or erase it", "归档或擦除 {on} 的旧数据"),

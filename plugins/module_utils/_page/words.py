@@ -26,6 +26,7 @@ WORDS: dict[str, tuple[str, str]] = {
         "{ranges:range} without a majority: their data cannot be used",
         "{ranges} 个 range 没有多数副本，其数据无法使用",
     ),
+    "bad_replicas": ("time series have damaged or suspect replicas", "时序数据有损坏或可疑的副本"),
     "spreading": ("replicas are still being created", "副本仍在创建"),
     "stuck": ("{ranges:range} cannot be replicated", "{ranges} 个 range 无法复制"),
     "few_replicas": ("{ranges:range} with too few replicas", "{ranges} 个 range 副本不足"),
@@ -58,6 +59,16 @@ WORDS: dict[str, tuple[str, str]] = {
     "stuck_one_copy": (
         "{tables}: all data has only one replica, because the nodes were started with start-single-replica",
         "{tables}：节点以 start-single-replica 启动，所有数据只有一份副本",
+    ),
+    "replicas_damaged": ("has damaged replicas of {tables}: {why}", "{tables} 的副本已损坏：{why}"),
+    "replicas_suspect": ("has suspect replicas of {tables}: {why}", "{tables} 的副本可疑：{why}"),
+    "no_sound_replica": (
+        "{tables}: no replica is known to be sound, so restore a backup from before the damage",
+        "{tables}：没有确认完好的副本，请恢复损坏之前的备份",
+    ),
+    "replicas_unknown": (
+        "{compared:number} of {ranges:range} of time series were compared: {why}",
+        "时序数据的 {ranges} 个 range 中已比较 {compared:number} 个：{why}",
     ),
     "restarted": ("restarted {count:time}", "容器重启过 {count} 次"),
     "store_lost": (
@@ -141,6 +152,8 @@ WORDS: dict[str, tuple[str, str]] = {
     "data": ("Data", "数据"),
     "data_all": ("whole", "完整"),
     "data_served": ("all available", "全部可用"),
+    "data_damaged": ("damaged", "已损坏"),
+    "data_suspect": ("suspect", "可疑"),
     "data_lacking": ("partly unavailable", "部分不可用"),
     "progress": ("{done} of {steps:step}", "{steps} 步中的 {done} 步"),
     # meaning of the signs, for screen readers
@@ -241,6 +254,7 @@ WORDS: dict[str, tuple[str, str]] = {
     "size": ("Size", "大小"),
     "whole": ("whole", "完整"),
     "table_unavailable": ("{count:range} without a majority", "{count} 个 range 没有多数副本"),
+    "table_bad_replicas": ("has damaged or suspect replicas", "有损坏或可疑的副本"),
     "table_underreplicated": ("{count:range} with too few replicas", "{count} 个 range 副本不足"),
     "further_tables": ("Smaller tables: {count}", "另外 {count} 张较小的表"),
     "more_tables": ("and {count:table} more, all fully replicated", "另有 {count} 张表，全部完整"),

@@ -133,7 +133,7 @@ def _read_status(reader: TolerantClient, names: Names, call: ModuleCall) -> dict
     """Read the result of kaiwudb_cluster_info as far as possible; None if not even the StatefulSet can be read."""
     requested = {"name": names.name, "namespace": names.namespace}
     try:
-        result = status.read_cluster_info(t.cast("Client", reader), requested, call)
+        result = status.read_cluster_info(t.cast("Client", reader), requested, call, checks_replicas=True)
     except (TaskError, EngineError, KubeError) as error:
         reader.record_unreadable("status", error)
         return None

@@ -145,7 +145,7 @@ def insight(mark: str = "", *, lacking: int = 0, **chart_options: Any) -> Any:
     names = ("shop", "orders"), ("shop", "order_lines"), ("shop", "customers"), ("metrics", "cpu"), ("metrics", "disk")
     tables = [
         {"database": database + mark, "name": name + mark, "size": 48 * 1024**3 // (3**place), "ranges": 120 // (place + 1),
-         "underreplicated": lacking if place == 0 else 0, "unavailable": 0,
+         "underreplicated": lacking if place == 0 else 0, "unavailable": 0, "bad_replicas": False,
          "newest": ago(7200 * (place - 3) + 2) if database == "metrics" else None, "rate": 3000.0 * (4 - place) if database == "metrics" else None,
          "age": 7200.0 * (place - 3) + 2, "silent": name == "disk"}
         for place, (database, name) in enumerate(names)

@@ -457,6 +457,8 @@ class World(Client):
     def _answer_about_disk(self, pod: str, script: str) -> str:
         if "max_map_count" in script:
             return f"65530\n{self.maps}\n"
+        if "TsEngine" in script:
+            return ""
         if "mounts" in script:
             mount = self.mounts.get(self["Pod/" + pod]["spec"].get("nodeName"), "xfs rw")
             return mount and f"/dev/sdb /store {mount} 0 0\n"
@@ -550,6 +552,8 @@ class World(Client):
             return self._answer_about_streams(statement)
         if "GROUP BY database_name" in statement:
             return csv_of("database_name table_name", [("plant", name) for name in self.series])
+        if "learner_replicas" in statement and "'TS_RANGE'" in statement:
+            return csv_of("range_id", [])
         if ".zones" in statement:
             config = f"num_replicas = {self.zone}, range_max_bytes = 67108864"
             row = ("RANGE default", "default", "NULL", "NULL", config)

@@ -80,6 +80,7 @@ def refuse_failed_gates(ctx: Context, gates: t.Sequence[Gate], step: Step) -> No
     raise Refusal(
         f"refused {step.id}: gate {gate.name}: {gate.sentence}",
         gate.name,
+        gate.remedy,
         step=step.id,
         node=step.pod,
         gates=[item.to_module_result() for item in judged],

@@ -196,7 +196,7 @@ def _raise_if_failure_is_permanent(ctx: Context, verdict: Verdict, step_id: str)
         ctx.handover.timers.hopeless.clear()
         return
     evidence = _read_events_and_log(ctx, verdict)
-    if verdict.never == Reason.CONTAINER_CRASH and any(STORE_IN_USE in line for line in evidence["log"]):
+    if verdict.never == Reason.CONTAINER_CRASH and any(map(STORE_IN_USE.search, evidence["log"])):
         return
     raise _build_permanent_failure_error(ctx, verdict, step_id, lasted, evidence)
 
@@ -208,7 +208,7 @@ def _build_permanent_failure_error(
     is_unschedulable = verdict.never == Reason.UNSCHEDULABLE
     node_problem = describe_kube_node_problem(ctx.refresh_objects(), verdict.pod) if is_unschedulable else ""
     crash_cause = find_crash_cause("\n".join(evidence["log"]))[0]
-    if NO_SPACE in crash_cause and verdict.pod in ctx.observed.expected_pods():
+    if NO_SPACE.search(crash_cause) and verdict.pod in ctx.observed.expected_pods():
         remedy = f"The pod cannot start, because {growth.explain_full_volume(ctx.spec, ctx.observed)}."
     elif "permission denied" in crash_cause.lower() and not ctx.spec.container_security_context:
         remedy = (

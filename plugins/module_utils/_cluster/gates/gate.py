@@ -30,6 +30,7 @@ class Gate:
     waived: bool = False
     hopeless: bool = False  # whether waiting cannot help this time, although it may help with such gates
     may_last: float = 0.0  # seconds for which its value may stay the same, if that is longer than `wait_timeout`
+    remedy: str = ""  # advice that ends with a command, and so comes last in a refusal
 
     @property
     def makes_run_wait(self) -> bool:
@@ -49,8 +50,9 @@ class Gate:
 
     def to_module_result(self) -> dict[str, t.Any]:
         # The sentence describes a failure, so it is left out if the gate holds.
-        fields = {name: value for name, value in asdict(self).items() if name not in ("hopeless", "may_last")}
-        return {**fields, "sentence": "" if self.holds else self.sentence, "waits": self.makes_run_wait}
+        fields = {name: value for name, value in asdict(self).items() if name not in ("hopeless", "may_last", "remedy")}
+        sentence = "" if self.holds else f"{self.sentence} {self.remedy}".strip()
+        return {**fields, "sentence": sentence, "waits": self.makes_run_wait}
 
     def to_progress_entry(self) -> dict[str, t.Any]:
         """Return the gate for the web page and the Lease. `holds` is also true for a waived gate."""

@@ -6,12 +6,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ..._common.quantities import format_bytes
 from ..._common.wording import user_option_name
-from ..state.engine_health import EngineHealth
+from ..state.engine_health import EngineHealth, Store
 from ..state.lost_majority import check_majority
 from ..state.lost_node import Loss, PodDiagnosis, Replacement
 from ..state.observed import Observed
-from .disruption import check_before_disruption, check_replicas_can_move
+from .disruption import check_before_disruption, check_majority_without_node, check_replicas_can_move
 from .gate import UNKNOWN, Gate, build_minimum_duration_gate
 
 
@@ -31,14 +32,48 @@ def check_before_replacement(
         f"{diagnosis.explanation}. If it is switched off for good, confirm this with {user_option_name('lost')}=true, "
         "with the taint node.kubernetes.io/out-of-service, or by deleting the Node. Otherwise bring it back."
     )
-    not_steady = f"Every range has a live majority now. This must still be so after {health.apart:.0f} s. Wait."
     return [
         *gates,
         _check_lost_node_dead(observed, health, replacement, diagnosis),
         Gate("process_ended", diagnosis.kind, "never comes back", diagnosis.is_old_process_ended, may_return),
         check_replicas_can_move(observed, health, replacement.before),
-        build_minimum_duration_gate("majority_steady", health.kept_for, health.apart, not_steady),
+        _check_majority_steady(health),
     ]
+
+
+def check_before_stopping_damaged_node(
+    observed: Observed, health: EngineHealth | None, node_id: int, pod: str
+) -> list[Gate]:
+    """Return the gates before a live node is stopped for good. Ranges may lack replicas, which it may be the cause of."""
+    relevant_gates = ("engine_answers", "nodes_live", "ranges_unavailable")
+    gates = [gate for gate in check_before_disruption(observed, health, node_id, pod) if gate.name in relevant_gates]
+    if health is None or observed.nodes is None:
+        return gates
+    return [
+        *gates,
+        check_majority_without_node(observed, health, node_id, ["ranges_underreplicated"]),
+        check_replicas_can_move(observed, health, [node_id]),
+        _check_majority_steady(health),
+    ]
+
+
+def check_room_on_same_disk(health: EngineHealth, node_id: int, *, keeps_old_store: bool) -> Gate:
+    """Return the gate that checks whether a node's disk has room for its new store. Unreported sizes count as 0."""
+    store = next((store for store in health.stores if store.node == node_id), Store(node_id, 0, 0, 0))
+    needed = (store.bytes_to_move or store.logical) + store.largest_copy
+    room = replace(
+        store, available=store.available + (0 if keeps_old_store else store.used)
+    ).free_bytes_for_moved_replicas
+    ways = f"choose another {user_option_name('kubernetes_node')}"
+    if keeps_old_store:
+        ways += f", or erase the damaged store with {user_option_name('volumes')}=wipe"
+    explanation = f"The new store needs {format_bytes(needed)}, but its disk has room for {format_bytes(room)}. Free space, {ways}."
+    return Gate("space", format_bytes(needed), f"≤ {format_bytes(room)}", needed <= room, explanation)
+
+
+def _check_majority_steady(health: EngineHealth) -> Gate:
+    not_steady = f"Every range has a live majority now. This must still be so after {health.apart:.0f} s. Wait."
+    return build_minimum_duration_gate("majority_steady", health.kept_for, health.apart, not_steady)
 
 
 def _check_lost_node_dead(

@@ -9,6 +9,7 @@ import typing as t
 from ..._common.quantities import format_bytes
 from ..state import ranges
 from ..state.engine_health import MAX_FILL_PERCENT, EngineHealth
+from ..state.not_serving import format_node_with_pod
 from ..state.observed import Observed
 from . import disruption
 from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any
@@ -54,8 +55,32 @@ def check_before_scale_in(
     if not is_dead:
         gates.append(disruption.check_rollout_finished(observed))
     if leaving_ids:
-        gates.append(_check_disk_space(health.bytes_to_move_and_free_bytes(observed, leaving_ids)))
+        total = _check_disk_space(health.bytes_to_move_and_free_bytes(observed, leaving_ids))
+        each = check_receivers_have_room(observed, health, leaving_ids, copies=2)
+        gates.append(each if total.holds and not each.holds else total)
     return gates
+
+
+def check_receivers_have_room(
+    observed: Observed, health: EngineHealth, leaving_ids: t.Collection[int], *, copies: int
+) -> Gate:
+    """Return the gate that checks whether each possible receiver has room for so many copies of the largest range.
+
+    A node first stores a time series in a temporary file. If the range then does not fit, its replica stays empty.
+    """
+    needed = copies * max((store.largest_copy for store in health.stores if store.node in leaving_ids), default=0)
+    moving = {item.replicas for item in health.ranges if item.replicas.intersection(leaving_ids)}
+    receivers = {node.id: node for node in observed.live_nodes() if any(node.id not in nodes for nodes in moving)}
+    stores = [store for store in health.stores if store.node in receivers and store.capacity]
+    fullest = min(stores, key=lambda store: store.available, default=None)
+    if fullest is None or fullest.available >= needed:
+        return Gate("space", format_bytes(needed), "free on each receiver", True)
+    explanation = (
+        f"Node {format_node_with_pod(observed, receivers[fullest.node])} has {format_bytes(fullest.available)} free, but "
+        f"needs {format_bytes(needed)} to receive the largest range, which it first stores in a temporary file. "
+        "Free or add space."
+    )
+    return Gate("space", format_bytes(needed), f"≤ {format_bytes(fullest.available)}", False, explanation)
 
 
 def _check_enough_nodes_remain(health: EngineHealth, remaining_nodes: int, current_nodes: int) -> Gate:

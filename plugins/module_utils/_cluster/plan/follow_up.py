@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.wording import pluralize
+from ..._engine.series_log import CHECKPOINT_INTERVAL
 from ..state.observed import Observed
 from ..state.snapshot import Stage
 from ..state.streams import StreamState, can_streams_start
@@ -34,10 +35,11 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
     ):
         plan = _insert_steps(plan, observed, 0, [Step("open", "an interrupted run has left the database read-only")])
     steps: list[Step] = []
-    if observed.journal.hardened and observed.nodes is not None and not observed.journal.switching:
-        steps.append(
-            Step("relax", ", ".join(f"{name} is {old} again" for name, old in observed.journal.hardened.items()))
-        )
+    hardened = dict(observed.journal.hardened)
+    if any(step.has(Trait.MOVES_DATA) for step in plan.steps):  # such a run restores it at its end
+        hardened.pop(CHECKPOINT_INTERVAL, None)
+    if hardened and observed.nodes is not None and not observed.journal.switching:
+        steps.append(Step("relax", ", ".join(f"{name} is {old} again" for name, old in hardened.items())))
     names = ", ".join(sorted({*observed.journal.streams, *(stream.name for stream in streams or ())}))
     stops_streams = any(step.has(Trait.STOPS_STREAMS) for step in plan.steps)
     if names and stops_streams:

@@ -4,6 +4,8 @@
 
 The plan decommissions the lost node first, but waits for the end of that last. If enough nodes remain, the database creates new
 replicas there at once. If not, it can only do so after the pod has come back with an empty volume, as a new node.
+
+A damaged node is stopped before it is decommissioned, or it would send copies of its own replicas.
 """
 
 from __future__ import annotations
@@ -21,6 +23,7 @@ from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
 from ..state.lost_majority import check_majority
 from ..state.lost_node import (
+    LOST_WITH_MACHINE,
     Loss,
     PodDiagnosis,
     Replacement,
@@ -53,6 +56,7 @@ def plan_replacement(
     loss: PodDiagnosis,
     target_kube_node: str = "",
     keeps_volume: bool = True,
+    drained_pods: tuple[str, ...] = (),
 ) -> Plan:
     """Return the plan that brings a pod back with an empty volume and decommissions its lost node.
 
@@ -62,6 +66,7 @@ def plan_replacement(
         loss: why the pod's present node does not serve.
         target_kube_node: the Kubernetes node for the new volume; "" to choose one.
         keeps_volume: whether a volume from a storage class still exists after its claim is deleted.
+        drained_pods: other damaged pods that must give up their leases first.
     """
     pod, claim, local = observed.names.pod_name(ordinal), observed.claim(ordinal), spec.storage == "local"
     continued = find_replacement_to_continue(observed, ordinal, loss, target_kube_node)
@@ -87,6 +92,7 @@ def plan_replacement(
         # The node is not lost, so this step's gate refuses the plan and says what to do first.
         refused_step = build_step("decommission_lost", loss.explanation)
         return Plan(f"{spec.name}: replace {pod}", (refused_step,), lost_node=lost_node)
+    is_repair = lost_node.kind == Loss.DAMAGED
     has_new_node = serves_with_new_store(observed, lost_node)
     releases_volume = not has_new_node and not is_old_storage_deleted(observed, lost_node)
     # If a gate refuses the plan anyway, do not look for a place: an error about that would hide the gate's reason.
@@ -94,21 +100,28 @@ def plan_replacement(
     lacks_volume = observed.volume(ordinal) is None and not has_new_node
     choice = None
     if local and (may_release if releases_volume else lacks_volume):
-        choice = _choose_node_for_volume(spec, observed, ordinal, kube_nodes, loss, target_kube_node, lost_node.away)
+        place = target_kube_node or (lost_node.on if is_repair and loss.kind not in LOST_WITH_MACHINE else "")
+        choice = _choose_node_for_volume(spec, observed, ordinal, kube_nodes, loss, place, lost_node.away)
     # The first step checks the new directory for old data, before the lost node gives up anything.
     node_to_check = choice.node if choice and releases_volume and spec.local_pv_prepare == "pod" else ""
-    steps: list[Step] = []
+    giving_up: list[ReplaceStep] = []
     changes: Changes = {}
     volume_table: list[dict[str, t.Any]] = []
     if ids_to_decommission:
-        title = f"decommission node {', '.join(map(str, ids_to_decommission))}: {loss.explanation}"
-        steps.append(build_step("decommission_lost", title, ids=ids_to_decommission, kube_node=node_to_check))
+        cause = "the other nodes copy its ranges" if is_repair else loss.explanation
+        title = f"decommission node {', '.join(map(str, ids_to_decommission))}: {cause}"
+        giving_up.append(build_step("decommission_lost", title, ids=ids_to_decommission))
     if releases_volume:
         title = f"delete claim {observed.names.claim_name(ordinal)} and pod {pod}"
         title += " by force" if loss.needs_forced_deletion else ""
         title += _describe_what_happens_to_old_volume(spec, observed, ordinal, keeps_volume=keeps_volume)
         policy = "archive" if not local and spec.volumes == "archive" else ""  # it needs the right to patch volumes
-        steps.append(build_step("release_volume", title, policy=policy, kube_node="" if steps else node_to_check))
+        giving_up.insert(0 if is_repair else len(giving_up), build_step("release_volume", title, policy=policy))
+    steps: list[Step] = []
+    if giving_up:
+        first, *others = giving_up
+        drain = f"drain {', '.join(drained_pods)}, which is damaged too; " if drained_pods else ""
+        steps = [replace(first, title=drain + first.title, kube_node=node_to_check, drained_pods=drained_pods), *others]
     if choice:
         is_cleaned = continued and _was_new_directory_cleaned(spec, observed, ordinal, choice.node)
         if spec.volumes in ("archive", "wipe") and not is_cleaned:

@@ -257,6 +257,7 @@ class ReplaceStep(Step):
     loss: PodDiagnosis
     ids: tuple[int, ...] = ()  # ids of the database nodes to decommission
     kube_node: str = ""  # the Kubernetes node whose directory is checked or cleaned
+    drained_pods: tuple[str, ...] = ()  # other damaged ones, which first give up their leases
 
 
 @dataclass(frozen=True, kw_only=True)

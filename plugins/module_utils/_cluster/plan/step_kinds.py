@@ -163,6 +163,8 @@ class Trait(Enum):
     ADDS_NODE = auto()  # adds a pod with a new database node
     WAKES_PODS = auto()  # lets the missing pods of a stopped cluster start
     REMOVES_NODE = auto()  # moves the data of a node away, and removes its pod
+    MOVES_DATA = auto()  # lets replicas move or gives up a store, so the run checks the replicas before and after
+    EMPTIES_NODE = auto()  # moves all replicas off a node
     KEEPS_NODE = auto()  # cancels the decommissioning of a node
     DISCARDS_VOLUME = auto()  # gives an existing pod a new, empty volume
     REPLACES_CLAIM = auto()  # gives the pod's volume another claim
@@ -197,6 +199,7 @@ class StepKind:
 
 
 _INTERRUPTS_NODES = {Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_STREAMS}
+_EMPTIES_NODE = {Trait.MOVES_DATA, Trait.EMPTIES_NODE, Trait.NEEDS_COPIES}
 
 # The keys are also looked up with texts from journals, in which another release may have written other kinds.
 STEP_KINDS: t.Mapping[str, StepKind] = {
@@ -241,12 +244,14 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         traits={Trait.VOLUMES, Trait.ALL_AT_ONCE}, permissions=VOLUME_PERMISSIONS, corrected_drift="volumes"
     ),
     Kind.REUSE: StepKind(
-        traits={Trait.VOLUMES}, permissions=(*VOLUME_PERMISSIONS, _DELETE_CLAIM), corrected_drift="volumes"
+        traits={Trait.VOLUMES, Trait.MOVES_DATA},
+        permissions=(*VOLUME_PERMISSIONS, _DELETE_CLAIM),
+        corrected_drift="volumes",
     ),
     Kind.FREE: StepKind(
         traits={Trait.VOLUMES, Trait.ALL_AT_ONCE}, permissions=VOLUME_PERMISSIONS, corrected_drift="volumes"
     ),
-    Kind.DROP: StepKind(permissions=(_DELETE_CLAIM,)),
+    Kind.DROP: StepKind(traits={Trait.MOVES_DATA}, permissions=(_DELETE_CLAIM,)),
     Kind.RECLAIM: StepKind(
         traits=_INTERRUPTS_NODES | {Trait.REPLACES_CLAIM},
         permissions=(_EXEC, _DELETE_POD, _PATCH_CLAIM, _PATCH_VOLUME),
@@ -272,7 +277,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
         corrected_drift="volumes",
     ),
     Kind.RENEW: StepKind(
-        traits=_INTERRUPTS_NODES | {Trait.DISCARDS_VOLUME, Trait.ENLARGES_CLAIMS, Trait.NEEDS_COPIES},
+        traits=_INTERRUPTS_NODES | _EMPTIES_NODE | {Trait.DISCARDS_VOLUME, Trait.ENLARGES_CLAIMS},
         permissions=(_EXEC, _DELETE_POD, _DELETE_CLAIM, _PATCH_CLAIM),
         resumes=Resume.WHILE_POD_STAYS,
         corrected_drift="volumes",
@@ -290,19 +295,26 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
     Kind.SPREAD: StepKind(traits={Trait.HARMLESS, Trait.UNBLOCKS_RANGES}, permissions=(_EXEC,)),
     Kind.DURABILITY: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,), corrected_drift="settings"),
     Kind.SCALE_OUT: StepKind(
-        traits={Trait.REFRESHES_STATE, Trait.WAITS, Trait.STARTS_PODS, Trait.STOPS_STREAMS, Trait.ADDS_NODE},
+        traits={
+            Trait.REFRESHES_STATE,
+            Trait.WAITS,
+            Trait.STARTS_PODS,
+            Trait.STOPS_STREAMS,
+            Trait.ADDS_NODE,
+            Trait.MOVES_DATA,
+        },
         permissions=(_EXEC, _PATCH_SET, _PATCH_CLAIM),
         resumes=Resume.WHILE_POD_STAYS,
         corrected_drift="nodes",
     ),
     Kind.SCALE_IN: StepKind(
-        traits=_INTERRUPTS_NODES | {Trait.REMOVES_NODE, Trait.NEEDS_COPIES},
+        traits=_INTERRUPTS_NODES | _EMPTIES_NODE | {Trait.REMOVES_NODE},
         permissions=(_EXEC, _PATCH_SET, _DELETE_CLAIM),
         resumes=Resume.ONCE_POD_IS_GONE,
         corrected_drift="nodes",
     ),
     Kind.DECOMMISSION: StepKind(
-        traits={Trait.DISRUPTIVE, Trait.NEEDS_COPIES}, permissions=(_EXEC,), corrected_drift="nodes"
+        traits=_EMPTIES_NODE | {Trait.DISRUPTIVE}, permissions=(_EXEC,), corrected_drift="nodes"
     ),
     Kind.RECOMMISSION: StepKind(
         traits={Trait.REFRESHES_STATE, Trait.KEEPS_NODE}, permissions=(_EXEC, _PATCH_CLAIM), corrected_drift="nodes"
@@ -365,7 +377,7 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
     Kind.RELEASE: StepKind(permissions=(_EXEC,)),
     # Replacement of a lost node.
     Kind.DECOMMISSION_LOST: StepKind(
-        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.NEEDS_COPIES}, permissions=(_EXEC,)
+        traits={Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.NEEDS_COPIES, Trait.MOVES_DATA}, permissions=(_EXEC,)
     ),
     Kind.RELEASE_VOLUME: StepKind(
         traits={
@@ -374,12 +386,13 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
             Trait.DISCARDS_VOLUME,
             Trait.STOPS_STREAMS,
             Trait.NEEDS_COPIES,
+            Trait.MOVES_DATA,
         },
         permissions=(_EXEC, _DELETE_POD, _DELETE_CLAIM),
     ),
     Kind.CLEAN_DIRECTORY: StepKind(permissions=VOLUME_PERMISSIONS),
     Kind.JOIN: StepKind(traits={Trait.REFRESHES_STATE}, permissions=(_EXEC, _PATCH_CLAIM)),
-    Kind.DRAINED: StepKind(traits={Trait.REFRESHES_STATE}, permissions=(_EXEC, _PATCH_CLAIM)),
+    Kind.DRAINED: StepKind(traits={Trait.REFRESHES_STATE, Trait.MOVES_DATA}, permissions=(_EXEC, _PATCH_CLAIM)),
     # Maintenance of a Kubernetes node.
     Kind.EXTEND: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
     Kind.CORDON: StepKind(traits={Trait.HARMLESS}, permissions=(_PATCH_NODE,)),

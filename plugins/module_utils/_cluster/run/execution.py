@@ -9,9 +9,11 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal, TaskError
-from ..._common.log import LOGGER
+from ..._common.log import LOGGER, suppress
 from ..._common.times import format_rounded_duration, format_utc
+from ..._engine.errors import EngineError
 from ..._engine.release_pairs import parse_release_in_tag
+from ..._kube.errors import KubeError
 from ..context.context import CallTimeOver, Context
 from ..plan import kept_options
 from ..plan.plan import Plan
@@ -22,7 +24,7 @@ from ..state.records import Rollback
 from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
 from ..state.run_progress import RunProgress
-from ..steps import actions, durability
+from ..steps import actions, checkpoints, durability, moves
 from ..steps.health import raise_if_pods_are_down
 from ..steps.rollout import rollback
 from . import journal_entries
@@ -62,6 +64,7 @@ def run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
                 if task.effect is Effect.CHANGES_CLUSTER and isinstance(error, Refusal):
                     journal_entries.remove_unstarted_operation_from_journal(ctx)
                 task.on_failure(ctx, step, error)
+                _restore_checkpoint_interval(ctx, plan)
                 _add_advice(ctx, plan, step, error)
                 raise
             ctx.turn_back_to(earlier_spec)
@@ -77,6 +80,13 @@ def run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
         if has_restarted_pod:
             _report_restart_progress(ctx, step, [*queue, *(plan.remaining if plan.held else ())])
     return _end_operation_and_build_result(task, ctx, plan, rollback_cause)
+
+
+def _restore_checkpoint_interval(ctx: Context, plan: Plan) -> None:
+    """Restore the interval of checkpoints if the database answers. Otherwise the journal keeps it for a later run."""
+    if plan.has_writing_steps:  # other runs do not have the lock
+        with suppress(EngineError, KubeError, TaskError):
+            checkpoints.restore_interval(ctx)
 
 
 def _add_advice(ctx: Context, plan: Plan, step: Step, error: TaskError) -> None:
@@ -188,6 +198,7 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
         journal_entries.write_operation_end(ctx, plan, operation, rollback_cause)
     range_state = None
     if not task.is_removal:
+        _restore_checkpoint_interval(ctx, plan)
         # If the last step has just read the cluster, only the journal was written since.
         if not (plan.steps and plan.steps[-1].has(Trait.REFRESHES_STATE)):
             ctx.refresh_observed_state()
@@ -207,4 +218,6 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
         raise_if_pods_are_down(ctx)
     if not task.is_removal:
         durability.check_volumes_after_run(ctx, map(kind_of_step, ctx.handover.steps))
+    if task.effect is Effect.CHANGES_CLUSTER:
+        moves.end_moves(ctx, ctx.handover.steps)
     return build_run_result(ctx, plan, range_state=range_state)

@@ -93,7 +93,7 @@ def _has_crashed_on_full_volume(ctx: Context, pod_name: str, claim: Object | Non
     if ended is None or ended <= changed:
         return False
     with suppress(KubeError):
-        return NO_SPACE in stuck_pods.read_container_log_tail(ctx, pod_name)
+        return bool(NO_SPACE.search(stuck_pods.read_container_log_tail(ctx, pod_name)))
     return False
 
 

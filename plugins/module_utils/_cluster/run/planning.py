@@ -71,9 +71,10 @@ def plan_deployment(ctx: Context) -> Draft:
     storage = partial(preflight.warn_of_storage, kube_nodes=kube_nodes)
     releases = preflight.refuse_unproven_releases
     writes = partial(preflight.refuse_unwritable_objects, logins=declared.logins)
+    gates = preflight.check_first_gates, preflight.check_replicas_before_moves
     return Draft(
         plan,
-        preflight=(new, storage, preflight.check_effects_on_database, releases, writes, preflight.check_first_gates),
+        preflight=(new, storage, preflight.check_effects_on_database, releases, writes, *gates),
         recheck=(new, storage, releases, preflight.check_first_gates),
     )
 

@@ -71,8 +71,22 @@ def check_first_gates(ctx: Context, plan: Plan) -> Plan:
     return replace(plan, gates=tuple(judged))
 
 
+def check_replicas_before_moves(ctx: Context, plan: Plan) -> Plan:
+    """Check the replicas if the plan moves data, and return it with that gate. Raise Refusal if the gate fails."""
+    if not any(step.has(Trait.MOVES_DATA) for step in plan.steps):
+        return plan
+    from ..steps import moves
+
+    step = next((step for step in plan.steps if moves.needs_check_before(ctx, step)), None)
+    if step is None:
+        return plan
+    gates = mark_waived_gates(moves.evaluate_replica_gates(ctx, step), ctx.spec.waive)
+    refuse_failed_gates(ctx, gates, step)
+    return replace(plan, gates=(*plan.gates, *gates))
+
+
 PAUSE_AND_GATES = (refuse_during_pause, check_first_gates)
-USUAL_CHECKS = (*PAUSE_AND_GATES, refuse_missing_rights)
+USUAL_CHECKS = (*PAUSE_AND_GATES, refuse_missing_rights, check_replicas_before_moves)
 
 
 @dataclass(frozen=True)

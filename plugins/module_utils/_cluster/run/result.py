@@ -23,6 +23,7 @@ from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
 from ..state.observed import Observed
 from ..state.rebuild import warn_of_waiting_options
+from ..state.replica_findings import warn_of_stored_findings
 from ..state.snapshot import warn_of_unfinished_snapshot
 from ..state.stuck_ranges import find_stuck_ranges
 from .connection_commands import format_sql_shell_command
@@ -50,6 +51,13 @@ def list_standing_warnings(ctx: Context) -> list[str]:
         *warn_of_unfinished_snapshot(ctx.spec.name, ctx.observed.snapshot),
         *warn_of_waiting_options(ctx.spec.name, ctx.observed.rebuild),
     ]
+
+
+def warn_of_replicas(ctx: Context) -> list[str]:
+    """Return the warnings about what the run's last check of replicas has left out, and about known damage."""
+    gaps = ctx.handover.notes.get("replica_check", {}).get("result", {}).get("gaps")
+    unknown = [f"it is not known whether all replicas of time series are equal: {'; '.join(gaps)}."] if gaps else []
+    return [*unknown, *warn_of_stored_findings(ctx.observed)]
 
 
 def build_run_result(

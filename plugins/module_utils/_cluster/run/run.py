@@ -40,7 +40,13 @@ from ..state.rebuild import omit_options_that_wait
 from .foreign_objects import check_names_of_plan
 from .preflight import add_deletions_to_plan
 from .reading import is_namespace_usable
-from .result import build_plan_result, build_run_result, format_current_operation, list_standing_warnings
+from .result import (
+    build_plan_result,
+    build_run_result,
+    format_current_operation,
+    list_standing_warnings,
+    warn_of_replicas,
+)
 from .task import Effect, Result, Task, plan_again, plan_with_preflight
 from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_temporary_error
 
@@ -64,7 +70,10 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
             is_no_op = call.check or not plan.steps
             outcome = _build_no_op_result(task, ctx, plan) if is_no_op else _apply_plan_with_lock(task, ctx, plan)
             if not task.is_removal:
-                outcome = {**outcome, "warnings": [*outcome["warnings"], *list_standing_warnings(ctx)]}
+                outcome = {
+                    **outcome,
+                    "warnings": [*outcome["warnings"], *list_standing_warnings(ctx), *warn_of_replicas(ctx)],
+                }
             result = task.add_own_return_values(ctx, outcome)
             return result
     except TaskError as error:

@@ -107,7 +107,7 @@ GATE_RULES = (
     ),
     GateRule(
         "majority_kept",
-        "drain",
+        "drain, repair",
         "every range keeps a majority of live replicas while the node is down",
         "some data would be unavailable during the maintenance",
     ),
@@ -136,10 +136,16 @@ GATE_RULES = (
     ),
     GateRule(
         "space",
-        "scale in",
+        "scale in, also while data moves; repair",
         "the data fits on the remaining live nodes. Each disk may be up to 85 % full afterwards. "
-        "A disk that is already more than 85 % full may receive 1 % of its size, up to 92 %",
+        "A disk that is already more than 85 % full may receive 1 % of its size, up to 92 %. "
+        "Each receiver also has room for a temporary copy of the largest range",
         figures=True,
+    ),
+    GateRule(
+        "replicas_equal",
+        "scale in and out, replace: before, during and after; the end of a rolling restart",
+        "no replica of a time series is [damaged or suspect](damaged-replicas.md). For a replacement, a sound replica of each range remains",
     ),
     GateRule(
         "rollout_idle",

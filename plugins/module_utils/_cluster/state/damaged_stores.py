@@ -23,7 +23,7 @@ _SIGNS = re.compile(
     r"|Corruption: |pebble.*(corrupt|checksum mismatch|is malformed)"
 )
 _OTHER_CAUSES = (
-    NO_SPACE,
+    NO_SPACE.pattern,
     "permission denied",
     "cannot allocate memory",
     "too many open files",

@@ -59,6 +59,11 @@ class Store:
         """The size of its data. Rows that have moved away stay on its disk for a day or more."""
         return min(self.used, self.logical or self.used)
 
+    @property
+    def largest_copy(self) -> int:
+        """The most bytes that a copy of one of its ranges can take. Time series travel compressed."""
+        return min(self.largest_range, self.used or self.largest_range)
+
     def to_dict(self) -> dict[str, int]:
         """Return the store in the format of `kaiwudb_cluster_info`."""
         return {"node": self.node, "capacity": self.capacity, "available": self.available, "used": self.used}

@@ -178,7 +178,7 @@ class Journal:
     rewritten: t.Mapping[str, str] = field(default_factory=dict)
     # Cluster settings that the collection has set once, and their values. Somebody may have changed them since.
     settings: t.Mapping[str, str] = field(default_factory=dict)
-    # Around a stop of all nodes: the cluster settings that were changed to keep all rows, with the values to restore.
+    # While all nodes stop or ranges move: the cluster settings that were changed to keep all rows, and their old values.
     hardened: t.Mapping[str, str] = field(default_factory=dict)
     # The streams that a run has stopped while nodes change, and since when.
     streams: t.Mapping[str, str] = field(default_factory=dict)

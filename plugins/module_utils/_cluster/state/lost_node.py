@@ -30,6 +30,7 @@ class Loss(StrEnum):
     NONE = "none"  # the pod serves
     EMPTIED = "emptied"  # it serves with a new store, and the old one is still listed
     LEFT = "left"  # its database node was decommissioned
+    DAMAGED = "damaged"  # its replicas of time series are damaged or suspect, so it is stopped first
     STORE = "store"  # its Kubernetes node answers, but the database does not run there
     UNSTARTED = "unstarted"  # image or configuration prevents the start
     UNPLACED = "unplaced"  # neither pod nor volume has a Kubernetes node
@@ -45,7 +46,7 @@ class Loss(StrEnum):
 # Kinds of loss that the user must confirm before the pod is given up, because its data may come back.
 _NEEDS_CONFIRMATION = (Loss.NODE_SILENT, Loss.UNKNOWN, Loss.CORDONED, Loss.KEPT_OFF, Loss.UNSTARTED)
 # Kinds of loss in which no kubelet answers, so that none can end the pod.
-_UNREACHABLE = (Loss.NODE_GONE, Loss.OUT_OF_SERVICE, Loss.NODE_SILENT, Loss.UNKNOWN)
+LOST_WITH_MACHINE = (Loss.NODE_GONE, Loss.OUT_OF_SERVICE, Loss.NODE_SILENT, Loss.UNKNOWN)
 
 
 @dataclass(frozen=True)
@@ -66,7 +67,7 @@ class PodDiagnosis:
     @property
     def needs_forced_deletion(self) -> bool:
         """Whether the pod is deleted without waiting for an answer from its kubelet."""
-        return self.is_old_process_ended and self.kind in _UNREACHABLE
+        return self.is_old_process_ended and self.kind in LOST_WITH_MACHINE
 
 
 @dataclass(frozen=True)
@@ -236,7 +237,7 @@ def find_replacement_to_continue(
     lost = find_replacement_in_journal(observed, name)
     if lost is None or diagnosis.kind == Loss.NONE or not is_old_storage_deleted(observed, lost):
         return lost
-    if diagnosis.kind == Loss.LEFT:  # the new place had the store of a decommissioned node
+    if diagnosis.kind in (Loss.LEFT, Loss.DAMAGED):  # the new place had a decommissioned store, or has been damaged
         return None
     has_joined_and_died = any(
         row.id not in lost.before and not row.is_live for row in _list_former_database_nodes(observed, ordinal, None)

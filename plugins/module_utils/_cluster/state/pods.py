@@ -133,6 +133,11 @@ def describe_last_termination(pod: Object) -> str:
     return ", ".join(filter(None, (reason, code)))
 
 
+def container_start_time(pod: Object) -> float | None:
+    """Return when the database's container started, as a Unix time; None if it does not run."""
+    return to_unix_time(_container_state(pod, "running").get("startedAt"))
+
+
 def last_container_end_time(pod: Object) -> str | None:
     """Return when the database container last ended; None if it never did."""
     return _last_termination_state(pod).get("finishedAt")

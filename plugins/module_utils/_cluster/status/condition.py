@@ -31,6 +31,7 @@ _STATES = {
     "silent": State.BAD,
     "data_unknown": State.WARNING,
     "no_majority": State.BAD,
+    "bad_replicas": State.BAD,
     "stuck": State.WARNING,
     "few_replicas": State.WARNING,
     "nodes_down": State.WARNING,
@@ -67,6 +68,7 @@ class Condition:
             "silent": "no database node answers",
             "data_unknown": "the state of its ranges is unknown",
             "no_majority": "some of its data is unavailable",
+            "bad_replicas": "time series have damaged or suspect replicas",
             "stuck": "some of its ranges cannot be copied",
             "few_replicas": "ranges are under-replicated",
             "nodes_down": f"{self.live} of {self.nodes} nodes are live",
@@ -95,6 +97,8 @@ def judge_cluster_health(cluster_info: ClusterInfo) -> Condition:
         code = "silent" if live is None else "data_unknown"
     elif range_state == "unavailable":
         code = "no_majority"
+    elif (cluster_info.get("replica_check") or {}).get("nodes"):
+        code = "bad_replicas"
     elif range_state == "under-replicated":
         code = "stuck" if stuck_ranges else "few_replicas"
     else:

@@ -20,6 +20,7 @@ from ..._kube.errors import KubeError
 from ..context import lock, stuck_pods
 from ..context.context import Context
 from ..context.live_snapshot import judge_snapshot
+from ..context.replica_check import check_replicas_briefly
 from ..plan import backup_schedule, kept_options
 from ..plan.images import keep_spelling_of_image
 from ..plan.volumes import growth, placement
@@ -29,7 +30,7 @@ from ..run.result import classify_replication_state, summarize_cluster, summariz
 from ..run.task import Options, Result
 from ..spec.names import RETIRED, Names, annotations_of, ordinal_in_name
 from ..spec.spec import resolve_spec
-from ..state import backups, copied_namespace, look, pods, releases, sleep, store_identity
+from ..state import backups, copied_namespace, look, pods, releases, replica_check, sleep, store_identity
 from ..state.damaged_stores import has_damaged_store
 from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
@@ -37,11 +38,13 @@ from ..state.no_cluster import explain_missing_cluster
 from ..state.not_serving import describe_kube_node_problem, describe_start_failure_and_restarts
 from ..state.observed import Observed
 from ..state.rebuild import omit_options_that_wait
+from ..state.replica_check import ReplicaCheck
 from ..state.series import SilenceLimits
 from ..state.snapshot import Stage
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import kube_node_of
 from . import figures, memory_maps
+from .replica_lines import format_replica_lines
 from .snapshot_lines import format_snapshot_lines
 from .status_lines import format_data_kept_after_removal, format_status_lines
 
@@ -49,12 +52,17 @@ NO_PLAN: Result = {"steps": [], "remaining": [], "gates": [], "kept": []}
 
 
 def read_cluster_info(
-    client: Client, requested: Options, call: ModuleCall, limits: SilenceLimits | None = None
+    client: Client,
+    requested: Options,
+    call: ModuleCall,
+    limits: SilenceLimits | None = None,
+    *,
+    checks_replicas: bool = False,
 ) -> Result:
     """Read a cluster and return the result of `kaiwudb_cluster_info`, also if the cluster does not exist.
 
     `limits` says for how long tables of time series may receive no rows. If it is None, time series and failed
-    statements are not queried.
+    statements are not queried, and nothing is stored. Without `checks_replicas`, only known damage is reported.
     """
     names = Names(requested["name"], requested["namespace"])
     observed = look.read_cluster_objects(client, names, needs_volumes=None)
@@ -71,6 +79,7 @@ def read_cluster_info(
             "rebuild": None,
             "snapshot": None,
             "streams": [],
+            "replica_check": None,
             **figures.build_statistics_result(figures.Figures(), None, 0.0),
             "cluster": {"name": names.name, "namespace": names.namespace},
             "plan": None,
@@ -80,10 +89,12 @@ def read_cluster_info(
         }
     spec = resolve_spec({"name": names.name, "namespace": names.namespace}, observed.options_in_force)
     with contextlib.closing(Context(client, spec, observed, call)) as ctx:
-        return _read_existing_cluster_info(ctx, requested, limits)
+        return _read_existing_cluster_info(ctx, requested, limits, checks_replicas=checks_replicas)
 
 
-def _read_existing_cluster_info(ctx: Context, requested: Options, limits: SilenceLimits | None) -> Result:
+def _read_existing_cluster_info(
+    ctx: Context, requested: Options, limits: SilenceLimits | None, *, checks_replicas: bool
+) -> Result:
     client = ctx.client
     requested = dict(requested)
     backup_options = requested.pop("backup_options", {})  # only their location, which is not compared
@@ -97,6 +108,7 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
     backup = backups.read_backup_state(client, ctx.names, schedule, ctx.observed.at.timestamp())
     backup, unchecked = lost_cluster.add_hidden_backups(backup, ctx.observed, backup_options)
     snapshot = ctx.observed.snapshot
+    replicas = check_replicas_briefly(ctx, health if checks_replicas else None, stores_findings=limits is not None)
     cluster_info = build_cluster_info(
         ctx,
         health,
@@ -107,6 +119,7 @@ def _read_existing_cluster_info(ctx: Context, requested: Options, limits: Silenc
         database_figures=figures.Figures()
         if limits is None
         else figures.read_series_and_error_statistics(ctx, health, limits),
+        replicas=replicas,
         pod_problems=_read_pod_start_problems(ctx, crash_logs),
         damaged_pods=[pod for pod, log in crash_logs.items() if has_damaged_store(ctx.observed, pod, log)],
         stored_snapshot=judge_snapshot(ctx, snapshot) if snapshot and snapshot.stage is Stage.KEPT else DONE,
@@ -163,7 +176,7 @@ def _read_pod_start_problem(ctx: Context, pod_name: str, pod: Object | None, cra
 
 def _explain_crash(ctx: Context, log: str) -> str:
     """Return why the database crashed, according to its last log; "" if the log does not say."""
-    if NO_SPACE in log:
+    if NO_SPACE.search(log):
         return growth.explain_full_volume(ctx.spec, ctx.observed)
     return find_crash_cause(log)[0] if log else ""
 
@@ -177,6 +190,7 @@ def build_cluster_info(
     *,
     has_active_run: bool,
     database_figures: figures.Figures,
+    replicas: ReplicaCheck = ReplicaCheck(),  # noqa: B008 - it cannot change
     pod_problems: t.Mapping[str, str] = MappingProxyType({}),
     damaged_pods: t.Sequence[str] = (),
     stored_snapshot: Verdict = DONE,
@@ -204,6 +218,7 @@ def build_cluster_info(
     shown_drift = [f"could not be compared: {comparison_error}"] if comparison_error else drift
     streams = figures.build_stream_entries(database_figures, observed)
     data_lines = [
+        *format_replica_lines(replicas, observed),
         *format_snapshot_lines(observed, disks, stored_snapshot),
         *figures.format_stream_lines(streams),
         *figures.format_statistics_lines(database_figures, disks, now),
@@ -218,6 +233,8 @@ def build_cluster_info(
         data_lines=data_lines,
         damaged_pods=damaged_pods,
     )
+    if replicas.findings:
+        lines[0] += f" · TIME SERIES {replicas.answer.upper()}"
     if any(step.get("update") for step in pending_steps):
         lines.append("  update   playbook deploy brings objects of another release of the collection up to date")
     lines += [f"  {line}" for line in kept_options.format_options_kept_from_earlier_runs(plan_result["kept"])]
@@ -238,6 +255,7 @@ def build_cluster_info(
         "stores": [store.to_dict() for store in health.stores] if health else [],
         **figures.build_statistics_result(database_figures, disks, now),
         "streams": streams,
+        "replica_check": replica_check.build_module_result(replicas, observed) if replicas else None,
         "journal": {
             "cluster_id": journal.cluster_id,
             "initialized": dict(journal.initialized),

@@ -14,6 +14,7 @@ from ..._common.wording import user_option_name
 from ..._engine.errors import EngineError
 from ..context.context import POLL_SECONDS, Context
 from ..context.countdown import Countdown
+from ..context.gate_checks import refuse_failed_gates
 from ..gates import disruption, scale
 from ..gates.gate import Gate
 from ..plan.step import NodeStep, Step
@@ -25,6 +26,7 @@ from ..state.look import read_range_sizes
 from ..state.ranges import Range, format_ranges_by_table
 from ..state.records import Progress
 from ..state.stuck_ranges import find_stuck_ranges
+from . import moves
 from .part import Part
 from .volumes import old_stores
 from .volumes.identity import decommissioned_node_ids
@@ -150,6 +152,8 @@ def _wait_until_node_is_empty(
             handover.confirmed = 0
             ctx.report_progress(f"{node_text}   no replicas left (checked twice)")
             return
+        if remaining:
+            _halt_move_if_gate_fails(ctx, step, node_id)
         stalled_seconds = countdown.seconds_without_progress(time.time())
         if stalled_seconds > limit:
             countdown.reset_stall_time_for_next_run()
@@ -169,6 +173,18 @@ def _wait_until_node_is_empty(
             ctx.wait_for_pod_change(_LARGE_POLL_SECONDS)
         else:  # the last replicas move quickly
             ctx.wait_for_pod_change(0.5 if remaining < 5 and stalled_seconds < 10 else POLL_SECONDS)
+
+
+def _halt_move_if_gate_fails(ctx: Context, step: Step, node_id: int) -> None:
+    """Raise Refusal if a replica has become suspect, or a receiver has too little room. Keep the node then.
+
+    The database would otherwise go on to copy the damage, and to delete the sound replicas on the leaving node.
+    """
+    if failed := moves.find_failed_gates_during_move(ctx, step, node_id):
+        ctx.handover.changed = True
+        ctx.engine.recommission([node_id])
+        ctx.report_progress(f"node {node_id} ({step.pod or 'no pod'}) is active again, and keeps its other replicas")
+        refuse_failed_gates(ctx, failed, step)
 
 
 def _mark_leaving_and_count_replicas(ctx: Context, step: Step, node_id: int) -> int:
@@ -210,6 +226,6 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
 
 
 PARTS = {
-    Kind.DECOMMISSION: [Part(decommission_node_of_step, gates=gates_before_decommission)],
+    Kind.DECOMMISSION: [moves.BEFORE, Part(decommission_node_of_step, gates=gates_before_decommission)],
     Kind.RECOMMISSION: [Part(recommission_node)],
 }

@@ -19,6 +19,7 @@ from ..context.waiting import wait_until_done
 from ..plan.step_kinds import Kind
 from ..state.releases import running_releases, should_database_answer
 from ..state.verdict import DONE, Verdict
+from . import checkpoints
 from .part import Part
 
 # For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
@@ -39,10 +40,11 @@ def make_rows_durable(ctx: Context) -> None:
             ctx.write_journal(replace(journal, hardened={**journal.hardened, **unsafe}))
         for name in unsafe:
             set_and_wait(ctx, name, _DURABLE_VALUES[name][0])
-        if ctx.observed.journal.hardened:
+        if names := [name for name in ctx.observed.journal.hardened if name in _DURABLE_VALUES]:
             wait_until_done(ctx, lambda: _check_each_node_is_durable(ctx), ctx.run_progress.step, poll_seconds=1.0)
-            changed = ", ".join(f"{name} is {_DURABLE_VALUES[name][0]}" for name in ctx.observed.journal.hardened)
+            changed = ", ".join(f"{name} is {_DURABLE_VALUES[name][0]}" for name in names)
             ctx.report_progress(f"every node has its rows on disk: {changed} until the nodes have started again")
+        checkpoints.wait_until_moves_are_covered(ctx)
     except EngineError as error:
         if should_database_answer(ctx.observed):
             raise
@@ -69,7 +71,8 @@ def _check_each_node_is_durable(ctx: Context) -> Verdict:
 
 
 def restore_settings(ctx: Context) -> None:
-    """Give the settings that `make_rows_durable` has changed their earlier values."""
+    """Give the settings that a run has changed for a while their earlier values."""
+    checkpoints.restore_interval(ctx)
     hardened = ctx.observed.journal.hardened
     for name in _DURABLE_VALUES:
         if name in hardened:

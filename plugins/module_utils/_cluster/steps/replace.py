@@ -15,10 +15,11 @@ from ..._common.wording import user_option_name
 from ..._kube.errors import fallback_if_forbidden, suppress_http_status
 from ..context.context import Context
 from ..context.deletion import delete_object
+from ..context.replica_check import forget_last_check
 from ..context.waiting import wait_until_done
 from ..gates import scale
 from ..gates.gate import Gate
-from ..gates.replace import check_before_replacement
+from ..gates.replace import check_before_replacement, check_before_stopping_damaged_node, check_room_on_same_disk
 from ..plan.step import ReplaceStep
 from ..plan.step_kinds import Kind
 from ..spec.names import RETIRED
@@ -28,7 +29,7 @@ from ..state.lost_node import Loss
 from ..state.records import DirectoryCleanup, ReplacementProgress
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import is_retired
-from . import decommission, health
+from . import decommission, health, moves
 from .additions import remember_additions
 from .part import Part
 from .rollout import release_gates
@@ -49,8 +50,30 @@ _SILENT_NODE_PATIENCE = 60.0
 
 def gates_before_lost_volume_deletion(ctx: Context, step: ReplaceStep) -> list[Gate]:
     """Return the gates before the lost volume is deleted. Every node of the pod must be dead, also one that joined since."""
-    node_ids = tuple(row.id for row in ctx.observed.all_database_nodes_of(step.lost_node.pod))
-    return gates_before_replacement(ctx, step, node_ids)
+    rows = ctx.observed.all_database_nodes_of(step.lost_node.pod)
+    if step.lost_node.kind == Loss.DAMAGED and all(row.id in step.lost_node.before for row in rows):
+        return _gates_before_repair(ctx, step)
+    return gates_before_replacement(ctx, step, tuple(row.id for row in rows))
+
+
+def _gates_before_repair(ctx: Context, step: ReplaceStep) -> list[Gate]:
+    """Return the gates before a damaged node is stopped and loses its volume; [] once its claim is being deleted."""
+    node = ctx.observed.database_node_of(step.pod)
+    if lost_node.has_begun_storage_deletion(ctx.observed, step.lost_node):
+        return []
+    if node is None or not node.is_live:
+        return gates_before_replacement(ctx, step)
+    health = ctx.read_health()
+    gates = check_before_stopping_damaged_node(ctx.observed, health, node.id, step.pod)
+    if health and step.local and step.kube_node in ("", step.loss.kube_node):
+        gates.append(check_room_on_same_disk(health, node.id, keeps_old_store=ctx.spec.volumes != "wipe"))
+    return [*gates, *release_gates.check_new_pod_gets_running_release(ctx, step)]
+
+
+def _drain_other_damaged_nodes(ctx: Context, step: ReplaceStep) -> None:
+    for pod in step.drained_pods:
+        ctx.engine.drain(pod, ctx.spec.wait_timeout)
+        ctx.report_progress(f"{pod} is damaged too: it sends no copies and serves no clients until it is replaced")
 
 
 def gates_before_replacement(ctx: Context, step: ReplaceStep, dead_ids: tuple[int, ...] | None = None) -> list[Gate]:
@@ -76,6 +99,7 @@ def decommission_lost_node(ctx: Context, step: ReplaceStep) -> None:
     Otherwise it would only begin after 30 minutes, when the node counts as dead. Do not wait for the replicas.
     """
     _refuse_old_data_in_new_directory(ctx, step)
+    _drain_other_damaged_nodes(ctx, step)
     ctx.engine.decommission(list(step.ids))
 
     def check_marked_as_decommissioning() -> Verdict:
@@ -98,6 +122,7 @@ def delete_lost_volume(ctx: Context, step: ReplaceStep) -> None:
     lost = step.lost_node
     if not lost_node.has_begun_storage_deletion(ctx.observed, lost):
         _refuse_old_data_in_new_directory(ctx, step)
+        _drain_other_damaged_nodes(ctx, step)
     claim = {"name": ctx.names.claim_name(step.ordinal), "namespace": ctx.names.namespace, "uid": lost.claim}
     old_claim = {"kind": "PersistentVolumeClaim", "metadata": claim}
     volume = read_volume(ctx, step.ordinal) if step.local else None
@@ -329,6 +354,7 @@ def decommission_old_nodes(ctx: Context, step: ReplaceStep) -> None:
     """Decommission all former database nodes of the pod, and wait until they have no replicas left."""
     # Needed if a run was killed right after the pod joined, or if somebody emptied the store by hand.
     record_store_identities(ctx)
+    forget_last_check(ctx)
     for node_id in _old_node_ids(ctx, step):
         decommission.decommission_node(ctx, step, node_id)
 
@@ -345,8 +371,8 @@ def wait_until_fully_replicated(ctx: Context, step: ReplaceStep) -> None:
 
 
 PARTS = {
-    Kind.DECOMMISSION_LOST: [Part(decommission_lost_node, gates=gates_before_replacement)],
-    Kind.RELEASE_VOLUME: [Part(delete_lost_volume, gates=gates_before_lost_volume_deletion)],
+    Kind.DECOMMISSION_LOST: [moves.BEFORE, Part(decommission_lost_node, gates=gates_before_replacement)],
+    Kind.RELEASE_VOLUME: [moves.BEFORE, Part(delete_lost_volume, gates=gates_before_lost_volume_deletion)],
     Kind.CLEAN_DIRECTORY: [Part(archive_or_erase_old_store)],
     Kind.JOIN: [Part(wait_until_joined)],
     Kind.DRAINED: [

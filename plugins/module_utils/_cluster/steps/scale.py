@@ -19,7 +19,7 @@ from ..state.look import read_store_capacities
 from ..state.not_serving import describe_decommissioned_store
 from ..state.transfers import describe_rebalancing
 from ..state.verdict import DONE, Verdict
-from . import decommission, health
+from . import decommission, health, moves
 from .decommission import gates_before_pod_deletion
 from .part import Part
 from .rollout import statefulset
@@ -126,9 +126,11 @@ def _check_pod_gone(ctx: Context, pod: str) -> Verdict:
 
 
 PARTS = {
-    Kind.SCALE_OUT: [Part(add_pod, gates=check_releases_before_step)],
+    Kind.SCALE_OUT: [moves.BEFORE, Part(add_pod, gates=check_releases_before_step)],
     Kind.SCALE_IN: [
+        moves.BEFORE,
         Part(decommission_last_node, gates=gates_before_scale_in),
+        moves.AFTER,
         Part(remove_last_pod, gates=gates_before_pod_deletion),
     ],
 }

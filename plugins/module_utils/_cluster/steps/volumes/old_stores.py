@@ -16,6 +16,7 @@ from ...plan.step import OldStoreStep
 from ...plan.step_kinds import Kind
 from ...spec.names import RETIRED
 from ...state.volumes import is_retired
+from .. import moves
 from ..objects import set_annotations, wait_until_deleted
 from ..part import Part
 from .binding import read_claim, read_volume
@@ -123,6 +124,6 @@ def keep_archive_or_erase_volume(ctx: Context, ordinal: int, step_id: str) -> st
 
 
 PARTS = {
-    Kind.REUSE: [Part(delete_old_volume, gates=gates_before_store_deletion)],
-    Kind.DROP: [Part(delete_old_claim, gates=gates_before_store_deletion)],
+    Kind.REUSE: [moves.BEFORE, Part(delete_old_volume, gates=gates_before_store_deletion)],
+    Kind.DROP: [moves.BEFORE, Part(delete_old_claim, gates=gates_before_store_deletion)],
 }

@@ -22,7 +22,7 @@ from ...plan.volumes.claims import refuse_terminating_volume
 from ...spec.names import drop_empty_fields
 from ...state import revisions, volumes
 from ...state.verdict import Verdict, worst_verdict
-from .. import adopt, decommission, scale
+from .. import adopt, decommission, moves, scale
 from ..additions import remember_additions
 from ..part import Part
 from ..rollout import pod_places, statefulset
@@ -211,7 +211,9 @@ PARTS = {
         Part(give_volume_to_new_claim, gates=gates_before_claim_replacement),
     ],
     Kind.RENEW: [
+        moves.BEFORE,
         Part(decommission_node_for_resize, gates=gates_before_decommission_for_resize),
+        moves.AFTER,
         Part(replace_volume, gates=gates_before_volume_replacement),
     ],
 }

@@ -85,3 +85,25 @@ def test_crash_cause_is_found_in_the_log_of_a_container(log, why, lines):
 def test_engine_error_message_has_pod_and_sqlstate_if_they_are_known():
     assert str(errors.EngineError("sql", "no", "kw-0", "sql", "42601")) == "sql at kw-0: no (SQLSTATE 42601) [sql]"
     assert str(errors.EngineError("no_pod", "no")) == "engine: no [no_pod]"
+
+
+@pytest.mark.parametrize(
+    ("pattern", "log"),
+    [
+        (
+            errors.NO_SPACE,
+            "ERROR: kwbase server exited with error: failed to create engines: could not open rocksdb instance: IO error: "
+            "No space left on deviceWhile appending to file: /store/000004.sst: No space left on device\n"
+            'Failed running "start"',
+        ),
+        (errors.NO_SPACE, "log: exiting because of error: write /store/logs/kwbase.log: no space left on device"),
+        (
+            errors.STORE_IN_USE,
+            "ERROR: could not cleanup temporary directories from record file: could not lock temporary directory "
+            "/store/kwbase-temp23, may still be in use: IO error: While lock file: /store/kwbase-temp23/TEMP_DIR.LOCK: "
+            'Resource temporarily unavailable\nFailed running "start"',
+        ),
+    ],
+)
+def test_causes_of_a_failed_start_are_recognised_in_the_words_of_a_build_with_rocksdb(pattern, log):
+    assert pattern.search(errors.find_crash_cause(log)[0])

@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import AT_WORK
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.replica_check import ReplicaCheck
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.run_progress import RunProgress
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.series import SeriesReport, SeriesTable
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.figures import Figures
@@ -203,7 +204,10 @@ def record_queries(eu, clock, monkeypatch):
     ("page", "others"),
     [
         (OVERVIEW, {"ranges": [0, 30], "plan": [1, 31]}),
-        (OWN_PAGE, {"ranges": [0, 30], "plan": [1, 31], "series": [1, 31], "sizes": [1], "jobs": [1, 16, 31]}),
+        (
+            OWN_PAGE,
+            {"ranges": [0, 30], "plan": [1, 31], "series": [1, 31], "sizes": [1], "jobs": [1, 16, 31], "replicas": [1]},
+        ),
     ],
 )
 def test_database_is_queried_only_for_what_the_open_page_shows(fleet, record_queries, page, others):
@@ -274,14 +278,16 @@ def test_live_page_reads_the_state_as_unknown_and_not_bad_without_the_right_to_q
 def test_live_page_lists_tables_only_after_it_has_read_which_were_dropped(queried_at, tables):
     snapshot = view.ClusterSnapshot(engine=view.EngineAnswers(health=engine_health()))
     report = SeriesReport(queried_at, (), frozenset())
-    insight = view._build_database_statistics(snapshot, observed(), Figures(report), Masker(()))
+    insight = view._build_database_statistics(snapshot, observed(), Figures(report), ReplicaCheck(), Masker(()))
     assert (insight["tables"], insight["more_tables"]) == (tables, 0)
 
 
 @pytest.mark.parametrize(("connections", "has_charts"), [((None, None), False), ((None, 3), True)])
 def test_watcher_snapshot_gives_charts_without_sql_if_a_node_has_sent_metrics(connections, has_charts):
     snapshot = view.ClusterSnapshot(points=[metrics.Point(1, None, None, None, count, None) for count in connections])
-    assert bool(view._build_database_statistics(snapshot, observed(), Figures(), Masker(()))) is has_charts
+    assert (
+        bool(view._build_database_statistics(snapshot, observed(), Figures(), ReplicaCheck(), Masker(()))) is has_charts
+    )
 
 
 # ---- metrics

@@ -41,9 +41,9 @@ def test_option_state_decides_the_task(state, task):
 @pytest.mark.parametrize(("task", "effect", "own_methods"), [
     (ClusterTask, Effect.CHANGES_CLUSTER, "needs_existing_cluster build_context read_database describe_plan"),
     (RemovalTask, Effect.REMOVES_CLUSTER, "read_database"),
-    (SleepTask, Effect.CHANGES_CLUSTER, "read_database"),
+    *((task, Effect.CHANGES_CLUSTER, "read_database") for task in (SleepTask, ReplaceTask)),
     (AdoptTask, Effect.CHANGES_CLUSTER, "needs_existing_cluster read_database"),
-    *((task, Effect.CHANGES_CLUSTER, "") for task in (DecommissionTask, MaintenanceTask, ReplaceTask)),
+    *((task, Effect.CHANGES_CLUSTER, "") for task in (DecommissionTask, MaintenanceTask)),
 ])  # fmt: skip
 def test_each_task_of_the_cluster_modules_may_do_only_what_its_module_is_for(task, effect, own_methods):
     """For example, the maintenance of a node must not enlarge volumes or continue a rollback."""

@@ -21,6 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     Trait,
     format_step_summary,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import moves
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.remove import DELETE_FUNCTIONS
 
@@ -104,7 +105,9 @@ def test_each_flag_is_set_for_exactly_the_expected_step_kinds(name, kinds):
 
 def test_only_waiting_step_kinds_and_parts_count_as_no_change():
     assert [name for name, kind in STEP_KINDS.items() if Trait.ONLY_WAITS in kind.traits] == ["settle", "answer"]
-    waiting_parts = [name for name, parts in PARTS.items() for part in parts if not part.changes_cluster]
+    checks = (moves.BEFORE, moves.AFTER)
+    own_parts = ((name, part) for name, parts in PARTS.items() for part in parts if part not in checks)
+    waiting_parts = [name for name, part in own_parts if not part.changes_cluster]
     assert waiting_parts == ["issuance", "initialize", "template", "probe"]
 
 

@@ -149,14 +149,14 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
     "create": ("create ×6, volume ×3, initialize", (137, 38, 14, 15)),
-    "scale_out": ("volume, scale_out", (74, 18, 18, 4)),
-    "scale_in": ("scale_in", (84, 10, 33, 0)),
-    "upgrade": ("prepull, upgrade ×3", (168, 21, 70, 23)),
-    "options": ("reconfigure ×3", (206, 13, 61, 38)),
+    "scale_out": ("volume, scale_out", (75, 18, 21, 4)),
+    "scale_in": ("scale_in", (87, 10, 39, 0)),
+    "upgrade": ("prepull, upgrade ×3", (168, 21, 71, 23)),
+    "options": ("reconfigure ×3", (206, 13, 62, 38)),
     "larger_volumes": ("template", (50, 10, 7, 0)),
-    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (129, 27, 52, 0)),
+    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (131, 27, 56, 0)),
     "drain": ("extend, cordon, evict", (58, 11, 27, 0)),
-    "decommission": ("decommission", (51, 6, 25, 0)),
+    "decommission": ("decommission", (53, 6, 30, 0)),
     "pause": ("pause", (36, 4, 6, 0)),
     "settled": ("", (10, 0, 2, 0)),  # without a SQL session, each query is an exec
     "remove": ("remove ×5", (64, 18, 5, 0)),

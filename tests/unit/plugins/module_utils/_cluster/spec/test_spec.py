@@ -266,6 +266,7 @@ def test_only_gates_that_guard_no_data_are_accepted_values_for_waiving():
     assert set(WAIVABLE) == {
         "nodes_caught_up", "nodes_settled", "ranges_underreplicated", "ranges_steady", "jobs_running", "rollback_backup",
         "nodes_live", "place_kept", "ranges_can_move", "rolling_proven", "series_readable", "space", "template_expected",
+        "replicas_equal",  # a suspect replica may be sound
     }  # fmt: skip
 
 

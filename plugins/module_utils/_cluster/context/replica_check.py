@@ -1,0 +1,241 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Checks the replicas of time series, for gates, the status and the live page.
+
+1. Read where the ranges are, and what earlier checks have found.
+2. Read each node's log for failed writes and risky starts. If there are findings, follow the copies made since.
+3. Count the replicas for as long as the time allows: first those with findings, then the newest, then any.
+4. Store the findings in the journal's ConfigMap.
+
+It reads only, as far as the database is concerned, and applications do not notice it.
+"""
+
+from __future__ import annotations
+
+import random
+import time
+import typing as t
+from dataclasses import replace
+
+from ..._common.log import log_ignored_error, suppress
+from ..._common.types import Object
+from ..._common.wording import join_first_few, pluralize
+from ..._engine import series_log
+from ..._engine.errors import EngineError
+from ..._engine.release_pairs import parse_build
+from ..._engine.replica_counts import Comparison, Layout, SeriesRange, compare_replicas, read_layout
+from ..._engine.series_log import NodeLog
+from ..._kube.errors import KubeError
+from ..state import lost_node, replica_damage, replica_findings
+from ..state.engine_health import EngineHealth
+from ..state.observed import Observed
+from ..state.pods import container_start_time, is_pod_ready, may_database_be_running, restart_count_of
+from ..state.replica_check import Coverage, NodeRisk, ReplicaCheck, add_stored_findings
+from ..state.replica_findings import Fault, Finding
+from .context import Context
+from .pod_scripts import run_in_each_pod
+
+STATUS_SECONDS = 10.0  # for counting, in the status and on the live page
+_LOG_FILES = 20  # the newest ones of each node, of 10 MB each
+_NEWEST_LOG_FILES = 2
+_REUSE_SECONDS = 60.0
+_RECOVERY_SECONDS = 60.0  # after the start of a container
+_LONGEST_TRANSFER = 6 * 3600  # seconds by which a copy may have begun before the first finding
+
+
+def check_replicas(ctx: Context, seconds: float, *, stores_findings: bool = True) -> ReplicaCheck:
+    """Check the replicas, and count them for up to `seconds`. With 0, look only at what the logs have lately."""
+    observed = ctx.observed
+    if not ctx.profile.has_time_series or not observed.initialized:
+        return ReplicaCheck()
+    stored = replica_findings.read_stored_findings(observed)
+    layout = _read_layout(ctx)
+    if layout is None:
+        unknown = ReplicaCheck(gaps=("the database does not tell where its time series are",))
+        return add_stored_findings(unknown, observed)
+    if not layout.ranges and not stored:
+        return ReplicaCheck()
+    files = _LOG_FILES if seconds else _NEWEST_LOG_FILES
+    logs = read_logs(ctx, files)
+    while seconds and _is_recovery_still_to_come(observed, logs):
+        time.sleep(1)
+        logs = read_logs(ctx, files)
+    findings = _find_faults_in_logs(ctx, logs, stored, layout, files)
+    comparison = _count(ctx, layout, findings, logs, seconds)
+    findings = replica_damage.add_short_replicas(findings, comparison, time.time())
+    findings = replica_damage.select_findings_in_force(findings, observed, layout)
+    if stores_findings:
+        _store_findings(ctx, findings)
+    return _build_check(observed, layout, findings, comparison, logs)
+
+
+def check_replicas_briefly(ctx: Context, health: EngineHealth | None, *, stores_findings: bool) -> ReplicaCheck:
+    """Check the replicas for somebody who waits. If the answer might never come, return only what is stored."""
+    if health and not health.assess_replication(ctx.observed).unavailable:
+        with suppress(KubeError):
+            return check_replicas(ctx, STATUS_SECONDS, stores_findings=stores_findings)
+    return add_stored_findings(ReplicaCheck(), ctx.observed)
+
+
+def check_replicas_once(ctx: Context, seconds: float | None = None) -> ReplicaCheck:
+    """Check the replicas, unless the run has just done so, and no pod has started or stopped serving since.
+
+    By default, count for as long as the option `wait_timeout` allows.
+    """
+    pods = {name: _describe_process(pod) for name, pod in ctx.observed.pods.items()}
+    last = ctx.handover.notes.get("replica_check")
+    if last and time.time() - last["at"] < _REUSE_SECONDS and pods.items() <= last["pods"].items():
+        return ReplicaCheck.from_dict(last["result"])
+    check = check_replicas(ctx, seconds or ctx.spec.wait_timeout)
+    ctx.handover.notes["replica_check"] = {"at": time.time(), "pods": pods, "result": check.to_dict()}
+    return check
+
+
+def forget_last_check(ctx: Context) -> None:
+    """Let the next gate check the replicas again. Call this when ranges move."""
+    ctx.handover.notes.pop("replica_check", None)
+
+
+def _describe_process(pod: Object) -> str:
+    return f"{pod['metadata'].get('uid')} {restart_count_of(pod)} {is_pod_ready(pod)}"
+
+
+def _read_layout(ctx: Context) -> Layout | None:
+    if ctx.observed.nodes is None:
+        return None
+    try:
+        return read_layout(ctx.engine.run_query)
+    except EngineError:
+        log_ignored_error()
+        return None
+
+
+def _list_running_nodes(observed: Observed) -> dict[str, int]:
+    """Return the node ids by pod, also of pods that are not ready."""
+    pods = (name for name, pod in observed.pods.items() if may_database_be_running(pod))
+    nodes = {pod: observed.database_node_of(pod) for pod in pods}
+    # Until a replaced pod has joined, the database knows only its former node.
+    return {pod: node.id for pod, node in nodes.items() if node and not _has_lost_its_store(observed, pod, node.id)}
+
+
+def _has_lost_its_store(observed: Observed, pod: str, node: int) -> bool:
+    replacement = lost_node.find_replacement_in_journal(observed, pod)
+    return bool(replacement and node in replacement.before and lost_node.is_old_storage_deleted(observed, replacement))
+
+
+def read_logs(ctx: Context, files: int = _NEWEST_LOG_FILES) -> dict[int, NodeLog]:
+    """Return the events in the newest log files by node id, without the nodes whose logs cannot be read."""
+    nodes = _list_running_nodes(ctx.observed)
+    outputs = run_in_each_pod(ctx, nodes, series_log.build_events_script(files))
+    return {nodes[pod]: log for pod, output in outputs.items() if (log := series_log.parse_events(output))}
+
+
+def _is_recovery_still_to_come(observed: Observed, logs: t.Mapping[int, NodeLog]) -> bool:
+    """Return whether a node has just started. It is ready some seconds before its log tells how it has recovered."""
+    running = _list_running_nodes(observed)
+    starts = ((logs[node], container_start_time(observed.pods[pod])) for pod, node in running.items() if node in logs)
+    return any(start and log.recovered_at < start <= time.time() < start + _RECOVERY_SECONDS for log, start in starts)
+
+
+def _find_faults_in_logs(
+    ctx: Context, logs: t.Mapping[int, NodeLog], stored: t.Sequence[Finding], layout: Layout, files: int
+) -> list[Finding]:
+    releases = {node.id: parse_build(node.build) for node in ctx.observed.nodes or ()}
+    logged = (
+        replica_damage.find_faults_in_log(node, log, layout, may_mix_devices=series_log.may_mix_devices(releases[node]))
+        for node, log in logs.items()
+    )
+    findings = replica_findings.merge_findings(stored, *logged)
+    spreading = [item for item in findings if item.fault is Fault.FAILED_WRITE or item.span.table_id in layout.tables]
+    if not spreading:
+        return findings
+    nodes = _list_running_nodes(ctx.observed)
+    script = series_log.build_transfers_script(files, spreading[0].since - _LONGEST_TRANSFER)
+    parsed = {nodes[pod]: series_log.parse_transfers(text) for pod, text in run_in_each_pod(ctx, nodes, script).items()}
+    transfers = {node: own for node, own in parsed.items() if own is not None and node in logs}
+    return replica_damage.follow_copies(findings, transfers, layout)
+
+
+def _count(
+    ctx: Context, layout: Layout, findings: t.Sequence[Finding], logs: t.Mapping[int, NodeLog], seconds: float
+) -> Comparison:
+    # A range and the log name the end of a table's last span differently.
+    found = {(finding.span.table_id, finding.span.first) for finding in findings}
+    received = {(span.table_id, span.first) for log in logs.values() for span in log.received}
+    short = {finding.span for finding in findings if finding.fault is Fault.SHORT}
+    mixed_up = [finding for finding in findings if finding.fault in (Fault.RISKY_START, Fault.BAD_COPY)]
+    # Others come in random order, so that no range is left out by every check.
+    shuffled = random.sample(layout.ranges, len(layout.ranges))
+
+    def rank(item: SeriesRange) -> tuple[bool, bool]:
+        start = item.span.table_id, item.span.first
+        return start not in found, start not in received
+
+    try:
+        return compare_replicas(
+            ctx.engine.run_query,
+            sorted(shuffled, key=rank),
+            layout.live_nodes,
+            seconds,
+            may_have_extra_rows=lambda node, item: replica_damage.is_affected(mixed_up, node, item.span),
+            is_known_short=lambda item: item.span in short,
+        )
+    except EngineError as error:
+        log_ignored_error()
+        return Comparison(error=error.text)
+
+
+def _store_findings(ctx: Context, findings: t.Sequence[Finding]) -> None:
+    """Store the findings if they have changed. An account that may only read goes without."""
+    names = ctx.names
+    configmaps = ctx.observed.objects["ConfigMap"]
+    entries = replica_findings.build_changed_entries(ctx.observed, findings)
+    if not entries or ctx.call.check or names.journal not in configmaps:
+        return
+    with suppress(KubeError):
+        written = ctx.client.patch("ConfigMap", names.journal, names.namespace, {"data": entries})
+        ctx.observed = ctx.observed.with_replaced_objects(ConfigMap={**configmaps, names.journal: written})
+
+
+def _build_check(
+    observed: Observed, layout: Layout, findings: t.Sequence[Finding], comparison: Comparison, logs: t.Collection[int]
+) -> ReplicaCheck:
+    compared = {*comparison.equal, *(replica.range for replica in comparison.short)}
+    rows = sum(max(counts.values()) for counts in comparison.equal.values())
+    coverage = Coverage(len(layout.ranges), len(compared), len({item.table for item in compared}), rows, len(logs))
+    check = ReplicaCheck(coverage, gaps=tuple(_list_gaps(observed, layout, comparison, len(compared), logs)))
+    if not findings:
+        return check
+    sound_nodes = replica_damage.find_sound_nodes(findings, observed, layout)
+    risks = {
+        node.id: NodeRisk(
+            tuple(replica_damage.list_tables_that_need_node(sound_nodes, node.id)),
+            tuple(replica_damage.choose_nodes_to_drain(sound_nodes, node.id)),
+        )
+        for node in observed.nodes or ()
+    }
+    tables = sorted({item.table for item, nodes in sound_nodes.items() if not nodes})
+    return replace(check, findings=tuple(findings), risks=risks, tables_without_sound_replica=tuple(tables))
+
+
+def _list_gaps(
+    observed: Observed, layout: Layout, comparison: Comparison, compared: int, logs: t.Collection[int]
+) -> t.Iterator[str]:
+    """Yield what the check could not look at, and why."""
+    holders = {node for item in layout.ranges for node in item.nodes}
+    members = [node.id for node in observed.member_nodes() if node.id in holders]
+
+    def name_pods(nodes: t.Iterable[int]) -> str:
+        return join_first_few(
+            [replica_findings.find_pod_of_node(observed, node) or f"node {node}" for node in nodes], 5
+        )
+
+    if down := [node for node in members if node not in layout.live_nodes]:
+        yield f"{name_pods(down)} is down"
+    if unread := [node for node in members if node not in logs and node not in down]:
+        yield f"the log of {name_pods(unread)} cannot be read (logs/TsEngine.*.log in its store)"
+    if comparison.undecided:
+        yield f"the counts of {pluralize(len(comparison.undecided), 'range')} differ, but may still catch up"
+    countable = sum(len(item.nodes & layout.live_nodes) > 1 for item in layout.ranges)
+    if left := countable - compared - len(comparison.undecided):
+        yield f"{pluralize(left, 'range')} could not be counted: {comparison.error or 'the time was over'}"

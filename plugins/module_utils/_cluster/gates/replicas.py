@@ -1,0 +1,40 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The gate that keeps a damaged replica of a time series from spreading, and the last sound one from going. Pure."""
+
+from __future__ import annotations
+
+from ..._common.wording import user_option_name
+from ..state import replica_check
+from ..state.observed import Observed
+from ..state.replica_check import Answer, ReplicaCheck
+from .gate import Gate
+
+NAME = "replicas_equal"
+
+
+def check_replicas_are_equal(check: ReplicaCheck, observed: Observed) -> Gate:
+    """Return the gate that fails if a replica is damaged or suspect. It holds if that is unknown."""
+    if not check.findings:
+        return Gate(NAME, check.answer.value, Answer.EQUAL.value, True)
+    sentence, command = replica_check.describe_repair(check, observed)
+    problem = replica_check.describe_findings(check, observed)
+    remedy = f"Run again after the repair. {sentence} {command}"
+    return Gate(NAME, check.answer.value, Answer.EQUAL.value, False, f"{problem}.", remedy=remedy)
+
+
+def check_sound_replica_remains(check: ReplicaCheck, observed: Observed, node_ids: tuple[int, ...]) -> Gate:
+    """Return the gate that holds if every range of these nodes has a sound replica on another one."""
+    if not check.findings:
+        return check_replicas_are_equal(check, observed)
+    limit = "a sound one remains"
+    tables = sorted({table for node in node_ids for table in check.risk_of(node).needed_for})
+    if not tables:
+        return Gate(NAME, limit, limit, True)
+    sentence, command = replica_check.describe_way_through_backup(check, tables)
+    if pod := replica_check.find_pod_to_repair(check, observed):
+        sentence, command = replica_check.describe_repair(check, observed)
+        sentence = f"This node has the last sound replica of a range of {', '.join(tables[:3])}, so {pod} comes first. {sentence}"
+    waiver = f"To replace it anyway, set {user_option_name('waive')}={NAME}."
+    problem = replica_check.describe_findings(check, observed)
+    return Gate(NAME, check.answer.value, limit, False, f"{problem}.", remedy=f"{waiver} {sentence} {command}")

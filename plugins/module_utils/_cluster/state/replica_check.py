@@ -1,0 +1,194 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The result of a check of replicas, in words, and the repair that it calls for. Pure."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import asdict, dataclass, field, replace
+
+from ..._common.times import format_utc
+from ..._common.types import StrEnum
+from ..._common.wording import format_playbook_command, join_first_few, pluralize
+from .observed import Observed
+from .replica_findings import Fault, Finding, find_pod_of_node, merge_findings, read_stored_findings
+
+_MOST_NAMED = 3
+
+
+class Answer(StrEnum):
+    """What a check says about the replicas."""
+
+    EQUAL = "equal"  # in their numbers of rows; values are not compared
+    UNKNOWN = "unknown"
+    SUSPECT = "suspect"
+    DAMAGED = "damaged"
+
+
+@dataclass(frozen=True)
+class Coverage:
+    """How much a check has looked at."""
+
+    ranges: int = 0  # of time series
+    compared: int = 0  # ranges whose replicas were found equal or short
+    tables: int = 0  # with such a range
+    rows: int = 0  # in the equal ranges
+    logs: int = 0  # nodes whose log was read
+
+
+@dataclass(frozen=True)
+class NodeRisk:
+    """What the replacement of a node has to consider."""
+
+    needed_for: tuple[str, ...] = ()  # tables that would have a range without a sound replica
+    drained: tuple[int, ...] = ()  # other nodes that must give up their leases, or they would send bad copies
+
+
+@dataclass(frozen=True)
+class ReplicaCheck:
+    """The result of one check. A cluster without time series has an empty one."""
+
+    coverage: Coverage = field(default_factory=Coverage)
+    findings: tuple[Finding, ...] = ()  # the oldest first
+    gaps: tuple[str, ...] = ()  # what could not be checked, and why
+    risks: t.Mapping[int, NodeRisk] = field(default_factory=dict)  # by node id, if there are findings
+    tables_without_sound_replica: tuple[str, ...] = ()
+
+    def __bool__(self) -> bool:
+        return bool(self.coverage.ranges or self.findings or self.gaps)
+
+    @property
+    def answer(self) -> Answer:
+        if any(finding.fault is Fault.SHORT for finding in self.findings):
+            return Answer.DAMAGED
+        if self.findings:
+            return Answer.SUSPECT
+        return Answer.UNKNOWN if self.gaps else Answer.EQUAL
+
+    @property
+    def nodes(self) -> list[int]:
+        """The nodes with findings. The one with the oldest comes first, because its damage may have spread."""
+        return list(dict.fromkeys(finding.node for finding in self.findings))
+
+    def risk_of(self, node: int) -> NodeRisk:
+        return self.risks.get(node, NodeRisk())
+
+    def to_dict(self) -> dict[str, t.Any]:
+        """Return the check as JSON, for the next call of a run."""
+        risks = {str(node): asdict(risk) for node, risk in self.risks.items()}
+        return {**asdict(self), "findings": [finding.to_dict() for finding in self.findings], "risks": risks}
+
+    @classmethod
+    def from_dict(cls, stored: t.Mapping[str, t.Any]) -> ReplicaCheck:
+        return cls(
+            Coverage(**stored["coverage"]),
+            tuple(map(Finding.from_dict, stored["findings"])),
+            tuple(stored["gaps"]),
+            {
+                int(node): NodeRisk(tuple(risk["needed_for"]), tuple(risk["drained"]))
+                for node, risk in stored["risks"].items()
+            },
+            tuple(stored["tables_without_sound_replica"]),
+        )
+
+
+def add_stored_findings(check: ReplicaCheck, observed: Observed) -> ReplicaCheck:
+    """Return an earlier or empty check with what other checks have found, and without the nodes that have left."""
+    gone = {node.id for node in observed.nodes or () if node.is_decommissioning and not node.is_live}
+    findings = merge_findings(check.findings, read_stored_findings(observed))
+    return replace(check, findings=tuple(finding for finding in findings if finding.node not in gone))
+
+
+def describe_coverage(check: ReplicaCheck) -> str:
+    """Return what was compared, such as `equal row counts in all 10 ranges of 2 time series (9,000 rows), …`."""
+    coverage = check.coverage
+    logs = f"the log{'s' * (coverage.logs != 1)} of {pluralize(coverage.logs, 'node')}"
+    share = "all" if coverage.compared == coverage.ranges else f"{coverage.compared:,} of"
+    ranges = f"{share} {coverage.ranges:,} range{'s' * (coverage.ranges != 1)}"
+    if check.findings:
+        return (
+            f"compared the row counts of {ranges}, and read {logs}" if coverage.ranges else "found by an earlier check"
+        )
+    counts = f"equal row counts in {ranges} of {coverage.tables:,} time series ({coverage.rows:,} rows)"
+    parts = [counts] if coverage.compared else ["no row counts compared"]
+    return ", and ".join([*parts, f"no fault in {logs}"] if coverage.logs else parts)
+
+
+def select_worst_finding(check: ReplicaCheck, node: int) -> Finding:
+    own = [finding for finding in check.findings if finding.node == node]
+    return next((finding for finding in own if finding.fault is Fault.SHORT), own[0])
+
+
+def list_tables_of_node(check: ReplicaCheck, node: int) -> list[str]:
+    return list(dict.fromkeys(finding.table for finding in check.findings if finding.node == node))
+
+
+def describe_node(check: ReplicaCheck, observed: Observed, node: int) -> str:
+    """Return what is wrong with a node's replicas, as a sentence without its full stop."""
+    worst = select_worst_finding(check, node)
+    tables = join_first_few(list(dict.fromkeys([worst.table, *list_tables_of_node(check, node)])), _MOST_NAMED)
+    name = f"{find_pod_of_node(observed, node) or 'no pod'} (node {node})"
+    return f"{name} is {worst.verdict} for {tables}: {worst.evidence}"
+
+
+def describe_findings(check: ReplicaCheck, observed: Observed) -> str:
+    return join_first_few([describe_node(check, observed, node) for node in check.nodes], _MOST_NAMED, "; ")
+
+
+def find_pod_to_repair(check: ReplicaCheck, observed: Observed) -> str:
+    """Return the pod that `replace_node` should repair next; "" if none can go without the last sound replica."""
+    pods = (find_pod_of_node(observed, node) for node in check.nodes if not check.risk_of(node).needed_for)
+    return next(filter(None, pods), "") if observed.replicas > 1 and not observed.keeps_single_copy else ""
+
+
+def list_tables_to_restore(check: ReplicaCheck, observed: Observed) -> list[str]:
+    """Return the tables that no replacement of a node can repair."""
+    if find_pod_to_repair(check, observed):
+        return list(check.tables_without_sound_replica)
+    return sorted({table for node in check.nodes for table in check.risk_of(node).needed_for})
+
+
+def format_restore_names(tables: t.Sequence[str]) -> str:
+    """Return the value of `kaiwudb_restore_tables` that restores these tables beside the damaged ones."""
+    return ",".join(f"{table}={table}_restored" for table in tables)
+
+
+def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, str]:
+    """Return a sentence and a command for tables that have no sound replica."""
+    since = min(finding.since for finding in check.findings)
+    sentence = (
+        f"No sound replica would remain of {join_first_few(tables, _MOST_NAMED)}. Restore a backup from before "
+        f"{format_utc(since)} under other names (kaiwudb_restore_backup chooses it), copy the newer rows that are "
+        "right, then drop the damaged tables and rename the restored ones:"
+    )
+    return sentence, format_playbook_command("restore", restore_tables=format_restore_names(tables))
+
+
+def describe_repair(check: ReplicaCheck, observed: Observed) -> tuple[str, str]:
+    """Return a sentence and the command with which the repair begins."""
+    if pod := find_pod_to_repair(check, observed):
+        sentence = f"To repair this, stop {pod}, keep its store aside, and copy its data from the other nodes:"
+        return sentence, format_playbook_command("replace_node", node=pod)
+    return describe_way_through_backup(check, list_tables_to_restore(check, observed))
+
+
+def build_module_result(check: ReplicaCheck, observed: Observed) -> dict[str, t.Any]:
+    """Return the key `replica_check` of a module's result."""
+    nodes = [(node, select_worst_finding(check, node)) for node in check.nodes]
+    return {
+        "answer": str(check.answer),
+        **asdict(check.coverage),
+        "gaps": list(check.gaps),
+        "nodes": [
+            {
+                "id": node,
+                "pod": find_pod_of_node(observed, node) or None,
+                "answer": worst.verdict,
+                "tables": list_tables_of_node(check, node),
+                "evidence": worst.evidence,
+            }
+            for node, worst in nodes
+        ],
+        "replace": find_pod_to_repair(check, observed) or None,
+        "restore": list_tables_to_restore(check, observed),
+    }

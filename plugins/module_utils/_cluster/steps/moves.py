@@ -1,0 +1,115 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Guards the moves of time series: checks the replicas before and after, and watches the nodes meanwhile."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+
+from ..._common.errors import TaskError
+from ..context import replica_check
+from ..context.context import Context
+from ..context.gate_checks import wait_for_gates
+from ..gates import replicas, scale
+from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
+from ..plan.step import OldStoreStep, ReplaceStep, Step
+from ..plan.step_kinds import STEP_KINDS, Kind, Trait, kind_of_step
+from ..state import lost_node
+from ..state.lost_node import Loss
+from ..state.replica_check import describe_coverage, describe_repair
+from . import checkpoints
+from .part import Part
+
+_WATCH_SECONDS = 10.0
+
+
+def needs_check_before(ctx: Context, step: Step) -> bool:
+    """Return whether the step moves or gives up data, and can still be refused."""
+    observed = ctx.observed
+    if not step.has(Trait.MOVES_DATA) or not observed.initialized:
+        return False
+    if isinstance(step, ReplaceStep):
+        return step.kind != Kind.DRAINED and not lost_node.has_begun_storage_deletion(observed, step.lost_node)
+    if isinstance(step, OldStoreStep):
+        return step.decommissioned_id is not None
+    node = observed.database_node_of(step.pod)
+    if step.has(Trait.ADDS_NODE):  # a pod that returns with its data may be what the cluster needs to serve
+        is_new_node = observed.nodes is not None and (node is None or bool(node.is_decommissioning))
+        return is_new_node and step.ordinal >= observed.replicas
+    return True
+
+
+def evaluate_replica_gates(ctx: Context, step: Step) -> list[Gate]:
+    """Check the replicas, and return the gate for this step; [] if there are no time series."""
+    check = replica_check.check_replicas_once(ctx)
+    if not check:
+        return []
+    if isinstance(step, ReplaceStep) and step.loss.kind != Loss.LEFT:
+        return [replicas.check_sound_replica_remains(check, ctx.observed, step.lost_node.ids)]
+    return [replicas.check_replicas_are_equal(check, ctx.observed)]
+
+
+def require_equal_replicas(ctx: Context, step: Step) -> None:
+    """Raise Refusal if a replica is damaged or suspect."""
+    if ctx.profile.has_time_series and ctx.observed.initialized:
+        wait_for_gates(ctx, lambda: evaluate_replica_gates(ctx, step), step)
+
+
+def prepare_move(ctx: Context, step: Step) -> None:
+    """Let the nodes write checkpoints often, and check the replicas."""
+    if not needs_check_before(ctx, step):
+        return
+    node = ctx.observed.database_node_of(step.pod)
+    is_emptied = step.has(Trait.EMPTIES_NODE)
+    if not isinstance(step, OldStoreStep):
+        checkpoints.make_frequent(ctx)
+    if is_emptied and node and node.is_decommissioning:  # it is watched while it has replicas, and checked afterwards
+        return
+    if is_emptied and node and node.is_live:
+        checkpoints.wait_until_frequent(ctx, step)
+    require_equal_replicas(ctx, step)
+
+
+def find_failed_gates_during_move(ctx: Context, step: Step, leaving_id: int) -> list[Gate]:
+    """Return the gates that a move has broken: a node has logged a fault, or a receiver runs out of room.
+
+    This looks only every ten seconds, and counts no rows. The replicas of a dead node are replaced in any case.
+    """
+    notes = ctx.handover.notes
+    replica_check.forget_last_check(ctx)
+    is_due = time.time() - notes.get("move_watched_at", 0.0) >= _WATCH_SECONDS
+    if not (is_due and ctx.profile.has_time_series and step.has(Trait.EMPTIES_NODE)):
+        return []
+    notes["move_watched_at"] = time.time()
+    if not any(node.id == leaving_id and node.is_live for node in ctx.refresh_database_nodes().nodes or ()):
+        return []
+    check = replica_check.check_replicas(ctx, 0)
+    health = ctx.read_health() if check.coverage.ranges else None
+    gates = [replicas.check_replicas_are_equal(check, ctx.observed)] if check.findings else []
+    gates += [scale.check_receivers_have_room(ctx.observed, health, {leaving_id}, copies=1)] if health else []
+    return select_failed_gates(mark_waived_gates(gates, ctx.spec.waive))
+
+
+def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
+    """Check the replicas after a run that has moved them or restarted their nodes, and say what was compared.
+
+    Raise TaskError if one is damaged or suspect.
+    """
+    traits = {trait for step_id in step_ids for trait in STEP_KINDS[kind_of_step(step_id)].traits}
+    has_restarted = Trait.RESTARTS_PODS in traits and ctx.spec.is_replicated
+    if Trait.MOVES_DATA not in traits and not has_restarted:
+        return
+    check = replica_check.check_replicas_once(ctx, None if Trait.MOVES_DATA in traits else replica_check.STATUS_SECONDS)
+    if check:
+        ctx.report_progress(f"replicas {check.answer}: {describe_coverage(check)}")
+        gate = replicas.check_replicas_are_equal(check, ctx.observed)
+        if select_failed_gates(mark_waived_gates([gate], ctx.spec.waive)):
+            cause = f"all steps are done, but {gate.sentence}"
+            raise TaskError(
+                cause, gate.name, " ".join(describe_repair(check, ctx.observed)), gates=[gate.to_module_result()]
+            )
+
+
+BEFORE = Part(prepare_move, changes_cluster=False)  # the run restores the interval of checkpoints when it ends
+AFTER = Part(require_equal_replicas, changes_cluster=False)

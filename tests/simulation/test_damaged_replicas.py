@@ -1,0 +1,270 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Whole runs on a database whose replicas of time series can be empty or have wrong values."""
+
+import re
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
+    DecommissionTask,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
+
+from tests.support.cluster.runs import KW, failure, killed, list_printed_options, refused, run_in_calls, run_once
+from tests.support.cluster.series_world import INTERVAL, SeriesWorld
+
+GATE = "replicas_equal"
+SCALE_IN = {"replicas": 3, "volumes": "wipe"}
+PROOF = "replicas equal: equal row counts in all 6 ranges of 1 time series (6,000 rows), and no fault in the logs of"
+
+
+def read_status(world):
+    return read_cluster_info(world, KW, ModuleCall(who="ann", run_id="s"), {}, checks_replicas=True)
+
+
+def repair(world, pod, **options):
+    return run_once(world, ReplaceTask, options, node=pod, kubernetes_node="", lost=False)
+
+
+def follow_repair(world, message):
+    [options] = list_printed_options(message)
+    return repair(world, options["node"])
+
+
+def with_empty_replica(clock, node=2, **arguments):
+    world = SeriesWorld(clock, **arguments)
+    world.empty.add((1, node))
+    return world
+
+
+def test_scale_in_ends_with_what_was_compared(clock):
+    world = SeriesWorld(clock, replicas=5)
+    result = run_once(world, options=SCALE_IN)
+    assert result["progress"][-1].startswith(PROOF)
+    assert not [warning for warning in result["warnings"] if "replica" in warning]
+    assert world.is_sound()
+
+
+def test_scale_in_over_short_calls_counts_no_more_often(clock):
+    whole, cut = SeriesWorld(clock, replicas=4), SeriesWorld(clock, replicas=4)
+    run_once(whole, options=SCALE_IN)
+    run_in_calls(cut, options=SCALE_IN, seconds=5)
+    assert 0 < cut.counted <= whole.counted
+
+
+def test_settled_deploy_makes_no_check(clock):
+    world = with_empty_replica(clock)
+    run_once(world)
+    assert not run_once(world)["changed"]
+    assert world.counted == 0
+
+
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize(
+    "task",
+    [
+        {"options": SCALE_IN},
+        {"options": {"replicas": 5}},
+        {"task_class": DecommissionTask, "node": "kw-3", "state": "decommissioned"},
+    ],
+    ids=["scale_in", "scale_out", "decommission"],
+)
+def test_no_data_moves_beside_an_empty_replica(clock, task, check):
+    world = with_empty_replica(clock, replicas=4)
+    before = {key: set(nodes) for key, nodes in world.ranges.items()}
+    evidence = r"kw-1 \(node 2\) is damaged for plant.meters: its replica of range 1 has 0 of 1,000 rows"
+    with refused(GATE, f"{evidence}.*replace_node -e kaiwudb_node=kw-1$"):
+        run_once(world, check=check, **task)
+    assert world.ranges == before
+    assert world.writes == ([] if check else ["patch ConfigMap/kw-journal"])
+
+
+def test_scale_in_stops_at_a_failed_write_and_ends_after_the_printed_repair(clock):
+    world = SeriesWorld(clock, replicas=4)
+    world.full.add(1)
+    error = failure(run_once, world, options=SCALE_IN)
+    assert error.reason == GATE
+    assert "kw-0 (node 1) is suspect for plant.meters: it could not write a range" in error.msg
+    assert not world.engine[4]["leaving"]
+    assert 4 in world.stores.values()
+    assert world.settings[INTERVAL] == "1m0s"
+    follow_repair(world, error.msg)
+    run_once(world, options=SCALE_IN)
+    assert world.is_sound()
+
+
+def test_volume_stays_if_the_last_replica_arrives_empty_without_a_line_in_the_log(clock):
+    world = SeriesWorld(clock, replicas=4)
+
+    def lose_last_copy(range_id, old, new):
+        world.empty |= set() if world._count_replicas(old) else {(range_id, new)}
+
+    world.after_move = lose_last_copy
+    with refused(GATE, "has 0 of 1,000 rows"):
+        run_once(world, options=SCALE_IN)
+    assert world.node_id_on(3) == 4
+
+
+def test_gate_can_be_waived(clock):
+    world = with_empty_replica(clock, replicas=4)
+    result = run_once(world, options={**SCALE_IN, "waive": [GATE]})
+    assert world.replicas == 3
+    assert any("were found damaged or suspect" in warning for warning in result["warnings"])
+
+
+def test_database_that_cannot_count_only_causes_a_warning(clock):
+    world = SeriesWorld(clock, replicas=4)
+    world.count_error = "unknown function: get_range_count()"
+    result = run_once(world, options=SCALE_IN)
+    assert world.replicas == 3
+    assert result["progress"][-1].startswith("replicas unknown: no row counts compared")
+    assert any("6 ranges could not be counted: unknown function" in warning for warning in result["warnings"])
+
+
+@pytest.mark.parametrize(("release", "interval"), [("3.2.2", 5), ("3.2.1", 60)])
+def test_checkpoints_are_frequent_while_ranges_move_on_a_release_that_needs_it(clock, release, interval):
+    world, seconds_at_risk = SeriesWorld(clock, replicas=5, release=release), []
+    world.after_move = lambda *_move: seconds_at_risk.append(world.checkpoint_due - clock.now)
+    run_once(world, options=SCALE_IN)
+    assert interval / 2 < max(seconds_at_risk) <= interval
+    assert world.settings[INTERVAL] == "1m0s"
+    assert any(INTERVAL in write for write in world.writes) == (release == "3.2.2")
+
+
+def test_interval_of_checkpoints_returns_after_a_killed_run_whatever_comes_next(clock):
+    world = SeriesWorld(clock, replicas=4)
+    world.settings[INTERVAL] = "2m0s"
+    with killed(world, after=f"SET CLUSTER SETTING {INTERVAL}"):
+        run_once(world, options=SCALE_IN)
+    assert world.settings[INTERVAL] == "5s"
+    run_once(world, options={"replicas": 4})
+    assert world.settings[INTERVAL] == "2m0s"
+    assert not world.journal.hardened
+
+
+@pytest.mark.parametrize("before", [False, True])
+def test_scale_in_can_be_killed_at_any_write(clock, kill_at_each_write, before):
+    def scale_in(world):
+        run_once(world, options=SCALE_IN)
+
+    for _at, world in kill_at_each_write(lambda: SeriesWorld(clock, replicas=4), scale_in, before=before):
+        scale_in(world)
+        assert (world.replicas, world.settings[INTERVAL]) == (3, "1m0s")
+        assert world.is_sound()
+
+
+@pytest.mark.parametrize(("release", "answer"), [("3.2.2", "suspect"), ("3.2.1", "equal")])
+def test_node_that_is_killed_after_a_range_has_left_is_suspect(clock, release, answer):
+    world = SeriesWorld(clock, replicas=4, release=release)
+    world.move(1, 1, 4)
+    world.kill(1)
+    assert read_status(world)["replica_check"]["answer"] == answer
+
+
+def test_finding_outlives_the_log_and_ends_with_its_node(clock):
+    world = SeriesWorld(clock, replicas=4)
+    world.move(1, 1, 4)
+    world.kill(1)
+    read_status(world)
+    world.series_logs.clear()
+    assert read_status(world)["replica_check"]["replace"] == "kw-0"
+    assert any("time series on kw-0 were found" in warning for warning in run_once(world)["warnings"])
+    repair(world, "kw-0")
+    assert world.is_sound()
+    assert read_status(world)["replica_check"]["answer"] == "equal"
+    assert not [key for key in world["ConfigMap/kw-journal"]["data"] if key.startswith("findings")]
+
+
+def test_wrong_values_that_have_spread_are_repaired_node_by_node(clock):
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    world.move(4, 1, 2)
+    world.kill(1)
+    clock.now += 5
+    world.move(1, 2, 4)
+    assert (1, 4) in world.wrong
+    assert [node["id"] for node in read_status(world)["replica_check"]["nodes"]] == [1, 4]
+    first = failure(repair, world, "kw-0")
+    assert "all steps are done, but kw-3 (node 4) is suspect" in first.msg
+    assert "drain kw-3" in world.writes
+    follow_repair(world, first.msg)
+    assert world.is_sound()
+
+
+def test_repair_works_with_three_nodes_on_three_machines_and_keeps_the_old_store(clock):
+    world = with_empty_replica(clock, workers=3)
+    result = repair(world, "kw-1")
+    assert world.is_sound()
+    assert [directory for directory, _suffix in world.archived] == ["w2:/var/lib/kaiwudb/db.kw-1"]
+    assert result["progress"][-1].startswith(PROOF)
+    assert not repair(world, "kw-1")["changed"]
+
+
+@pytest.mark.parametrize("before", [False, True])
+def test_repair_can_be_killed_at_any_write(clock, kill_at_each_write, before):
+    def run(world):
+        repair(world, "kw-1")
+
+    for _at, world in kill_at_each_write(lambda: with_empty_replica(clock, workers=3), run, before=before):
+        run(world)
+        assert world.is_sound()
+        assert len(world.archived) == 1
+
+
+def test_node_with_the_last_sound_replica_is_not_replaced(clock):
+    world = with_empty_replica(clock)
+    world.empty.add((1, 3))
+    world.disk_dies(0)
+    world.series_logs[2].receives(fails=True)
+    world.series_logs[3].receives(fails=True)
+    with refused(GATE, "has the last sound replica of a range of plant.meters"):
+        repair(world, "kw-0")
+
+
+def test_repair_is_refused_without_a_sound_replica_and_names_the_backup(clock):
+    world = SeriesWorld(clock)
+    for node in (1, 2, 3):
+        world.series_logs[node].starts(tables_with_deleted_devices=[78])
+    with refused(
+        GATE, "No sound replica would remain of plant.meters.*restore_tables=plant.meters=plant.meters_restored"
+    ):
+        repair(world, "kw-1")
+    assert world.node_id_on(1) == 2
+    world.series = []  # the table is dropped
+    assert read_status(world)["replica_check"] is None
+
+
+def test_scale_in_stops_when_a_receiver_runs_out_of_room(clock):
+    world = SeriesWorld(clock, replicas=4, move_seconds=15)
+    world.after_move = lambda *_move: world.free_bytes.update({1: 4, 2: 4, 3: 4})
+    with refused("space", "needs 5 B to receive the largest range"):
+        run_once(world, options=SCALE_IN)
+    assert not world.engine[4]["leaving"]
+
+
+def test_status_says_what_it_has_compared(clock):
+    status = read_status(SeriesWorld(clock))
+    assert f"  {PROOF} 3 nodes" in status["status"]
+    assert describe_cluster_problems(status) == []
+
+
+def test_status_names_node_table_evidence_and_repair(clock):
+    status = read_status(with_empty_replica(clock))
+    assert status["msg"].endswith("TIME SERIES DAMAGED")
+    assert re.search(
+        r"replicas DAMAGED: .*\n +kw-1 .*\n +To repair .*\n +ansible-playbook", "\n".join(status["status"])
+    )
+    assert describe_cluster_problems(status) == [
+        "3 of 3 nodes live; time series have damaged or suspect replicas",
+        "kw-1 has damaged replicas of plant.meters: its replica of range 1 has 0 of 1,000 rows",
+    ]
+
+
+def test_status_of_a_large_cluster_ends_in_time_and_says_how_far_it_came(clock):
+    world = SeriesWorld(clock)
+    world.latency = 3.0
+    check = read_status(world)["replica_check"]
+    assert (check["answer"], check["compared"], check["ranges"]) == ("unknown", 4, 6)
+    assert check["gaps"] == ["2 ranges could not be counted: the time was over"]
