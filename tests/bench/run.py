@@ -13,7 +13,7 @@ import signal
 import sys
 import time
 
-from tests.bench import backups, migrations, rates, restores, with_pods, without_pods, writes
+from tests.bench import backups, migrations, rates, replicas, restores, with_pods, without_pods, writes
 from tests.bench.bench import Bench
 from tests.bench.table import Figure, render
 from tests.lab.runner import workspace as ws
@@ -23,6 +23,7 @@ ROWS = {
     **with_pods.ROWS,
     **backups.ROWS,
     **rates.ROWS,
+    **replicas.ROWS,
     **restores.ROWS,
     **writes.ROWS,
     **migrations.ROWS,

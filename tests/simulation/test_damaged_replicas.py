@@ -268,3 +268,20 @@ def test_status_of_a_large_cluster_ends_in_time_and_says_how_far_it_came(clock):
     check = read_status(world)["replica_check"]
     assert (check["answer"], check["compared"], check["ranges"]) == ("unknown", 4, 6)
     assert check["gaps"] == ["2 ranges could not be counted: the time was over"]
+
+
+@pytest.mark.parametrize(
+    ("accepted", "answer"), [("2023-11-15T00:00:00Z", "equal"), ("2999-01-01T00:00:00Z", "suspect")]
+)
+def test_user_can_accept_wrong_values_of_the_past(clock, accepted, answer):
+    world = SeriesWorld(clock)
+    world.series_logs[1].starts(tables_with_deleted_devices=[78])
+    read_status(world)
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = accepted
+    assert read_status(world)["replica_check"]["answer"] == answer
+
+
+def test_empty_replica_cannot_be_accepted(clock):
+    world = with_empty_replica(clock)
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = "2023-11-15T00:00:00Z"
+    assert read_status(world)["replica_check"]["answer"] == "damaged"

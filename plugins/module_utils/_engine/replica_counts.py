@@ -152,6 +152,7 @@ def compare_replicas(
     """
     result = Comparison()
     doubtful: dict[SeriesRange, list[Counts]] = {}
+    failed: dict[int, SeriesRange] = {}
 
     def count_once_more(item: SeriesRange) -> None:
         """Count a doubtful range, and end the doubt if its replicas are equal or cannot be counted."""
@@ -161,13 +162,18 @@ def compare_replicas(
         except (EngineError, TaskError) as error:  # it may have moved, or its node has just stopped
             log_ignored_error()
             result.error = error.text if isinstance(error, EngineError) else error.why
+            failed[item.id] = item
             del doubtful[item]
             return
         if _are_equal(rounds[-2:]):
             result.equal[item] = doubtful.pop(item)[-1]
 
+    def add_moved_ranges() -> t.Iterator[SeriesRange]:
+        yield from ranges
+        yield from [item for item in read_layout(run_sql).ranges if failed.get(item.id, item) != item] if failed else ()
+
     deadline = time.monotonic() + seconds
-    for item in (item for item in ranges if len(item.nodes & live_nodes) > 1):
+    for item in (item for item in add_moved_ranges() if len(item.nodes & live_nodes) > 1):
         if time.monotonic() >= deadline or "unknown function" in result.error:
             break
         doubtful[item] = []

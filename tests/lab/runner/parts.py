@@ -120,6 +120,7 @@ PARTS = (
     *(marked(name, note=REAL) for name in ("streams-restarts", "streams-nodes")),
     marked("power", "-s", note=REAL, seconds=5400),
     marked("damaged-stores", note=REAL),
+    *(marked(f"replicas-{name}", "-s", note=REAL, seconds=7200) for name in ("faults", "healthy")),
     marked("failing-pair", note=REAL),
     marked("snapshots-kills", "-rP", seconds=3600),
     marked("snapshots-faults", *THREE_AT_ONCE, seconds=3600),

@@ -186,8 +186,13 @@ def pair(job: Job) -> None:
     install(job)
     needs.load_images(job, *database.list_images())
     env = {**ws.ansible_env(ws.first()), **ws.cluster_env()}
-    argv = [ws.first().bin / "python", "-m", "tests.lab.demo.pair", *database.list_images()]
-    job.check("the collection allows no way that fails", *argv, env=env, seconds=7200)
+    checks = {
+        "known_faults": "the collection reports the known faults",
+        "pair": "the collection allows no way that fails",
+    }
+    for program, title in checks.items():
+        argv = [ws.first().bin / "python", "-m", f"tests.lab.demo.{program}", *database.list_images()]
+        job.check(title, *argv, env=env, seconds=7200)
 
 
 STAGES: dict[str, Callable[[Job], None]] = {

@@ -38,7 +38,7 @@ SUBJECTS = {
     "replacement": "replace lost_node lost_majority damaged_stores kube_nodes",
     "restores": "restoring restore restoration recover recover_table verify drill _backup/schema",
     "roles": "roles molecule option_variables",
-    "scaling": "scale decommission transfers ranges wait_for_replicas old_stores",
+    "scaling": "scale decommission replica replicas moves checkpoints transfers ranges wait_for_replicas old_stores",
     "security": "security tls certificates cert_manager masking secrets vault full_restart",
     "series": "series streams stream durability hardening power_failure disks spread devices",
     "simulator": "lab/engine support/workload local_cluster",

@@ -8,7 +8,7 @@ import subprocess
 from contextlib import contextmanager
 from typing import Any
 
-from tests.support.kind.kindlab import REPLACE, Place, Result, is_ready, read, start_worker, until
+from tests.support.kind.kindlab import REPLACE, Place, Result, is_ready, on_node, read, start_worker, until
 
 NAME = "kw"
 ROWS = 200
@@ -57,3 +57,10 @@ def stopped_worker(worker):
         yield
     finally:
         start_worker(worker)
+
+
+def kill_container(pod):
+    """Send SIGKILL to a pod's container, if it runs."""
+    for status in pod["status"].get("containerStatuses", ())[:1]:
+        kill = ("ctr", "--namespace=k8s.io", "tasks", "kill", "--signal=SIGKILL")
+        on_node(pod["spec"]["nodeName"], *kill, status.get("containerID", "").rpartition("/")[2], check=False)

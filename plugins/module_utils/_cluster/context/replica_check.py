@@ -145,7 +145,7 @@ def _find_faults_in_logs(
         replica_damage.find_faults_in_log(node, log, layout, may_mix_devices=series_log.may_mix_devices(releases[node]))
         for node, log in logs.items()
     )
-    findings = replica_findings.merge_findings(stored, *logged)
+    findings = replica_findings.omit_accepted_findings(ctx.observed, replica_findings.merge_findings(stored, *logged))
     spreading = [item for item in findings if item.fault is Fault.FAILED_WRITE or item.span.table_id in layout.tables]
     if not spreading:
         return findings
@@ -163,7 +163,7 @@ def _count(
     found = {(finding.span.table_id, finding.span.first) for finding in findings}
     received = {(span.table_id, span.first) for log in logs.values() for span in log.received}
     short = {finding.span for finding in findings if finding.fault is Fault.SHORT}
-    mixed_up = [finding for finding in findings if finding.fault in (Fault.RISKY_START, Fault.BAD_COPY)]
+    mixed_up = [finding for finding in findings if finding.may_have_wrong_values]
     # Others come in random order, so that no range is left out by every check.
     shuffled = random.sample(layout.ranges, len(layout.ranges))
 

@@ -14,6 +14,7 @@ from dataclasses import asdict, dataclass
 
 from ..._common import stored_format
 from ..._common.log import suppress
+from ..._common.times import to_unix_time
 from ..._common.types import StrEnum
 from ..._common.wording import join_first_few
 from ..._engine.series_log import Span
@@ -21,6 +22,7 @@ from .observed import Observed
 
 FORMAT = 1
 _KEY = "findings-of-node-"
+_ACCEPTED = "wrong-values-accepted-until"  # a time that a user writes
 _MOST_STORED = 100  # for each node; a ConfigMap has room for 1 MiB
 
 
@@ -52,6 +54,10 @@ class Finding:
     def verdict(self) -> str:
         return "damaged" if self.fault is Fault.SHORT else "suspect"
 
+    @property
+    def may_have_wrong_values(self) -> bool:
+        return self.fault in (Fault.RISKY_START, Fault.BAD_COPY)
+
     def concerns(self, node: int, span: Span) -> bool:
         return self.node == node and self.span.overlaps(span)
 
@@ -73,9 +79,12 @@ def merge_findings(*groups: t.Iterable[Finding]) -> list[Finding]:
     return list(merged.values())
 
 
+def _read_configmap(observed: Observed) -> dict[str, str]:
+    return observed.objects["ConfigMap"].get(observed.names.journal, {}).get("data") or {}
+
+
 def _read_entries(observed: Observed) -> dict[str, str]:
-    data = observed.objects["ConfigMap"].get(observed.names.journal, {}).get("data") or {}
-    return {key: text for key, text in data.items() if key.startswith(_KEY)}
+    return {key: text for key, text in _read_configmap(observed).items() if key.startswith(_KEY)}
 
 
 def read_stored_findings(observed: Observed) -> list[Finding]:
@@ -85,7 +94,17 @@ def read_stored_findings(observed: Observed) -> list[Finding]:
         stored_format.get_supported_format_number(entry, FORMAT, "a finding about replicas")
         with suppress(KeyError, TypeError, ValueError):
             findings += [Finding.from_dict(stored) for stored in entry["findings"]]
-    return findings
+    return omit_accepted_findings(observed, findings)
+
+
+def omit_accepted_findings(observed: Observed, findings: t.Iterable[Finding]) -> list[Finding]:
+    """Return the findings without those about wrong values that a user has corrected or accepted.
+
+    Nothing else ends them if no sound replica is left. A time in the future accepts nothing.
+    """
+    accepted = to_unix_time(_read_configmap(observed).get(_ACCEPTED)) or 0.0
+    is_valid = accepted <= observed.at.timestamp()
+    return [item for item in findings if not (is_valid and item.may_have_wrong_values and item.since <= accepted)]
 
 
 def has_stored_findings(observed: Observed, node_id: int) -> bool:

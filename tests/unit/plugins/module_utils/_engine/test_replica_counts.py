@@ -134,3 +134,15 @@ def test_error_leaves_the_range_uncounted(clock):
 
     comparison = Database(clock, fail).compare()
     assert (comparison.equal, comparison.error) == ({}, "range 9 not found")
+
+
+def test_range_that_moves_during_the_check_is_counted_in_its_new_place(clock):
+    def count(node, _seconds):
+        database.replicas = [1, 3, 4]
+        if node == 2:
+            raise EngineError("sql", "get_range_count(): node have no replica of this range")
+        return 900
+
+    database = Database(clock, count)
+    database.live.append(4)
+    assert list(database.compare().equal.values()) == [{1: 900, 3: 900, 4: 900}]
