@@ -70,7 +70,9 @@ nav:
           - docs/en/restore.md
           - docs/en/rebuild.md
           - docs/en/lost-node.md
+          - docs/en/damaged-replicas.md
           - docs/en/troubleshooting.md
+          - docs/en/known-issues.md
       - Automation:
           - docs/en/many-clusters.md
           - docs/en/awx.md
@@ -117,7 +119,9 @@ nav:
           - docs/zh/restore.md
           - docs/zh/rebuild.md
           - docs/zh/lost-node.md
+          - docs/zh/damaged-replicas.md
           - docs/zh/troubleshooting.md
+          - docs/zh/known-issues.md
       - 自动化:
           - docs/zh/many-clusters.md
           - docs/zh/awx.md

@@ -19,7 +19,8 @@ description:
     the old node has no replicas and all ranges are whole.
   - If a range would lose its majority, the module names the range and changes nothing. If the task is killed, run it again and it continues.
   - If somebody emptied a node's volume by hand (two rows with one address), the same task cleans up.
-  - The module does not replace a live node. To move one, decommission it first (M(kaiwudb.kubernetes.kaiwudb_node_decommission)), then replace it.
+  - A live node whose replicas of time series are damaged or suspect is stopped first, and its old store is kept. Then RV(loss) has the C(kind) V(damaged).
+  - The module replaces no other live node. To move one, decommission it first (M(kaiwudb.kubernetes.kaiwudb_node_decommission)), then replace it.
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
   - kaiwudb.kubernetes.run.named

@@ -5,9 +5,10 @@
 The database's own consistency check does not read time series, but `get_range_count` counts one chosen replica. Two
 replicas cannot be counted at the same moment, so each range is counted in rounds:
 
-1. Replicas are equal if their counts are the same, or if what they have counted in two successive rounds overlaps.
-2. A replica is short if all its counts stay below all counts of another one for `CONFIRM_SECONDS`, and no node is
-   catching up.
+1. Replicas are equal if their counts are the same once. If writes never pause, it is enough that their counts in
+   successive rounds overlap.
+2. A replica is short if, for `CONFIRM_SECONDS`, it lacks the same number of rows whenever writes pause, or all its
+   counts stay below all counts of another one. No node may be catching up.
 3. Anything else is undecided.
 """
 
@@ -28,6 +29,8 @@ Counts = dict[int, int]  # rows by node id
 
 CONFIRM_SECONDS = 20.0  # the figures that show a node catching up are up to 10 s old
 _ROUND_PAUSE = 0.5
+_FEWEST_COUNTS_AT_REST = 5
+_FEWEST_BUSY_ROUNDS = 6  # in which a pause between writes is looked for
 _MOST_CONFIRMED_RANGES = 20  # so that a round stays short; the first ones already name the node
 _ENTRIES_IN_FLIGHT = 100  # Raft entries by which healthy nodes may be behind
 _RANGES = (
@@ -154,32 +157,36 @@ def compare_replicas(
     doubtful: dict[SeriesRange, list[Counts]] = {}
     failed: dict[int, SeriesRange] = {}
 
-    def count_once_more(item: SeriesRange) -> None:
+    def count_twice(item: SeriesRange) -> None:
         """Count a doubtful range, and end the doubt if its replicas are equal or cannot be counted."""
         rounds = doubtful[item]
         try:
             rounds.append(_count_rows(run_sql, item.id, item.nodes & live_nodes))
+            if not _are_same(rounds[-1]):
+                rounds.append(_count_rows(run_sql, item.id, item.nodes & live_nodes))
         except (EngineError, TaskError) as error:  # it may have moved, or its node has just stopped
             log_ignored_error()
             result.error = error.text if isinstance(error, EngineError) else error.why
             failed[item.id] = item
             del doubtful[item]
             return
-        if _are_equal(rounds[-2:]):
+        is_busy = not _select_counts_at_rest(rounds)
+        if is_busy and len(rounds) < _FEWEST_BUSY_ROUNDS and not _are_same(rounds[-1]):
+            count_twice(item)
+        elif _are_same(rounds[-1]) or (is_busy and _do_overlap(rounds[-_FEWEST_BUSY_ROUNDS:])):
             result.equal[item] = doubtful.pop(item)[-1]
 
     def add_moved_ranges() -> t.Iterator[SeriesRange]:
         yield from ranges
-        yield from [item for item in read_layout(run_sql).ranges if failed.get(item.id, item) != item] if failed else ()
+        if failed:
+            yield from [item for item in read_layout(run_sql).ranges if failed.get(item.id, item) != item]
 
     deadline = time.monotonic() + seconds
     for item in (item for item in add_moved_ranges() if len(item.nodes & live_nodes) > 1):
         if time.monotonic() >= deadline or "unknown function" in result.error:
             break
         doubtful[item] = []
-        count_once_more(item)
-        if item in doubtful:
-            count_once_more(item)
+        count_twice(item)
         if item in doubtful and (is_known_short(item) or len(doubtful) > _MOST_CONFIRMED_RANGES):
             result.undecided.append(item)
             del doubtful[item]
@@ -187,7 +194,7 @@ def compare_replicas(
     while doubtful and time.monotonic() < deadline:
         time.sleep(_ROUND_PAUSE)
         for item in list(doubtful):
-            count_once_more(item)
+            count_twice(item)
     layout = read_layout(run_sql) if doubtful else Layout()
     for item, rounds in doubtful.items():
         trusted = [node for node in rounds[0] if not may_have_extra_rows(node, item)]
@@ -203,20 +210,38 @@ def _count_rows(run_sql: RunSql, range_id: int, nodes: t.Iterable[int]) -> Count
     return {node: int(row[f"n{node}"]) for node in nodes}
 
 
-def _are_equal(rounds: t.Sequence[Counts]) -> bool:
+def _are_same(counts: Counts) -> bool:
+    return len(set(counts.values())) == 1
+
+
+def _do_overlap(rounds: t.Sequence[Counts]) -> bool:
     """Return whether there is a number that lies between the lowest and the highest count of every replica."""
     by_node = [[counts[node] for counts in rounds] for node in rounds[0]]
     return max(map(min, by_node)) <= min(map(max, by_node))
 
 
-def _find_short_replicas(item: SeriesRange, rounds: t.Sequence[Counts], trusted: t.Iterable[int]) -> list[ShortReplica]:
-    lowest_of_fullest = max((min(counts[node] for counts in rounds) for node in trusted), default=0)
-    last = rounds[-1]
-    return [
-        ShortReplica(item, node, last[node], max(last[other] for other in trusted))
-        for node in sorted(last)
-        if max(counts[node] for counts in rounds) < lowest_of_fullest
-    ]
+def _select_counts_at_rest(rounds: t.Sequence[Counts]) -> list[Counts]:
+    """Return the counts that were the same twice in a row, so that no write came between them."""
+    return [first for first, second in zip(rounds[::2], rounds[1::2], strict=False) if first == second]
+
+
+def _find_short_replicas(item: SeriesRange, rounds: t.Sequence[Counts], trusted: t.Sequence[int]) -> list[ShortReplica]:
+    if not trusted:
+        return []
+    at_rest = _select_counts_at_rest(rounds)
+    lowest_of_fullest = max(min(counts[node] for counts in rounds) for node in trusted)
+
+    def count_missing_rows(counts: Counts, node: int) -> int:
+        return max(counts[other] for other in trusted) - counts[node]
+
+    def is_short(node: int) -> bool:
+        missing = {count_missing_rows(counts, node) for counts in at_rest}
+        is_constant = len(at_rest) >= _FEWEST_COUNTS_AT_REST and len(missing) == 1 and min(missing) > 0
+        return is_constant or max(counts[node] for counts in rounds) < lowest_of_fullest
+
+    last = (at_rest or rounds)[-1]
+    short = filter(is_short, sorted(last))
+    return [ShortReplica(item, node, last[node], last[node] + count_missing_rows(last, node)) for node in short]
 
 
 def _is_settled(replica: ShortReplica, layout: Layout) -> bool:

@@ -144,7 +144,7 @@ GATE_RULES = (
     ),
     GateRule(
         "replicas_equal",
-        "scale in and out, replace: before, during and after; the end of a rolling restart",
+        "scale in and out and replace, also during and after them; and after a rolling restart",
         "no replica of a time series is [damaged or suspect](damaged-replicas.md). For a replacement, a sound replica of each range remains",
     ),
     GateRule(

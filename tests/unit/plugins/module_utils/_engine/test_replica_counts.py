@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Comparisons of the replicas of a time series while their numbers of rows change."""
 
+import math
 import re
 
 import pytest
@@ -146,3 +147,16 @@ def test_range_that_moves_during_the_check_is_counted_in_its_new_place(clock):
     database = Database(clock, count)
     database.live.append(4)
     assert list(database.compare().equal.values()) == [{1: 900, 3: 900, 4: 900}]
+
+
+def test_last_write_that_a_killed_node_has_lost_is_found_between_writes(clock):
+    database = Database(clock, lambda node, seconds: 900 + 20 * int(seconds * 2) - 3 * (node == 1))
+    [short] = database.compare().short
+    assert (short.node, short.expected_rows - short.rows) == (1, 3)
+
+
+@pytest.mark.parametrize("lag", [0.05, 0.2, 0.4])
+def test_replica_that_gets_each_write_a_moment_later_is_equal(clock, lag):
+    assert (
+        Database(clock, lambda node, seconds: 900 + 20 * math.floor((seconds - lag * (node == 1)) * 2)).compare().equal
+    )
