@@ -1,14 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 release_summary: >-
-  Operations that move time series compare the replicas, and a damaged replica is found and repaired. ``docs/en/update.md`` says what to check.
+  Operations that move time series compare the replicas, and a damaged replica is found and repaired. Backups keep every byte of texts and tags.
+  ``docs/en/update.md`` says what to check.
 minor_changes:
   - >-
     kaiwudb_cluster, kaiwudb_node_decommission, kaiwudb_node_replace - the gate ``replicas_equal`` compares the row counts in the replicas of time series, and
     reads the nodes' logs, before and after data moves. On releases of KWDB after 3.2.1, checkpoints are frequent while a run moves ranges.
   - kaiwudb_cluster_info - the new return value ``replica_check`` has the same check. The status, its alert, the report and the live page show damaged replicas.
   - kaiwudb_node_replace - a live node with damaged or suspect replicas is stopped and replaced, and its store is kept.
+  - kaiwudb_backup - if a table cannot be read, all others are saved, the run fails, and no complete backup is deleted. Backups have format 5, which 1.5 cannot read.
+  - kaiwudb_cluster - the plan of an upgrade to KWDB 3.2.2 names the Lua functions that it breaks. A declared setting that voids the durability gets a warning.
 bugfixes:
+  - A rebuild, migration or rollback succeeded although a device had lost its tags. They now compare the devices, as a restore does.
+  - A ``VARBYTES`` value that fills half of its width, minus infinity in a time series, and Unicode spaces at the ends of an array's elements can be restored.
+  - A text that is not UTF-8 no longer stops all backups, and keeps its bytes.
+  - Incremental backups notice numbers that were corrected to or from NULL, and corrections beside an infinite value.
+  - A restore leaves out settings that void the durability, unless that is ``fast``. It sets ``ts.dedup.rule`` before it loads rows, and so does ``verify_backup``.
+  - A backup waits only seconds for the estimate of its size.
   - A scale in could succeed and wipe the leaving node although a replica of a time series had arrived empty.
   - A backup could take an empty replica for deleted rows, and then delete the backups that had them.
   - The gate ``space`` counts the temporary copy of a range, and watches the receivers during the move.

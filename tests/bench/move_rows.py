@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Moves the rows of one database with the collection in PYTHONPATH, and prints its costs as JSON. Also runs with 1.4.
+"""Moves the rows of one database with the collection in PYTHONPATH, and prints its costs as JSON. Also runs with 1.5.
 
 usage: move_rows.py ADDRESS FOLDER backup|restore|rebuild|rollback DATABASE
 """
@@ -50,7 +50,7 @@ def load(connect, place, way, database):
     backup = backup_files.read_backup(place, backup_files.list_backups(place).backups[0].folder)
     plan = restore_plan.plan_restore(backup, {backup.catalogue.databases[0].name: database}, None, ())
     plan = replace(plan, history_later=way != "restore")
-    restore.restore_backup(connect, place, plan, SESSIONS, print)
+    assert not restore.restore_backup(connect, place, plan, SESSIONS, print).unfinished
     if way == "rollback":  # it differs from a rebuild only in these arguments
         history.load_missing_rows = partial(history.load_missing_rows, replaces_until=1.0, expired_until=1.0)
     if plan.history_later:

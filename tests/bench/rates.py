@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Iterable
 from pathlib import Path
+from statistics import median
 
 from tests.bench.backups import connect, require_product
 from tests.bench.bench import Bench
@@ -21,7 +22,8 @@ from tests.support.kind.releases import unpack_release
 from tests.support.local_cluster import Cluster
 
 DEVICES, SECONDS = 3000, 400
-EARLIER = "fba328b8"
+EARLIER = "5ea903fa"
+RUNS = 3
 YESTERDAY = (int(time.time()) - 86400) * 1000
 YEAR_2099 = 4_070_908_800_000
 
@@ -57,31 +59,39 @@ class Mover:
         return costs
 
 
+def measure_each_way(mover: Mover, earlier: Path, run: int) -> dict[str, dict[str, float]]:
+    costs = {"earlier backup": mover.move("backup", f"earlier{run}", "plant", earlier)}
+    began = read_cpu_seconds(mover.cluster)
+    mover.cluster.sql(f"EXPORT INTO CSV 'nodelocal://1/export{run}' FROM TABLE plant.rows", seconds=3600)
+    costs["EXPORT"] = {"database": read_cpu_seconds(mover.cluster) - began}
+    costs["backup"] = mover.move("backup", f"now{run}", "plant")
+    costs["earlier restore"] = mover.move("restore", f"earlier{run}", f"earlier{run}", earlier)
+    return costs | {way: mover.move(way, f"now{run}", f"{way}{run}") for way in ("restore", "rebuild", "rollback")}
+
+
 def rates(bench: Bench) -> list[Figure]:
-    """Measure a row of 3,000 devices in each operation, and compare it with release 1.4 and with EXPORT."""
+    """Measure a row of 3,000 devices in each operation, and compare the medians with release 1.5 and with EXPORT."""
     earlier = bench.home / EARLIER
     unpack_release(EARLIER, earlier)
     with Cluster(require_product(), bench.home / "rates", join=(1,)) as cluster:
         mover = Mover(bench, cluster)
         mover.write("plant", 10, itertools.product(list_times(SECONDS), range(DEVICES)))
-        before = {"backup": mover.move("backup", "earlier", "plant", earlier)}
-        began = read_cpu_seconds(cluster)
-        cluster.sql("EXPORT INTO CSV 'nodelocal://1/export' FROM TABLE plant.rows", seconds=3600)
-        export = read_cpu_seconds(cluster) - began
-        now = {"backup": mover.move("backup", "now", "plant")}
-        before["restore"] = mover.move("restore", "now", "earlier", earlier)  # which shows that it reads the format
-        now |= {way: mover.move(way, "now", f"by_{way}") for way in ("restore", "rebuild", "rollback")}
-    total = {way: costs["client"] + costs["database"] for way, costs in now.items()}
+        runs = [measure_each_way(mover, earlier, run) for run in range(RUNS)]
+
+    def take_median(way: str, *sides: str) -> float:
+        return median(sum(run[way][side] for side in sides) for run in runs)
+
+    def compare(way: str, other: str, sides: tuple[str, ...], target: float) -> Figure:
+        ratio = take_median(way, *sides) / take_median(other, *sides)
+        return Figure("rates", f"{way}: {' and '.join(sides)}, × {other}", ratio, "≤", target, raw={"runs": runs})
+
     return [
+        *(compare(way, f"earlier {way}", ("client",), 1.1) for way in ("backup", "restore")),
+        compare("backup", "EXPORT", ("database",), 1.0),
+        compare("rebuild", "restore", ("client", "database"), 1.2),
         *(
-            Figure("rates", f"{way}: client, × release 1.4", now[way]["client"] / costs["client"], "≤", 0.25, raw=costs)
-            for way, costs in before.items()
-        ),
-        Figure("rates", "backup: database, × its EXPORT", now["backup"]["database"] / export, "≤", 1.2),
-        Figure("rates", "rebuild: client and database, × restore", total["rebuild"] / total["restore"], "≤", 1.3),
-        *(
-            Figure("rates", f"{way}: {side}, for a row", costs[side] * 1e6 / DEVICES / SECONDS, "", 0, "µs")
-            for way, costs in now.items()
+            Figure("rates", f"{way}: {side}, for a row", take_median(way, side) * 1e6 / DEVICES / SECONDS, "", 0, "µs")
+            for way in ("backup", "restore", "rebuild", "rollback")
             for side in ("client", "database")
         ),
     ]

@@ -245,7 +245,13 @@ def test_declared_setting_wins():
 
 @pytest.mark.parametrize(
     ("mode", "settings", "count"),
-    [("sync", {WAL_LEVEL: 2}, 1), ("sync", {WAL_LEVEL: 1, SYNC_FILES: True}, 0), ("fast", {SYNC_FILES: None}, 1)],
+    [
+        ("sync", {WAL_LEVEL: 2}, 1),
+        ("sync", {WAL_LEVEL: 1, SYNC_FILES: True}, 0),
+        ("fast", {SYNC_FILES: None}, 1),
+        ("sync", {"ts.raftlog_combine_wal.enabled": True, "ts.raft_log.sync_period": "10s"}, 2),
+        ("sync", {"ts.raftlog_combine_wal.enabled": None, "ts.raft_log.sync_period": "0s"}, 0),
+    ],
 )
 def test_declared_setting_that_defeats_the_mode_gets_a_warning(mode, settings, count):
     assert len(warn_of_overriding_settings(spec(durability=mode, settings=settings), live())) == count

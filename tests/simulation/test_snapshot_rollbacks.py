@@ -54,6 +54,16 @@ def test_rollback_is_refused_if_a_client_writes_past_the_last_backup(make_world)
     assert_serves_with_all_rows(world, OLD)
 
 
+def test_rollback_fails_until_each_device_has_its_tags(make_world):
+    world = make_world(upgraded=True)
+    world.backups.refused_devices = ["plant.meters has 1 device with other tags"]
+    with pytest.raises(TaskError, match="1 device with other tags"):
+        run_once(world, options=BACK)
+    world.backups.refused_devices = []
+    run_once(world, options=BACK)
+    assert_serves_with_all_rows(world, OLD)
+
+
 def test_rollback_lists_its_losses_before_it_is_confirmed(make_world):
     world = make_world(upgraded=True)
     with refused("invalid_option", "Time series keep their rows.*changed or new: shop.pumps", untouched=world):

@@ -72,6 +72,7 @@ class RetryingSession:
         self._address: str | None = None
         self._context: AbstractContextManager[WireSession] | None = None
         self._session: WireSession | None = None
+        self._has_met_raw_text = False
 
     def __enter__(self) -> RetryingSession:
         return self
@@ -84,6 +85,12 @@ class RetryingSession:
         if node_address and node_address != self._address:
             self._close_session()
             self._address = node_address
+
+    def limit_statements(self, seconds: int) -> None:
+        """Let each further statement fail after so many seconds, and repeat none."""
+        self.run_sql(f"SET statement_timeout = '{seconds}s'")
+        self._stop = threading.Event()
+        self._stop.set()  # another session would lack the limit
 
     def run_with_retries(self, work: t.Callable[[WireSession], T]) -> T:
         """Call `work` with a session, and retry it after temporary failures.
@@ -111,7 +118,18 @@ class RetryingSession:
 
     def stream_query_result(self, query: str, process: t.Callable[[TextRows], T]) -> T:
         """Run a query, and return what `process` makes of its rows as they arrive. A retry calls `process` again."""
-        return self.run_with_retries(lambda session: process(session.stream_text_rows(Statement(0, query))))
+
+        def stream(session: WireSession) -> T:
+            session.expects_raw_text = self._has_met_raw_text
+            return process(session.stream_text_rows(Statement(0, query)))
+
+        try:
+            return self.run_with_retries(stream)
+        except UnicodeDecodeError:
+            log_retry()
+            self._close_session()
+            self._has_met_raw_text = True
+            return self.run_with_retries(stream)
 
     def run_in_database(self, database: str, schemas: t.Sequence[str], *statements: str) -> None:
         """Set the session's default database and search path, and run the statements."""

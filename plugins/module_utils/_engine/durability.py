@@ -31,6 +31,9 @@ SETTINGS = {
     # Each start rewrites the list of partitions. If a power failure empties it, the next start deletes all partitions.
     Mode.FAST: {SYNC_FILES: "true"},
 }
+COMBINED_LOGS = "ts.raftlog_combine_wal.enabled"
+# With other values, even a killed process loses acknowledged rows, in every mode.
+SAFE_DEFAULTS = {COMBINED_LOGS: ("false", "off"), "ts.raft_log.sync_period": ("0s", "00:00:00", "0")}
 # That effect of level 3 is not documented. So a release has to pass `make thorough PART=power` first.
 RELEASES_PROVEN_FOR_JOURNAL = ((3, 2, 2),)
 # At level 1, earlier releases sync the log while its last write is still in a buffer of the process
@@ -40,6 +43,11 @@ SAFE_AT_LEVEL_1 = (3, 2, 2)
 
 def find_mode_of_level(level: str | None) -> Mode:
     return next((mode for mode in Mode if SETTINGS[mode].get(WAL_LEVEL) == level), Mode.FAST)
+
+
+def voids_durability(name: str, value: object) -> bool:
+    """Return whether this value of a cluster setting defeats every mode. None stands for its default."""
+    return name in SAFE_DEFAULTS and value is not None and str(value).lower() not in (*SAFE_DEFAULTS[name], "default")
 
 
 def calculate_synced_rows_per_second(sync_seconds: float) -> float:

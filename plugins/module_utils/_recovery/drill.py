@@ -23,6 +23,7 @@ from .._backup.options import LATEST, VerificationOptions
 from .._backup.reconnecting_session import RetryingSession
 from .._backup.restoring import choice, limits
 from .._backup.restoring.shares import WorkOrder
+from .._backup.restoring.users_and_settings import restore_rule_for_duplicates
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names, drop_empty_fields
 from .._cluster.spec.options import Options
@@ -189,6 +190,7 @@ class Drill:
         task = replace(self.task, names=self._test_names, options=options)
         if reserved_bytes is None:
             with RetryingSession(task.connect(task.names)) as session:
+                restore_rule_for_duplicates(session, backup)
                 disk = limits.read_disk(session)
             reserved_bytes, room = disk.reserve, disk.available - disk.reserve
             if deadline is None and backup.size > room:

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import threading
 import typing as t
 from dataclasses import asdict, dataclass
 from functools import partial
@@ -39,11 +38,9 @@ class RollbackBackup:
         return RetryingSession(InternalSessions(self.connect()))
 
     def list_changed_tables(self, since: float, time_limit: int | None = None) -> list[str]:
-        no_retries = threading.Event()
-        with RetryingSession(InternalSessions(self.connect()), stop=no_retries) as session:
+        with self._open_session() as session:
             if time_limit:
-                session.run_sql(f"SET statement_timeout = '{time_limit}s'")
-                no_retries.set()  # another session would lack the limit
+                session.limit_statements(time_limit)
             return unchanged_slices.list_tables_changed_since(session, since)
 
     def list_sparse_tables(self) -> list[str]:
@@ -104,7 +101,7 @@ class RollbackBackup:
                 migrations.record_newer_migrations(session, task.location, backup, carried)
         return asdict(carried)
 
-    def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> None:
+    def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
         task = self.build_task()
         loader = _build_loader(task, folder)
         with RetryingSession(loader.open_session) as session:
@@ -113,7 +110,7 @@ class RollbackBackup:
                     f"{task.names.name}: these migrations are recorded as incomplete: {join_first_few(files, 10)}. "
                     "Playbook migrate repeats those without time series, and stops at the others."
                 )
-        newer_tables.prepare_tables(loader, Survey(**survey), task.warn)
+        return newer_tables.prepare_tables(loader, Survey(**survey), task.warn)
 
     def load(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
         task = self.build_task()

@@ -14,6 +14,8 @@ import typing as t
 from functools import cache
 from itertools import repeat
 
+from . import raw_text
+
 # Booleans, integers, floats and timestamps. Their texts are never empty, and have no NUL.
 _PLAIN_TYPES = (16, 20, 21, 23, 700, 701, 1114, 1184)
 
@@ -61,7 +63,7 @@ def _print_one_value_per_line(library: ctypes.CDLL, result: t.Any) -> str:
         library.PQprint(stream, ctypes.c_void_p(result.pgresult_ptr), ctypes.byref(_PrintOptions(fieldSep=b"\n")))
         if library.fflush(stream) or library.ferror(stream):
             raise MemoryError
-        return ctypes.string_at(buffer, size.value).decode()
+        return raw_text.decode(ctypes.string_at(buffer, size.value))
     finally:
         library.fclose(stream)
         ctypes.CDLL(None).free(buffer)  # that of the process, which may have another allocator
@@ -72,7 +74,7 @@ def _restore_nulls(library: ctypes.CDLL, result: t.Any, column: int, texts: list
     if result.ftype(column) in _PLAIN_TYPES:
         return texts if all(texts) else [text or None for text in texts]
     cells = (repeat(ctypes.c_void_p(result.pgresult_ptr)), range(len(texts)), repeat(column))
-    if sum(map(library.PQgetlength, *cells)) != len("".join(texts).encode()):
+    if sum(map(library.PQgetlength, *cells)) != len(raw_text.encode("".join(texts))):
         return _read_column_slowly(result, column)
     if all(texts):
         return texts
@@ -81,4 +83,4 @@ def _restore_nulls(library: ctypes.CDLL, result: t.Any, column: int, texts: list
 
 def _read_column_slowly(result: t.Any, column: int) -> t.Sequence[str | None]:
     values = (result.get_value(row, column) for row in range(result.ntuples))
-    return [None if value is None else value.decode() for value in values]
+    return [None if value is None else raw_text.decode(value) for value in values]

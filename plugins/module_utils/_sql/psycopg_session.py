@@ -24,7 +24,7 @@ from .._common.wording import user_option_name
 from .._engine.errors import count_lines_before_error
 from .._kube.client import Client
 from .._kube.masking import mask_sql_error_message, mask_text
-from . import libpq_rows
+from . import libpq_rows, raw_text
 from .arguments import map_arguments, may_be_epoch_time, number_placeholders
 from .errors import SqlError, classify_sql_error
 from .json_values import make_names_unique, to_iso_time
@@ -75,6 +75,7 @@ class WireSession:
     ) -> None:
         """Prepare a session, which connects on entering the `with` block. A timeout of 0 seconds means no limit."""
         self.pod = target.pod
+        self.expects_raw_text = False
         self._client = client
         self._namespace = namespace
         self._target = target
@@ -138,7 +139,10 @@ class WireSession:
         self.run_internal_sql(change.statement, change.arguments or None)
 
     def stream_text_rows(self, statement: Statement) -> Iterator[tuple[str | None, ...]]:
-        """Yield the rows of a result one by one, without keeping them in memory. Values are the text that the server sends."""
+        """Yield the rows of a result one by one, without keeping them in memory. Values are the text that the server sends.
+
+        Unless `expects_raw_text` is set, which is slower, a value that is not UTF-8 may raise UnicodeDecodeError.
+        """
         pq = self._psycopg.pq
         if pq.__impl__ == "python" and can_fetch_chunks() and (library := libpq_rows.load_libpq(pq.version())):
             for chunk in self._fetch_chunks(statement):
@@ -148,6 +152,9 @@ class WireSession:
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
             for type_info in self._connection.adapters.types:
                 cursor.adapters.register_loader(type_info.oid, text_loader)
+            if self.expects_raw_text:
+                for name in _STRING_TYPES:
+                    cursor.adapters.register_loader(name, _build_escaping_loader_class(self._psycopg, raw_text.ERRORS))
             yield from self._stream(cursor, statement, None)
 
     def _fetch_chunks(self, statement: Statement) -> Iterator[Any]:
@@ -424,8 +431,8 @@ def _build_text_loader_class(psycopg: Any, convert: Any) -> Any:
 
 
 @cache
-def _build_escaping_loader_class(psycopg: Any) -> Any:
-    """Return a loader class for strings, which may hold any bytes. Like the command line, it escapes invalid ones."""
+def _build_escaping_loader_class(psycopg: Any, errors: str = "backslashreplace") -> Any:
+    """Return a loader class for strings, which may hold any bytes. By default it escapes invalid ones, like the command line."""
 
     class EscapingLoader(psycopg.adapt.Loader):  # type: ignore[misc]
         def __init__(self, oid: int, context: Any = None) -> None:
@@ -433,7 +440,7 @@ def _build_escaping_loader_class(psycopg: Any) -> Any:
             self._encoding = self.connection.info.encoding
 
         def load(self, data: Any) -> str:
-            return str(data, self._encoding, "backslashreplace")
+            return str(data, self._encoding, errors)
 
     return EscapingLoader
 

@@ -3,7 +3,7 @@
 """On the real database, in the manner of Jepsen: devices write while nodes come and go, and faults hit their moves.
 
 No run may succeed over a damaged replica, and after the printed repairs every replica must equal the ledger.
-KAIWUDB_SEED chooses the faults and the values. The test ends with a table of faults and outcomes.
+KAIWUDB_SEEDS, such as "4 5", chooses the faults and the values. The test ends with a table of faults and outcomes.
 """
 
 import os
@@ -15,7 +15,7 @@ import pytest
 
 from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair, playbook_of, small_disks
 from tests.e2e.replicas.nemesis import AWAY, FULL_DISK, KILL, RECEIVER, SENDER, Fault, Nemesis
-from tests.support.kind.kindlab import IMAGE, until
+from tests.support.kind.kindlab import IMAGE, temporary_place, until
 
 pytestmark = [
     pytest.mark.thorough,
@@ -23,7 +23,7 @@ pytestmark = [
     pytest.mark.part("replicas-faults"),
     pytest.mark.needs("docker", "real"),
 ]
-SEED = int(os.environ.get("KAIWUDB_SEED", "1"))
+SEEDS = list(map(int, os.environ.get("KAIWUDB_SEEDS", "1 2 3").split()))
 ROWS = 1_000_000
 COPY_BYTES = 1_500_000
 LAST_CHECK_SECONDS = 15  # a fault that comes so late in a run may come after its last check
@@ -111,13 +111,20 @@ def summarize_failure(output):
     return found[0].strip() if found else "by another error"
 
 
-def test_no_run_succeeds_over_a_damaged_replica_and_no_value_is_lost(place):
-    chance = random.Random(SEED)
+@pytest.fixture
+def place(tmp_path):
+    with temporary_place(tmp_path) as own:
+        yield own
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_no_run_succeeds_over_a_damaged_replica_and_no_value_is_lost(place, seed):
+    chance = random.Random(seed)
     kinds = [(KILL, SENDER)] * 3 + [(FULL_DISK, RECEIVER)] * 3 + [(KILL, RECEIVER), (FULL_DISK, SENDER)]
     faults = [Fault(*kind) for kind in chance.sample(kinds, len(kinds))]
     faults.insert(chance.choice((0, 1, 4, 5)), Fault(AWAY, chance.choice((SENDER, RECEIVER))))
     with small_disks(place):
-        site = Site(place, IMAGE, SEED)
+        site = Site(place, IMAGE, seed)
         operator = Operator(site, Nemesis(site, chance, COPY_BYTES))
         site.readings.write_history(ROWS)
         try:
@@ -135,5 +142,5 @@ def test_no_run_succeeds_over_a_damaged_replica_and_no_value_is_lost(place):
                 assert site.readings.find_wrong_devices() == []
         finally:
             hits = sum(bool(fault.pod) for fault in faults)
-            print(f"\n{IMAGE}, seed {SEED}: {hits} faults, {site.readings.count:,} acknowledged values")
+            print(f"\n{IMAGE}, seed {seed}: {hits} faults, {site.readings.count:,} acknowledged values")
             print("| During | Fault | Node | Outcome |", *operator.outcomes, sep="\n")

@@ -218,6 +218,6 @@ def test_row_that_a_client_writes_between_two_batches_is_kept(other, place, name
         monkeypatch.setattr(loading.TableLoader, "insert_rows", insert_rows)
 
     monkeypatch.setattr(loading.TableLoader, "insert_rows", insert_and_correct)
-    monkeypatch.setattr(history.table_csv, "count_rows_per_insert", lambda _table: 2)
+    monkeypatch.setattr(history.inserts, "count_rows_per_insert", lambda _table: 2)
     assert not other.load_history(place, opened).failed
     assert sorted(row["v"] for row in other.run(f"SELECT v FROM {name}_new.m")) == [0, 1, 2, 3, 4, 9]

@@ -78,7 +78,7 @@ class Rollback:
 
     def open_and_load(self, survey):
         self.set_read_only(False)
-        self.rows.prepare_tables(self.folder, survey)
+        assert self.rows.prepare_tables(self.folder, survey) == []
         assert self.rows.load(self.folder, survey) == []
 
     def roll_back(self):

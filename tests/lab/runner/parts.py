@@ -117,10 +117,12 @@ PARTS = (
         marked(f"backups-{name}", "-o", "tmp_path_retention_policy=failed", note=REAL)  # the stores take 9 GB
         for name in ("hourly", "restores", "rebuilds", "lives", "others")
     ),
+    marked("backups-values", "-s", note=REAL, seconds=5400),
     *(marked(name, note=REAL) for name in ("streams-restarts", "streams-nodes")),
     marked("power", "-s", note=REAL, seconds=5400),
     marked("damaged-stores", note=REAL),
-    *(marked(f"replicas-{name}", "-s", note=REAL, seconds=7200) for name in ("faults", "healthy")),
+    marked("replicas-faults", "-rP", *THREE_AT_ONCE, note=REAL, seconds=7200),  # the seeds mostly wait
+    marked("replicas-healthy", "-s", note=REAL, seconds=7200),
     marked("failing-pair", note=REAL),
     marked("snapshots-kills", "-rP", seconds=3600),
     marked("snapshots-faults", *THREE_AT_ONCE, seconds=3600),

@@ -36,6 +36,9 @@ class Database(FakeDatabase):
         self.rows = {}  # values by second and device
         self.places = {1: "hall-1", 2: "hall-2", 3: "hall-3"}  # tags of the devices
         self.held_back = 0  # number of rows that are counted but not returned
+        self.error = None  # of each query of rows
+        self.replicas = {}  # the rows of its only range, by node id
+        self.zeros = 0  # rows in which another column has 0 instead of NULL
         self.meanwhile = []  # rows that are inserted while the next ones are read
 
     def _select_rows(self, text):
@@ -46,7 +49,9 @@ class Database(FakeDatabase):
         if "SHOW TAG VALUES" in sql:
             return [(str(device), place, None) for device, place in self.places.items()]
         if "meters" not in sql:
-            return []
+            return self._describe_replicas(sql) if self.replicas else []
+        if self.error:
+            raise self.error
         keys = self._select_rows(sql)
         if sql.startswith("SELECT count(*)"):
             return [{"rows": len(keys)}]
@@ -57,6 +62,16 @@ class Database(FakeDatabase):
         self.meanwhile = []
         return rows[self.held_back :]
 
+    def _describe_replicas(self, sql):
+        bounds = {"start_pretty": "/Table/80", "end_pretty": "/Max"}
+        answers = {
+            "TS_RANGE": [{"range_id": 7, "replicas": list(self.replicas), "learner_replicas": [], **bounds}],
+            "state != 'DROP'": [{"table_id": 80, "database_name": "plant", "name": "meters"}],
+            "WHERE is_live": [{"node_id": node, "sql_address": ""} for node in self.replicas],
+            "get_range_count": [{f"n{node}": rows for node, rows in self.replicas.items()}],
+        }
+        return next((rows for words, rows in answers.items() if words in sql), [])
+
     def _aggregate(self, sql, keys):
         columns = {
             "ts": [format_utc(second) for second, _device in keys],
@@ -65,9 +80,10 @@ class Database(FakeDatabase):
         }
         functions = {"count": len, "sum": lambda values: str(sum(values)), "min": min, "max": max}
         values = [
-            functions[name](columns[column]) if keys else None for name, column in re.findall(r'(\w+)\("(\w+)"\)', sql)
+            functions[name](columns[column]) if keys else None
+            for name, column in re.findall(r'(\w+)\("(\w+)"\) AS', sql)
         ]
-        return dict(enumerate([len(keys), *values[1:]]))
+        return dict(enumerate([len(keys), *values[1:]])) | {"filled": str(len(keys) + self.zeros * ((0, 1) in keys))}
 
     def count_statements(self, text):
         return sum(text in statement for statement in self.statements)

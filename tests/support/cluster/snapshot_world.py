@@ -43,6 +43,7 @@ class Backups:
     failure: str = ""
     saved: dict[str, set[int]] = field(default_factory=dict)
     sparse: list[str] = field(default_factory=list)
+    refused_devices: list[str] = field(default_factory=list)
     late_writes: list[str] = field(default_factory=list)  # a table for each backup that a client writes past
 
     def list_changed_tables(self, _since: float, _time_limit: int | None = None) -> list[str]:
@@ -73,8 +74,9 @@ class Backups:
         assert self.world.is_read_only
         return survey
 
-    def prepare_tables(self, _folder: str, survey: dict[str, Any]) -> None:
+    def prepare_tables(self, _folder: str, survey: dict[str, Any]) -> list[str]:
         assert survey and not self.world.is_read_only
+        return list(self.refused_devices)
 
     def load(self, folder: str, _survey: dict[str, Any]) -> list[str]:
         self.world.rows |= self.saved[folder]

@@ -342,7 +342,8 @@ def write_json(destination: Destination, name: str, data: t.Mapping[str, t.Any])
 
 
 def _encode_json(data: t.Mapping[str, t.Any]) -> bytes:
-    return json.dumps(data, separators=(",", ":"), ensure_ascii=False).encode()
+    # A key that is not UTF-8 has surrogates, which Python escapes as JSON does.
+    return json.dumps(data, separators=(",", ":"), ensure_ascii=False).encode(errors="backslashreplace")
 
 
 def read_json(destination: Destination, name: str) -> dict[str, t.Any] | None:

@@ -25,6 +25,7 @@ from functools import reduce
 from itertools import accumulate
 from operator import xor
 
+from ..._sql import raw_text
 from ..schema.items import Item
 
 _DIGITS = 16  # digits of an MD5 checksum that are used, one byte each
@@ -71,7 +72,8 @@ def convert_keys_to_numbers(table: Item, values_by_column: t.Sequence[t.Sequence
     key_columns = [values_by_column[names.index(name)] for name in table.key]
     if has_single_integer_key(table):
         return (int(value or 0) for value in key_columns[0])
-    return (zlib.crc32("".join(value or "" for value in values).encode()) for values in zip(*key_columns, strict=True))
+    keys = ("".join(value or "" for value in values) for values in zip(*key_columns, strict=True))
+    return (zlib.crc32(raw_text.encode(key)) for key in keys)
 
 
 def choose_shift_for_row_groups(first_number: int, last_number: int, row_count: int) -> int:

@@ -8,8 +8,8 @@ import typing as t
 
 from ..._common.errors import Reason, TaskError
 
-FORMAT = 4
-SUMMARY_FORMATS = (2, 3, 4)  # formats with the current form of `summary.json`
+FORMAT = 5  # has `Part.filled`, and texts that need not be UTF-8; format 4 needs no conversion
+SUMMARY_FORMATS = (2, 3, 4, 5)  # formats with the current form of `summary.json`
 
 
 def convert_to_current_format(manifest: dict[str, t.Any]) -> dict[str, t.Any]:

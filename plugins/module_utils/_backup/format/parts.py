@@ -50,6 +50,7 @@ class Part:
     changes: tuple[ChangedRows, ...] = ()  # files with later changes, the oldest first
     busy: bool = False  # many rows had changed when it was read, so the next backup reads it without a comparison
     seen: tuple[t.Any, ...] = ()  # of a time series: aggregates of the slice; empty: they changed during the reading
+    filled: int | None = None  # of a time series: weighted count of its numbers that are not NULL; None: not known
     read: str = ""  # of a time series: name of the backup that has last read the rows
     devices: int | None = None  # of a time series: number of devices whose tags it has instead of rows
     period: Period | None = None  # if its file is an index

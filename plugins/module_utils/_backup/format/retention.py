@@ -15,6 +15,7 @@ interrupted.
 from __future__ import annotations
 
 import io
+import itertools
 import threading
 import time
 import typing as t
@@ -50,8 +51,8 @@ def remove_old_backups(
     """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`. Say which, and return their names.
 
     Only backups of the same databases or tables as `new_backup` are counted and removed; unfinished ones after a week.
-    Always keep the newest backup, the newest verified one, and protected ones. A failure is only a warning, because the
-    new backup is complete.
+    Always keep the newest backup, the newest verified one, and protected ones. A backup with faults takes the place of
+    no other. A failure is only a warning, because the new backup is finished.
 
     Args:
         check_mode: Only name those that would go if `new_backup` were complete.
@@ -102,12 +103,14 @@ def _find_outdated_backups(
             whole.append(backup)
         elif backup.seconds < new.seconds:
             yield backup, "only a step to the next one"
-    if new.reaches:  # it lacks old values, and replaces no whole backup
+    if new.reaches or new.faults:  # it lacks values, and replaces no whole backup
         return
-    verified = [backup for backup in whole if (backup.verified or {}).get("good")]
+    complete = [backup for backup in whole if not backup.faults]
+    verified = [backup for backup in complete if (backup.verified or {}).get("good")]
     # Another run may have finished a newer backup meanwhile.
-    kept = {backup.folder for backup in (new, *whole[:1], *verified[:1])}
-    for position, backup in enumerate(whole):
+    kept = {backup.folder for backup in (new, *complete[:1], *verified[:1])}
+    positions = itertools.accumulate((not backup.faults for backup in whole), initial=0)
+    for position, backup in zip(positions, whole, strict=False):
         if backup.folder in kept:
             continue
         if keep_seconds is not None and now - backup.seconds > keep_seconds:

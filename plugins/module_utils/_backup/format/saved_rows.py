@@ -12,6 +12,7 @@ from itertools import islice
 from operator import itemgetter
 
 from ..._common.errors import Reason, TaskError
+from ..._sql import raw_text
 from ..schema import tags
 from ..schema.items import Item
 from ..storage.destination import Destination
@@ -70,7 +71,11 @@ def _read_rows_of_file(
         raise TaskError(
             f"the backup file {path} was deleted during the restore. Restore another backup.", Reason.DAMAGED
         )
-    with content, gzip.open(content) as packed, io.TextIOWrapper(packed, "utf-8", newline="\n") as lines:
+    with (
+        content,
+        gzip.open(content) as packed,
+        io.TextIOWrapper(packed, "utf-8", raw_text.ERRORS, newline="\n") as lines,
+    ):
         rows = table_csv.parse_csv_rows(lines)
         header, names = next(rows, []), [column.name for column in table.columns]
         if by_device:

@@ -10,6 +10,7 @@ import typing as t
 from contextlib import ExitStack
 from hashlib import sha256
 
+from ..._sql import raw_text
 from ..reconnecting_session import RetryingSession, TextRows
 from ..schema.items import Item
 from . import table_csv
@@ -57,7 +58,7 @@ def read_rows_of_time_window(
                 file.truncate()
             packed = stack.enter_context(gzip.GzipFile("", "wb", 1, file, mtime=0)) if file else None
             for lines in itertools.chain([[table_csv.format_csv_header(table)]], sort_lines(format_lines(result_rows))):
-                text = "\n".join((*lines, "")).encode()
+                text = raw_text.encode("\n".join((*lines, "")))
                 digest.update(text)
                 line_count += len(lines)
                 if packed:

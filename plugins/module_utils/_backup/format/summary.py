@@ -15,6 +15,10 @@ from dataclasses import dataclass
 from ..._common.times import format_utc
 from ..schema.catalogue import NO_PAST
 
+# The beginnings of the reasons in `left_out` that make a backup incomplete.
+UNREADABLE = "no query can read it"
+SHORT_REPLICA = "they may have been read from a damaged replica"
+
 
 class AnyBackup:
     """Properties that a backup and its summary have in common."""
@@ -86,6 +90,11 @@ class Summary(AnyBackup):
     def lacks_time_series(self) -> bool:
         """Whether it is of a moment in the past, for which it had to leave out the time series."""
         return NO_PAST in self.left_out.values()
+
+    @property
+    def faults(self) -> dict[str, str]:
+        """The tables or rows that it should have, but could not read, with the causes."""
+        return {name: why for name, why in self.left_out.items() if why.startswith((UNREADABLE, SHORT_REPLICA))}
 
     @property
     def is_partial(self) -> bool:

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""The SQL statements that read and insert a table's rows in slices, and the conversion of these rows to and from CSV. Pure.
+"""The SQL statements that read a table's rows in slices, and the conversion of these rows to and from CSV. Pure.
 
 Every value is a text that its type can parse again. NULL is an empty field, and an empty text is `""`. The database
 can generate exactly the same texts, although that takes twice as long as sending the values. So both sides can compute
@@ -13,8 +13,10 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from hashlib import md5
 from itertools import islice
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, TypeVar, cast
+from zlib import crc32
 
+from ..._sql import raw_text
 from ..._sql.json_values import format_time_like_string_cast
 from ..._sql.objects.change import quote_identifier, quote_identifiers, quote_literal
 from ..schema import tags
@@ -25,9 +27,6 @@ T = TypeVar("T")
 ROWS_PER_SLICE = 100_000  # rows; the engine's own EXPORT writes as many to a file
 _MOST_VALUES_PER_SLICE = 5_000_000  # a slice of a time series is sorted in memory
 _ROWS_AT_A_TIME, _VALUES_AT_A_TIME = 200, 12_000  # that are converted together
-_MOST_INSERTED_ROWS = 500  # most rows in an INSERT into a relational table; more are not faster
-_MOST_INSERTED_VALUES = 70_000  # the same for time series, where each device in a statement has a cost of its own
-_MOST_INSERTED_BYTES = 1 << 20  # approximate limit of its size in bytes
 _MOST_RANGES = 500  # most key ranges in a condition; the engine needs more than seven seconds to plan 3000
 # Aggregates of 200 columns cost a node 0.1 GiB, and those of 1,000 more than 2 GiB (sparse tables of KWDB 3.2.2).
 _MOST_AGGREGATED_COLUMNS = 256
@@ -40,7 +39,7 @@ _SENT_AS_TEXT = re.compile(
 )
 # Types whose texts are never empty, and contain no quote, comma or line break.
 _PLAIN = re.compile(r"(INT|FLOAT|DECIMAL|NUMERIC|REAL|DOUBLE|BOOL|DATE|TIME|UUID|BYTES|INTERVAL)[^\[]*", re.I)
-_NUMBER = re.compile(r"(INT|FLOAT)\d?", re.I)
+NUMBER_TYPE = re.compile(r"(INT|FLOAT)\d?", re.I)
 _TIME = re.compile(r"TIMESTAMP(TZ)?(\(\d+\))?")
 _UTC = "+00:00"  # the end of a timestamp with a time zone
 _BOOLS = {"t": "true", "f": "false"}  # as `::STRING` writes them
@@ -69,10 +68,6 @@ def _build_sql_for_csv_field(column: Column) -> str:
 
 def count_rows_per_slice(table: Item) -> int:
     return min(ROWS_PER_SLICE, _MOST_VALUES_PER_SLICE // len(table.columns)) if table.series else ROWS_PER_SLICE
-
-
-def count_rows_per_insert(table: Item) -> int:
-    return max(1, _MOST_INSERTED_VALUES // len(table.columns)) if table.series else _MOST_INSERTED_ROWS
 
 
 def split_into_batches(table: Item, rows: Iterable[T]) -> Iterator[list[T]]:
@@ -162,7 +157,7 @@ def compute_row_checksums(table: Item, values_by_column: Sequence[Sequence[str |
         for null, values in zip(nulls, values_by_column, strict=True)
     ]
     rows = map(_SEPARATOR.join, zip(*fields, strict=True))
-    return [md5(row.encode(), usedforsecurity=False).hexdigest() for row in rows]
+    return [md5(raw_text.encode(row), usedforsecurity=False).hexdigest() for row in rows]
 
 
 def build_condition_for_row_groups(table: Item, groups: Sequence[int], shift_bits: int) -> str:
@@ -235,7 +230,7 @@ def list_aggregates_to_compare(table: Item) -> list[tuple[str, str]]:
         return compared
     for column in table.columns:
         if column.name != time_column:
-            functions = ("sum", "min", "max") if _NUMBER.fullmatch(column.type) else ("count",)
+            functions = ("sum", "min", "max") if NUMBER_TYPE.fullmatch(column.type) else ("count",)
             compared += [(function, column.name) for function in functions]
     return compared
 
@@ -251,7 +246,7 @@ def build_aggregates_query(table: Item, after_key: Sequence[str] | None, last_ke
 
     In all other sums and counts, the value of each device is multiplied by a number that belongs to the device. So they
     change if two devices exchange values. This costs nothing more, because the engine aggregates device by device
-    anyway.
+    anyway. The last value is `Part.filled`, which tells NULL from 0.
     """
     compared = list_aggregates_to_compare(table)
     devices = [quote_identifier(tag.name) for tag in tags.parse_tag_columns(table).primary]
@@ -261,6 +256,9 @@ def build_aggregates_query(table: Item, after_key: Sequence[str] | None, last_ke
         f"{function}({quote_identifier(name)}) AS a{number}" for number, (function, name) in enumerate(compared)
     )
     where = _build_where_clause(table, after_key, last_key)
+    numbers = [quote_identifier(name) for function, name in compared if function == "sum"]
+    counts = [f"count({name}) * {1 + crc32(name.encode()) % 997}" for name in numbers if name not in devices]
+    device_aggregates += f", {' + '.join(counts) or 0} AS filled"
     rows = f"SELECT {factor}, {device_aggregates} FROM {table.sql_name}{where} GROUP BY {', '.join(devices)}"
     values = ", ".join(
         f"{function}(a{number}) AS a{number}"
@@ -268,7 +266,7 @@ def build_aggregates_query(table: Item, after_key: Sequence[str] | None, last_ke
         else f"sum(a{number} * factor{'::FLOAT8' if name in floats else ''}) AS a{number}"
         for number, (function, name) in enumerate(compared[1:], 1)
     )
-    return f"SELECT COALESCE(sum(a0), 0)::INT8 AS a0, {values} FROM ({rows})"
+    return f"SELECT COALESCE(sum(a0), 0)::INT8 AS a0, {values}, sum(filled * factor) AS filled FROM ({rows})"
 
 
 def _join_as_sql_tuple(expressions: Sequence[str]) -> str:
@@ -280,7 +278,7 @@ def _format_key_as_sql(table: Item, values: Sequence[str]) -> str:
     """Return a key as SQL constants with the types of its columns, so that the engine uses the primary key."""
     types = {column.name: column.type for column in table.columns}
     return _join_as_sql_tuple(
-        [f"{quote_literal(value)}:::{types[name]}" for name, value in zip(table.key, values, strict=True)]
+        [f"{raw_text.quote(value)}:::{types[name]}" for name, value in zip(table.key, values, strict=True)]
     )
 
 
@@ -364,74 +362,3 @@ def _parse_complete_csv_lines(text: str) -> Iterator[list[str | None]]:
             row = []
     if row:
         raise ValueError("the CSV file ends within a value")
-
-
-def build_tag_update(devices: Item, table_name: str, row: Sequence[str | None]) -> str:
-    """Return the UPDATE that gives a device the tags in this row of `tags.build_device_table`."""
-    terms = [
-        f"{quote_identifier(column.name)} = "
-        + ("NULL" if value is None else value if _NUMBER.fullmatch(column.type) else quote_literal(value))
-        for column, value in zip(devices.columns, row, strict=True)
-    ]
-    primary = len(devices.key)
-    return f"UPDATE {table_name} SET {', '.join(terms[primary:])} WHERE {' AND '.join(terms[:primary])}"
-
-
-class Insert(NamedTuple):
-    """An INSERT statement."""
-
-    head: str
-    rows: list[str]  # the constants of each
-    end: str
-
-    @property
-    def sql(self) -> str:
-        return f"{self.head}({'), ('.join(self.rows)}){self.end}"
-
-    def halve(self) -> list[Insert]:
-        middle = len(self.rows) // 2
-        return [self._replace(rows=self.rows[:middle]), self._replace(rows=self.rows[middle:])]
-
-
-def build_insert_statements(table: Item, table_name: str, values: Iterable[Sequence[str | None]]) -> Iterator[Insert]:
-    """Yield INSERT statements for batches of rows.
-
-    They never replace a row, except in a time series: of two rows with the same timestamp and primary tags, it keeps
-    the later one.
-    """
-    stored = [(number, column) for number, column in enumerate(table.columns) if not column.computed]
-    columns = ", ".join(quote_identifier(column.name) for _number, column in stored)
-    casts = ", ".join(f"c{number}::{column.type}" for number, column in stored)
-    names = ", ".join(f"c{number}" for number, _column in stored)
-    head = f"INSERT INTO {table_name} ({columns}) SELECT {casts} FROM (VALUES "
-    end = f") AS v ({names})"
-    bare = [False] * len(stored)  # by column: whether to write values without quotes
-    if table.series:  # takes a fourth of the time of SELECT, and is the only way to insert tags without a row
-        head = f"INSERT INTO {table_name} ({columns}) VALUES "
-        end = ""
-        bare = [_NUMBER.fullmatch(column.type) is not None for _number, column in stored]
-    positions = [(number, is_bare) for (number, _column), is_bare in zip(stored, bare, strict=True)]
-    most_rows = count_rows_per_insert(table)
-    texts: list[str] = []
-    size = 0
-    for batch in split_into_batches(table, values):
-        by_column = list(zip(*batch, strict=True))
-        constants = [_format_constants(by_column[number], is_bare=is_bare) for number, is_bare in positions]
-        for text in map(", ".join, zip(*constants, strict=True)):
-            texts.append(text)
-            size += len(text) + 2
-            if len(texts) >= most_rows or size >= _MOST_INSERTED_BYTES:
-                yield Insert(head, texts, end)
-                texts = []
-                size = 0
-    if texts:
-        yield Insert(head, texts, end)
-
-
-def _format_constants(values: Sequence[str | None], *, is_bare: bool) -> Sequence[str]:
-    if is_bare:
-        return cast("Sequence[str]", values) if all(values) else [value or "NULL" for value in values]
-    quoted = {
-        value: "NULL" if value is None else quote_literal(value) for value in set(values)
-    }  # times and tags repeat
-    return [quoted[value] for value in values]

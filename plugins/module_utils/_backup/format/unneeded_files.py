@@ -81,8 +81,9 @@ def delete_unneeded_files(destination: Destination, cluster_folder: str) -> None
     backups, damaged = backup_files.list_backups(destination, cluster_folder)
     finished = {backup.name for backup in backups if backup.finished}
     unreadable, heads = set(damaged), []
-    # A backup that follows a finished one is no head: each older file that it reuses is needed by that one, too.
-    for summary in (each for each in backups if (each.finished or each.window) and each.follows not in finished):
+    complete = {backup.name for backup in backups if backup.finished and not backup.faults}
+    # A backup that follows a complete one is no head: each older file that it reuses is needed by that one, too.
+    for summary in (each for each in backups if (each.finished or each.window) and each.follows not in complete):
         try:
             backup = backup_files.read_backup(destination, summary.folder)
         except TaskError as error:

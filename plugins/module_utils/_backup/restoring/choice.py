@@ -102,6 +102,12 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
             f"backup {finished[0].name} is newer than {latest.name}, but has only the values since {finished[0].reaches}. "
             f"To restore it instead, set {user_option_name('backup')} to its name."
         )
+    complete = next((each for each in finished if not (each.is_partial or each.reaches or each.faults)), None)
+    if latest.faults and complete:
+        warn(
+            f"the latest backup lacks {join_first_few(list(latest.faults), 3)}. To restore the latest complete backup "
+            f"({complete.formatted_time}), run again with {user_option_name('backup')}={complete.name}."
+        )
     full_backup = next((each for each in finished if not each.is_partial and not each.reaches), None)
     if latest.is_partial and full_backup:
         content = ", ".join(latest.selected_databases_or_tables) or "relational tables"

@@ -22,6 +22,7 @@ from functools import partial
 
 from ..._common.log import log_ignored_error
 from ..._common.wording import pluralize
+from ..._sql import raw_text
 from ..schema.items import Item
 
 Row = t.Sequence["str | None"]
@@ -69,7 +70,7 @@ class Differences:
             (self.added, f"has {pluralize(self.added, 'row')} that the backup does not have"),
             (self.tags, f"has {pluralize(self.tags, 'device')} with other tags than in the backup"),
         )
-        examples = f" (such as {'; '.join(self.keys)})" if self.keys else ""
+        examples = f" (such as {raw_text.make_printable('; '.join(self.keys))})" if self.keys else ""
         return ", ".join(phrase for count, phrase in phrases if count) + examples
 
 

@@ -23,7 +23,7 @@ from ..._common.parallel import TaskQueue
 from ..._common.times import format_utc, to_unix_time
 from ..._common.wording import pluralize
 from ..._sql.objects.change import quote_identifier, quote_literal
-from ..format import part_files, series_rows, table_csv
+from ..format import inserts, part_files, series_rows, table_csv
 from ..reconnecting_session import REFUSAL_REASONS, RetryingSession, TextRows, run_in_parallel_sessions
 from ..schema import tags
 from ..schema.items import Item
@@ -173,7 +173,7 @@ def load_missing_rows(
     inserted: set[Row] = set()  # with ts.dedup.rule keep, the next batch can have the same keys again
     is_alone = True  # whether nobody else has written into this period
     unread = missing = 0
-    while batch := list(itertools.islice(saved, table_csv.count_rows_per_insert(item))):
+    while batch := list(itertools.islice(saved, inserts.count_rows_per_insert(item))):
         if is_alone := is_alone and count_rows() == unread:
             loader.insert_rows(session, table, batch)
             inserted = {key_of(batch[-1])}

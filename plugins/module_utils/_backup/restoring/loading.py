@@ -16,7 +16,7 @@ from ..._common.errors import Reason, TaskError
 from ..._common.parallel import TaskQueue
 from ..._common.times import format_rounded_duration
 from ..._common.wording import pluralize
-from ..format import changed_rows, part_files, saved_rows, series_rows, table_csv
+from ..format import changed_rows, inserts, part_files, saved_rows, series_rows, table_csv
 from ..format.backup_files import Backup
 from ..pace import Progress, ProgressReporter
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
@@ -111,22 +111,42 @@ class TableLoader:
             differences = self._load_with_workers(tables, parts, run_workers)
         else:
             differences = self.load_parts(parts, [range(parts.count)], partly_loaded_tables)
-
-        def compare_device_tags(session: RetryingSession, table: RestoredItem) -> None:
-            devices = self._compare_rows_in_key_range(
-                session, table, tags.build_device_table(table.item), None, None, lambda: self._read_device_tags(table)
-            )
-            tag_differences = Differences(tags=devices.missing + devices.changed + devices.added, keys=devices.keys)
-            differences[table.item.id] += tag_differences
-            progress.add_to_done_count()
-
-        time_series = [table for table in tables if table.item.series]
-        progress = Progress(self.say, len(time_series), "table", "compared with their devices")
-        self._process_in_parallel(time_series, compare_device_tags, progress)
+        of_devices = self._compare_devices([table for table in tables if table.item.series])
+        for table_id, found in of_devices.items():
+            differences[table_id] += found
         return {
             table.item.id: self._build_table_comparison(table, rows[table.item.id], differences[table.item.id])
             for table in tables
         }
+
+    def find_differing_devices(self, time_series: t.Sequence[RestoredItem]) -> dict[int, TableComparison]:
+        """Compare only the devices of tables to which clients may add others. Return those that differ, by id."""
+        differences = self._compare_devices(time_series, may_have_others=True)
+        return {
+            table.item.id: self._build_table_comparison(table, 0, differences[table.item.id])
+            for table in time_series
+            if differences[table.item.id].tags
+        }
+
+    def _compare_devices(
+        self, time_series: t.Sequence[RestoredItem], *, may_have_others: bool = False
+    ) -> dict[int, Differences]:
+        differences = {}
+
+        def compare_devices_of_table(session: RetryingSession, table: RestoredItem) -> None:
+            read_saved = partial(self._read_device_tags, table)
+            devices = None
+            with catch_and_record_refusal(self.refused, table.item.id):
+                item = tags.build_device_table(table.item)
+                devices = self._compare_rows_in_key_range(session, table, item, None, None, read_saved)
+            devices = devices or Differences(missing=sum(1 for _device in read_saved()))
+            others = 0 if may_have_others else devices.added
+            differences[table.item.id] = Differences(tags=devices.missing + devices.changed + others, keys=devices.keys)
+            progress.add_to_done_count()
+
+        progress = Progress(self.say, len(time_series), "table", "compared with their devices")
+        self._process_in_parallel(time_series, compare_devices_of_table, progress)
+        return differences
 
     def _load_sample(
         self, tables: t.Sequence[RestoredItem], deadline: float
@@ -250,11 +270,11 @@ class TableLoader:
         count_rows: t.Callable[[int], None] = lambda _count: None,
     ) -> None:
         """Insert rows. If the database refuses some of them, insert the others, and record the reason in refused."""
-        for insert in table_csv.build_insert_statements(table.item, table.temporary_sql_name, rows):
+        for insert in inserts.build_insert_statements(table.item, table.temporary_sql_name, rows):
             self._insert_or_halve(session, table, insert)
             count_rows(len(insert.rows))
 
-    def _insert_or_halve(self, session: RetryingSession, table: RestoredItem, insert: table_csv.Insert) -> None:
+    def _insert_or_halve(self, session: RetryingSession, table: RestoredItem, insert: inserts.Insert) -> None:
         error_message = _insert_or_return_error(session, table, insert.sql)
         if error_message and len(insert.rows) == 1:
             self.refused.setdefault(table.item.id, error_message)
@@ -341,6 +361,8 @@ def _insert_or_return_error(session: RetryingSession, table: RestoredItem, state
 
     This may drop the table's CHECK constraints, which `check_constraints.restore_check_constraints` adds again.
     """
+    if table.item.series:
+        return _insert_into_series(session, statement)
     # Some rows may exist already: an earlier run was interrupted here, a response was lost, or somebody inserted them.
     tolerant_insert = f"{statement} ON CONFLICT DO NOTHING"
     for text, drops_checks in ((statement, False), (tolerant_insert, False), (tolerant_insert, True)):
@@ -353,9 +375,23 @@ def _insert_or_return_error(session: RetryingSession, table: RestoredItem, state
             if error.reason not in REFUSAL_REASONS:
                 raise
             error_message = error.msg
-            if error.reason != Reason.CONSTRAINT or table.item.series:  # which has no ON CONFLICT
+            if error.reason != Reason.CONSTRAINT:
                 break
     return error_message
+
+
+def _insert_into_series(session: RetryingSession, statement: str) -> str:
+    refused: dict[str, str] = {}
+    with catch_and_record_refusal(refused, "insert"):
+        session.run_sql(statement)
+        return ""
+    with ignore_failures(*REFUSAL_REASONS):
+        # Only this way of inserting takes NaN and infinity. A cluster setting may have turned it off.
+        if session.query_as_text("SHOW tsinsert_direct") == [{"tsinsert_direct": "off"}]:
+            session.run_sql("SET tsinsert_direct = on")
+            session.run_sql(statement)
+            return ""
+    return refused["insert"]
 
 
 def convert_rows_to_backup_format(item: Item, values: TextRows) -> t.Iterator[Row]:

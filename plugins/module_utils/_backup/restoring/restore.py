@@ -8,6 +8,7 @@ replaces a row, see `restore_obstacles`.
 
 from __future__ import annotations
 
+import re
 import time
 import typing as t
 from dataclasses import dataclass, field, replace
@@ -63,9 +64,10 @@ def restore_backup(
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan)
         if leftovers.partly_loaded or leftovers.completed:
             say("continuing an interrupted restore")
-        users_and_settings.restore_setting_needed_before_tables(session, plan)
+        users_and_settings.restore_settings_needed_before_tables(session, plan)
         left_out = users_and_settings.create_stored_programs(session, plan, ["function"])  # tables may need them
         refused, broken_defaults = creation.create_databases_and_tables(session, plan, leftovers)
+        refused = _add_causes_of_refused_functions(plan, refused, left_out)
         left_out |= broken_defaults
         created = replace(plan, targets=tuple(target for target in plan.targets if target.item.id not in refused))
         unfinished_tables = [table for table in created.tables if table.item.id not in leftovers.completed]
@@ -75,7 +77,9 @@ def restore_backup(
         compared = loader.load_and_compare(relational, leftovers.partly_loaded)
         loader.insert_device_tags(series)
         history_began = time.monotonic()
-        if not plan.history_later:
+        if plan.history_later:
+            compared |= loader.find_differing_devices(series)
+        else:
             compared |= loader.load_and_compare(series, leftovers.partly_loaded, run_workers)
         history_seconds = time.monotonic() - history_began
         for table in plan.tables:
@@ -98,6 +102,19 @@ def restore_backup(
         loaded = [table for table in differing if table.item.id not in refused and not table.is_loaded_under_final_name]
         raise _build_tables_differ_error([unfinished[each.item.id] for each in differing], loaded, compared, left_out)
     return RestoreResult(tuple(compared.values()), left_out, history_seconds, unfinished)
+
+
+def _add_causes_of_refused_functions(
+    plan: RestorePlan, refused_tables: t.Mapping[int, str], left_out: t.Mapping[str, str]
+) -> dict[int, str]:
+    """Return why tables were refused, by id. If one calls a function that was refused, add the cause of that."""
+    functions = [program for program in plan.backup.catalogue.programs if program.display_name in left_out]
+    causes = dict(refused_tables)
+    for table in (target.item for target in plan.targets if target.item.id in refused_tables):
+        for function in functions:
+            if re.search(rf'\b{re.escape(function.name)}"?\(', table.create):
+                causes[table.id] += f"; {function.display_name} was refused: {left_out[function.display_name]}"
+    return causes
 
 
 def _build_tables_differ_error(

@@ -11,7 +11,7 @@ from graphlib import TopologicalSorter
 
 from ..._common.errors import Reason, TaskError
 from ..._common.log import log_ignored_error
-from ..._engine.durability import SYNC_FILES, WAL_LEVEL
+from ..._engine.durability import COMBINED_LOGS, SYNC_FILES, WAL_LEVEL, Mode, find_mode_of_level, voids_durability
 from ..._sql.objects import grants, settings, users
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..._sql.objects.declared import answer_query_as_new_cluster
@@ -21,6 +21,7 @@ from ..._sql.objects.settings import Setting
 from ..._sql.objects.users import User
 from ..._sql.psycopg_session import WireSession
 from ..._sql.table_names import list_table_names
+from ..format.backup_files import Backup
 from ..reconnecting_session import RetryingSession, execute_sql
 from ..refusals import catch_and_record_refusal, ignore_failures
 from ..schema import functions_and_triggers
@@ -32,18 +33,24 @@ _UNQUOTED_TIME = re.compile(r"(?<=^ts_merge\.days = )(\w.*)$")
 _PLACEMENT = re.compile(r"(constraints|lease_preferences) = (e?')(.*)")
 _ONE_REPLICA = "\tnum_replicas = 1,\n"
 INCLUDE = ("users", "grants", "zones", "settings")
-# The engine allows this one only while there is no time series table (KWDB/KWDB, set_cluster_setting.go of V3.2.1).
-_BEFORE_TABLES = "ts.raftlog_combine_wal.enabled"
+_DEDUP_RULE = "ts.dedup.rule"  # decides what becomes of rows with the same time and device
+# The engine allows the first only while there is no time series table (set_cluster_setting.go of KWDB 3.2.1).
+_BEFORE_TABLES = (COMBINED_LOGS, _DEDUP_RULE)
 
 
-def restore_setting_needed_before_tables(session: RetryingSession, plan: RestorePlan) -> None:
-    """Restore the one cluster setting that can only be set before the first table exists.
+def restore_settings_needed_before_tables(session: RetryingSession, plan: RestorePlan) -> None:
+    """Restore the cluster settings on which tables and rows depend.
 
-    If the database refuses it, `restore_users_and_settings` reports that later.
+    If the database refuses one, `restore_users_and_settings` reports that later.
     """
-    _apply_cluster_settings(
-        session, [setting for setting in _list_settings_to_restore(plan) if setting.name == _BEFORE_TABLES]
-    )
+    chosen, _unsafe = _choose_settings(session, plan)
+    _apply_cluster_settings(session, [setting for setting in chosen if setting.name in _BEFORE_TABLES])
+
+
+def restore_rule_for_duplicates(session: RetryingSession, backup: Backup) -> None:
+    """Give a cluster that gets no other settings the one without which it would drop rows."""
+    saved = [Setting(row["name"], row["value"]) for row in backup.catalogue.settings if row["name"] == _DEDUP_RULE]
+    _apply_cluster_settings(session, saved)
 
 
 def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> dict[str, str]:
@@ -69,7 +76,8 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
     }
     if "grants" in plan.include:
         left_out |= grant_privileges(session, plan, existing | {"public"})
-    left_out |= _apply_cluster_settings(session, _list_settings_to_restore(plan))
+    chosen, unsafe = _choose_settings(session, plan)
+    left_out |= unsafe | _apply_cluster_settings(session, chosen)
     if "zones" in plan.include:
         for row in _list_zones_to_restore(catalogue.zones):
             if sql := correct_zone_statement(_build_zone_statement(row, plan.databases)):
@@ -78,11 +86,22 @@ def restore_users_and_settings(session: RetryingSession, plan: RestorePlan) -> d
     return left_out
 
 
-def _list_settings_to_restore(plan: RestorePlan) -> list[Setting]:
-    """Return the cluster settings of the backup; none if the plan does not include settings."""
-    values = plan.backup.catalogue.settings if "settings" in plan.include else []
+def _choose_settings(session: RetryingSession, plan: RestorePlan) -> tuple[list[Setting], dict[str, str]]:
+    """Return the cluster settings to restore, and those that are left out for safety, with the reasons."""
+    rows = plan.backup.catalogue.settings if "settings" in plan.include else []
     # The durability of the target decides these two.
-    return [Setting(row["name"], row["value"]) for row in values if row["name"] not in (SYNC_FILES, WAL_LEVEL)]
+    saved = [Setting(row["name"], row["value"]) for row in rows if row["name"] not in (SYNC_FILES, WAL_LEVEL)]
+    unsafe = [setting for setting in saved if voids_durability(setting.name, setting.value)]
+    if not unsafe or (mode := _read_durability(session)) is Mode.FAST:
+        return saved, {}
+    why = f"a killed node would lose acknowledged rows, although the durability is {mode}"
+    left_out = {f"cluster setting {setting.name}": f"with {setting.value}, {why}" for setting in unsafe}
+    return [setting for setting in saved if setting not in unsafe], left_out
+
+
+def _read_durability(session: RetryingSession) -> Mode:
+    rows = session.query_as_text(f"SELECT value FROM system.settings WHERE name = '{WAL_LEVEL}'")
+    return find_mode_of_level(rows[0]["value"] if rows else None)
 
 
 def _apply_cluster_settings(session: RetryingSession, desired: t.Sequence[Setting]) -> dict[str, str]:

@@ -10,7 +10,7 @@ from dataclasses import replace
 from ..._common.parallel import TaskQueue
 from ..._sql.objects import users
 from ..._sql.objects.change import quote_identifier
-from ..format import saved_rows, table_csv
+from ..format import inserts, saved_rows, table_csv
 from ..format.backup_files import Backup
 from ..reconnecting_session import RetryingSession, run_in_parallel_sessions
 from ..refusals import catch_and_record_refusal
@@ -24,8 +24,8 @@ from . import names, older_tables
 from .survey import Survey, list_time_series
 
 
-def prepare_tables(loader: TableLoader, survey: Survey, warn: t.Callable[[str], None]) -> None:
-    """Create and complete the time series. Warn of what the database refuses, and of what has lost its name."""
+def prepare_tables(loader: TableLoader, survey: Survey, warn: t.Callable[[str], None]) -> list[str]:
+    """Create and complete the time series. Return why some devices are not back, and warn of all else that is not."""
     backup = loader.backup
     with RetryingSession(loader.open_session) as session:
         left_out = names.rename_old_objects(session, backup.catalogue, survey.new, survey.is_old_id)
@@ -44,12 +44,14 @@ def prepare_tables(loader: TableLoader, survey: Survey, warn: t.Callable[[str], 
                 warn(f"{'.'.join(name)} has given up its name to a newer one. Drop it if you do not need its rows.")
 
     def complete_table(session: RetryingSession, table: Item) -> None:
-        with catch_and_record_refusal(left_out, f"tags of {table.display_name}"):
+        with catch_and_record_refusal(loader.refused, table.id):
             _restore_devices(loader, session, table)
 
     run_in_parallel_sessions(loader.open_session, TaskQueue(tables), loader.session_count, complete_table, lambda: None)
     for warning in restore.format_not_restored_warnings(left_out):
         warn(warning)
+    in_place = [RestoredItem(table, table.database, table.name, table.name) for table in tables]
+    return [table.differences for table in loader.find_differing_devices(in_place).values()]
 
 
 def list_tables_in_place(session: RetryingSession, backup: Backup, survey: Survey) -> list[Item]:
@@ -76,7 +78,7 @@ def _create_tables(loader: TableLoader, session: RetryingSession, tables: t.Sequ
     missing = tuple(target for target in plan.targets if (target.database, target.name) not in taken)
     creation = replace(plan, targets=missing, history_later=True)
     created = restore.restore_backup(
-        loader.open_session, loader.destination, creation, loader.session_count, loader.say
+        loader.open_session, loader.destination, creation, loader.session_count, loader.say, accept_differences=True
     )
     left_out = created.left_out | {f"table {each.table}": each.differences for each in created.tables if not each.whole}
     for target in plan.targets:
@@ -126,4 +128,5 @@ def _restore_devices(loader: TableLoader, session: RetryingSession, table: Item)
     loader.insert_rows(session, RestoredItem(devices, table.database, table.name, table.name), missing)
     for row in others:
         if tuple(row[: len(devices.key)]) in known:
-            session.run_sql(table_csv.build_tag_update(devices, table.sql_name, row))
+            with catch_and_record_refusal(loader.refused, table.id):
+                session.run_sql(inserts.build_tag_update(devices, table.sql_name, row))

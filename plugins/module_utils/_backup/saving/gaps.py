@@ -16,11 +16,12 @@ from ..._common.times import format_utc
 from ..format import series_rows, table_csv
 from ..format.backup_files import Backup
 from ..format.parts import Part, pair_with_starts
-from ..reconnecting_session import REFUSAL_REASONS, RetryingSession
+from ..reconnecting_session import RetryingSession
 from ..refusals import ignore_failures
 from ..schema import tags
 from ..schema.items import Item
 from . import series
+from .faults import REASONS_OF_ONE_TABLE
 
 MOST_NEW_PARTS = 1000  # that a backup reads of new rows, and again of gaps; 100 million rows take about an hour
 ChooseShareCount = t.Callable[[int], int]  # gets the number of values to read; 0 leaves them undivided
@@ -116,7 +117,7 @@ def _replace_part(roots: _Roots, window: _Window, parts: t.Sequence[Part]) -> No
 def _count_rows(
     session: RetryingSession, table: Item, after: tuple[str, ...] | None, last: tuple[str, ...] | None
 ) -> int:
-    with ignore_failures(*REFUSAL_REASONS):  # the table was dropped just now, which the reading will report
+    with ignore_failures(*REASONS_OF_ONE_TABLE):  # the reading will report it
         return series_rows.count_rows(session, table, table.sql_name, after, last)
     return 0
 
@@ -125,8 +126,10 @@ def _find_start(session: RetryingSession, window: _Window, wanted_rows: float) -
     """Return a time from which the window has about so many rows; None if only the whole window has enough."""
     table = window.table
     times_only = replace(table, columns=(table.columns[0], *tags.parse_tag_columns(table).primary))
-    bounds = series.query_aggregates(session, times_only, window.after, window.part.last)
-    if not bounds.rows:
+    bounds = None
+    with ignore_failures(*REASONS_OF_ONE_TABLE):
+        bounds = series.query_aggregates(session, times_only, window.after, window.part.last)
+    if bounds is None or not bounds.rows:
         return None
     first = early = math.floor(bounds.first)  # from here on, there are too many rows
     late = math.floor(bounds.last) + 1

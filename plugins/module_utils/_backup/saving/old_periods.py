@@ -20,6 +20,7 @@ from ..reconnecting_session import RetryingSession
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import gaps
+from .faults import reading_table
 
 Key = tuple[str, ...]
 
@@ -103,7 +104,8 @@ class OldParts:
     ) -> list[Part]:
         """Count the rows of adjacent periods together. If they have changed, compare each half, the newer one first."""
         last = t.cast(Key, indexes[-1].last)
-        rows = series_rows.count_rows(session, table, table.sql_name, after, last)
+        with reading_table(table):
+            rows = series_rows.count_rows(session, table, table.sql_name, after, last)
         if not rows:
             return [Part.without_files(last)]
         if rows == sum(index.rows for index in indexes):

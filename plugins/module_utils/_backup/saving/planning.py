@@ -16,7 +16,7 @@ from ..._sql.objects.change import quote_literal
 from ..._sql.psycopg_session import WireSession
 from ..format import backup_files
 from ..format.backup_files import Backup
-from ..format.summary import AnyBackup, Summary
+from ..format.summary import UNREADABLE, AnyBackup, Summary
 from ..reconnecting_session import RetryingSession, execute_sql
 from ..schema import tags
 from ..schema.broken_definitions import find_broken_definitions, find_stale_computed_columns, find_unreadable_tables
@@ -28,7 +28,6 @@ from . import gaps
 from .rollbacks import may_have_rolled_back_since, omit_files_of_other_tables
 
 _DAY = 86400
-UNREADABLE = "no query can read it"  # begins the reason in `left_out`
 _MISSING_INDEX = re.compile(r'index in GC mutations list|index-id "\d+" does not exist')
 # A new primary key leaves the comment of the replaced index behind. The engine then shows no definition of that database.
 _DELETE_ORPHANED_COMMENTS = (
@@ -108,7 +107,7 @@ def _plan_new_backup(
     destination: Destination,
     request: BackupRequest,
     cluster: dict[str, str],
-    finished_backups: t.Sequence[AnyBackup],
+    finished_backups: t.Sequence[Summary],
 ) -> Backup:
     """Plan a new backup: choose its moment, and read the definitions of all tables."""
 
@@ -148,7 +147,10 @@ def _plan_new_backup(
             session.rollback()
         catalogue.left_out.update(unsaved)
         backup = replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue)
-        return _add_reusable_parts(backup, previous), previous_catalogue
+        backup = _add_reusable_parts(backup, previous)
+        if previous and previous.summary.faults:
+            backup = _add_parts_of_unread_series(destination, backup, finished_backups)
+        return backup, previous_catalogue
 
     try:
         backup, previous_catalogue = retrying_session.run_with_retries(plan_in_one_transaction)
@@ -201,6 +203,16 @@ def _add_reusable_parts(backup: Backup, previous_backup: Backup | None) -> Backu
         if parts and not has_old_format and _do_saved_rows_fit(previous_tables[item.id], item):
             reusable[item.id] = tuple(part.copy_for_reuse(previous_backup.name) for part in parts)
     return replace(backup, follows=previous_backup.name, before=reusable, checked=previous_backup.checked)
+
+
+def _add_parts_of_unread_series(
+    destination: Destination, backup: Backup, finished_backups: t.Sequence[Summary]
+) -> Backup:
+    """Let time series that the previous backup lacks go on from the last complete one, to spare their history."""
+    complete = _find_backup_to_reuse(destination, backup, [each for each in finished_backups if not each.faults])
+    older = _add_reusable_parts(backup, complete).before
+    of_series = {table.id: older[table.id] for table in backup.catalogue.tables if table.series and table.id in older}
+    return replace(backup, before=of_series | backup.before)
 
 
 def _do_saved_rows_fit(saved: Item, table: Item) -> bool:

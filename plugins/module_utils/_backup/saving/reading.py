@@ -15,18 +15,19 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from tempfile import SpooledTemporaryFile
 
-from ..._common.errors import TaskError
 from ..._common.parallel import TaskQueue
+from ..._sql import raw_text
 from ..format import changed_rows, part_files, table_csv
 from ..format.backup_files import Backup
 from ..format.changed_rows import SliceChecksums
 from ..format.parts import UNKNOWN, ChangedRows, Part
 from ..format.series_rows import SeriesRows, read_rows_of_time_window
 from ..format.slices import Slice
-from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
+from ..reconnecting_session import OpenSession, RetryingSession, TextRows, run_in_parallel_sessions
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import series
+from .faults import reading_table
 from .nearest_node import find_node_storing_rows
 
 Key = tuple[str, ...]
@@ -80,12 +81,8 @@ class SliceReader:
 
         If it is too long, add the rest of it to the queue as another slice.
         """
-        try:
+        with reading_table(slice.table):
             self._save_slice(session, slice)
-        except TaskError as error:
-            if error.reason in REFUSAL_REASONS:
-                error.why = f"{slice.table.display_name}: {error.why}"
-            raise
 
     def _save_slice(self, session: RetryingSession, slice: Slice) -> None:
         session.switch_to_node(slice.near)
@@ -181,7 +178,7 @@ class SliceReader:
                 session, slice.table, slice.after, last, aggregates, self._add_series_rows_to_progress, file
             )
             part = self._save_series_rows(slice, window.rows, file)
-        part = replace(part, last=last, seen=window.aggregates, read=self.backup.name)
+        part = replace(part, last=last, seen=window.aggregates, filled=window.filled, read=self.backup.name)
         if window.missing:
             with self.lock:
                 self.missing[slice.table.display_name] += window.missing
@@ -190,13 +187,14 @@ class SliceReader:
 
     def reuse_unchanged_series_parts(self, session: RetryingSession, adjacent_slices: list[Slice]) -> None:
         """Reuse the older backup's files for those slices of a time series that have not changed since."""
-        for slice in series.find_unchanged_slices(session, adjacent_slices):
-            if slice.older:
-                self._record_finished_part(slice, slice.older)
+        with reading_table(adjacent_slices[0].table):
+            for slice in series.find_unchanged_slices(session, adjacent_slices):
+                if slice.older:
+                    self._record_finished_part(slice, slice.older)
 
     def save_device_tags(self, session: RetryingSession, slice: Slice) -> None:
         """Save the tags of each device of a time series. Call it last, so that no saved row lacks its device's tags."""
-        with _open_temporary_file() as file:
+        with reading_table(slice.table), _open_temporary_file() as file:
             rows = read_rows_of_time_window(session, slice.table, slice.table.sql_name, None, None, file=file)
             part = self._save_series_rows(slice, rows, file)
         self._record_finished_part(slice, replace(part, rows=0, devices=rows.number))
@@ -268,8 +266,8 @@ class SliceReader:
         if not slice.table.key:
             return None
         query = table_csv.build_nth_key_query(slice.table, self.backup.moment, slice.after, slice.until, row_count)
-        keys = session.run_sql(query)
-        return tuple(keys[0].values()) if keys else None
+        keys = session.stream_query_result(query, list)
+        return t.cast(Key, keys[0]) if keys else None
 
     def _query_group_checksums(self, session: RetryingSession, slice: Slice, shift_bits: int | None) -> SliceChecksums:
         query = table_csv.build_group_checksums_query(
@@ -295,7 +293,7 @@ class SliceReader:
                 gzip_file.write(table_csv.format_csv_header(table).encode() + b"\n")
                 for values in table_csv.split_into_batches(table, result_rows):
                     texts = table_csv.convert_rows_to_text(table, values)
-                    lines = [line.encode() for line in table_csv.format_csv_lines(table, texts)]
+                    lines = list(map(raw_text.encode, table_csv.format_csv_lines(table, texts)))
                     chunk = b"\n".join(lines) + b"\n"
                     gzip_file.write(chunk)
                     crc_sum += sum(map(zlib.crc32, lines))

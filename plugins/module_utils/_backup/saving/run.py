@@ -9,10 +9,10 @@ import time
 import typing as t
 from functools import partial
 
-from ..._common.backup_limits import BackupLimits, parse_backup_limits
+from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
-from ..._common.wording import join_first_few, user_option_name
+from ..._common.wording import user_option_name
 from ..format import backup_files, identity, retention
 from ..format.backup_files import Backup, mark_as_begun
 from ..format.predecessors import describe_cluster_of, find_hidden_backup
@@ -22,7 +22,7 @@ from ..reconnecting_session import OpenSession, RetryingSession
 from ..restoring.restore_plan import REBUILD_COMMENT
 from ..schema.items import normalize_table_name
 from ..storage.destination import Destination
-from . import gaps, planning, readable_period, take
+from . import faults, gaps, planning, readable_period, take
 from .as_of import parse_past_moment
 from .blocking_transactions import report_blocking_transactions
 from .moving_ranges import wait_for_settled_ranges
@@ -88,8 +88,8 @@ def make_backup(
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
     The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
-    that one too. If a table changes too much meanwhile, begin again once. With `keeps_older`, remove not even
-    unfinished backups.
+    that one too. If the database refuses to read a table, which may have changed meanwhile, begin again once; then
+    leave it out. With `keeps_older`, remove not even unfinished backups.
     """
     attempt = partial(
         _make_one_backup, destination, open_session, options, say, secrets or {}, check_mode, keeps_older, workers
@@ -102,12 +102,12 @@ def make_backup(
             if error.reason != Reason.SCHEMA_CHANGE:
                 raise
             say(f"beginning again: {error.why}")
-            return attempt()
+            return attempt(skips_unreadable=True)
 
     with report_blocking_transactions(open_session, say):
         result = attempt_twice()
         steps: list[Summary] = []
-        while result.backup.reaches and not check_mode:
+        while result.backup.reaches and not check_mode and not faults.has_met_short_replica(result.backup.summary):
             steps = [*steps[-_MOST_STEPS_WITHOUT_PROGRESS:], result.backup.summary]
             _raise_if_steps_do_not_catch_up(steps)
             say(f"backup {steps[-1].name} has all values back to {steps[-1].reaches}; older values follow")
@@ -115,7 +115,7 @@ def make_backup(
             removed = [name for name in result.removed + following.removed if name != steps[-1].name]
             warnings = list(dict.fromkeys(result.warnings + following.warnings))
             result = BackupResult(following.backup, False, removed, warnings)
-    _raise_if_tables_are_unreadable(result.backup)
+    faults.raise_if_incomplete(result.backup.summary)
     return result
 
 
@@ -138,6 +138,7 @@ def _make_one_backup(
     check_mode: bool,
     keeps_older: bool,
     workers: Workers,
+    skips_unreadable: bool = False,
 ) -> BackupResult:
     limits = parse_backup_limits(keep=options.keep, keep_for=options.keep_for)
     warnings = list(limits.warnings)
@@ -145,12 +146,11 @@ def _make_one_backup(
     _refuse_half_rebuilt_databases(backup)
 
     def remove_older(new: Backup) -> BackupResult:
-        keep = BackupLimits() if _list_unreadable_tables(new) else limits  # then it replaces no older backup
         removed = retention.remove_old_backups(
             destination,
             new,
-            keep.number,
-            keep.seconds,
+            limits.number,
+            limits.seconds,
             warnings.append,
             say=say,
             check_mode=check_mode,
@@ -178,14 +178,22 @@ def _make_one_backup(
         saved = backup_files.read_backup(destination, whole.folder) if whole else None
         if saved is None:  # they may have come some steps further
             return _make_one_backup(
-                destination, open_session, options, say, secrets, check_mode, keeps_older, NO_WORKERS
+                destination, open_session, options, say, secrets, check_mode, keeps_older, NO_WORKERS, skips_unreadable
             )
         if saved.folder != backup.folder:
             save_identity(saved.folder)
         backup = saved
     else:
         with wait_for_settled_ranges(open_session, backup, say, warnings.append):
-            backup = take.save_planned_backup(open_session, destination, backup, options.parallel, say, warnings.append)
+            backup = take.save_planned_backup(
+                open_session,
+                destination,
+                backup,
+                options.parallel,
+                say,
+                warnings.append,
+                skips_unreadable=skips_unreadable,
+            )
     return remove_older(backup)
 
 
@@ -211,21 +219,6 @@ def find_whole_successor(
     """Return a finished backup with these options and all values, as of this Unix time or a later one."""
     whole = (each for each in backups if each.finished and not each.reaches and each.asked == asked)
     return next((each for each in whole if each.seconds >= begun_seconds), None)
-
-
-def _list_unreadable_tables(backup: Backup) -> list[str]:
-    return [f"{name}: {why}" for name, why in backup.catalogue.left_out.items() if why.startswith(planning.UNREADABLE)]
-
-
-def _raise_if_tables_are_unreadable(backup: Backup) -> None:
-    """Raise TaskError, so that nobody overlooks a missing table."""
-    if backup.finished and (unreadable := _list_unreadable_tables(backup)):
-        raise TaskError(
-            f"backup {backup.name} has everything but {join_first_few(unreadable, 3, '; ')}",
-            Reason.SQL,
-            "Create the missing function again, or drop the broken CHECK or computed column; SHOW COLUMNS also lists the "
-            "hidden one of a dropped hash-sharded index. Older backups stay until then.",
-        )
 
 
 def _refuse_half_rebuilt_databases(backup: Backup) -> None:

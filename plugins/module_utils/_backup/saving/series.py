@@ -6,8 +6,8 @@ Time series cannot be read as of one moment. A backup has all rows that existed 
 were inserted or changed meanwhile.
 
 The database stores aggregates of each column beside its blocks of rows, and returns them at once. A backup queries them
-before and after it reads a window: if they are equal, the rows have not changed meanwhile. The next backup queries them
-again, and reads only windows whose aggregates have changed.
+before it reads a window. The next backup queries them again, and reads only windows whose aggregates have changed. So
+it also finds what has changed during the reading.
 """
 
 from __future__ import annotations
@@ -32,6 +32,7 @@ _ATTEMPTS = 5  # to read as many rows as the database counts
 _MOST_COMPARED_SLICES = 32  # most windows per comparison; the sum of too many would hide a small change
 # A sum with a larger value no longer shows changes of ordinary ones. Many instruments send 9.9e37 for an overload.
 _LARGEST_SUMMED_FLOAT = 1e15
+_NOT_FINITE = frozenset(("inf", "-inf", "nan"))  # as a session returns such floats
 Key = tuple[str, ...]
 AggregateValue = t.Any  # of an aggregate: a number, a decimal number or a time as text, or None
 
@@ -43,14 +44,16 @@ class WindowAggregates(t.NamedTuple):
     first: float  # its first and last timestamp, as Unix times
     last: float
     values: tuple[AggregateValue, ...]  # in the order of `table_csv.list_aggregates_to_compare`
+    filled: int = 0  # see `Part.filled`
 
 
 def query_aggregates(session: RetryingSession, table: Item, after: Key | None, until: Key | None) -> WindowAggregates:
     """Query the row count, and sum, minimum and maximum of the columns, in a time window of a time series."""
     [row] = session.run_sql(table_csv.build_aggregates_query(table, after, until))
+    filled = int(row.pop("filled") or 0)
     values = tuple(row.values())
     first, last = (parse_time(value).timestamp() if value else math.inf for value in values[1:3])
-    return WindowAggregates(values[0], first, last, values)
+    return WindowAggregates(values[0], first, last, values, filled)
 
 
 def find_unchanged_slices(session: RetryingSession, adjacent_slices: t.Sequence[Slice]) -> t.Iterator[Slice]:
@@ -59,12 +62,15 @@ def find_unchanged_slices(session: RetryingSession, adjacent_slices: t.Sequence[
     Compare all slices together. If something has changed, compare each half.
     """
     table = adjacent_slices[0].table
-    current = query_aggregates(session, table, adjacent_slices[0].after, adjacent_slices[-1].until).values
+    current = query_aggregates(session, table, adjacent_slices[0].after, adjacent_slices[-1].until)
     functions = [function for function, _column in table_csv.list_aggregates_to_compare(table)]
     of_new_columns = [0 if function == "count" else None for function in functions]  # they are NULL in older rows
     seen = (slice.older.seen for slice in adjacent_slices if slice.older)
     saved = [(*values, *of_new_columns[len(values) :])[: len(functions)] for values in seen]
-    if all(map(_matches_saved_aggregates, functions, current, zip(*saved, strict=True))):
+    # Parts of format 4 lack this count until they are due to be read again.
+    filled = [slice.older.filled for slice in adjacent_slices if slice.older and slice.older.filled is not None]
+    has_same_nulls = not filled or sum(filled) == current.filled
+    if has_same_nulls and all(map(_matches_saved_aggregates, functions, current.values, zip(*saved, strict=True))):
         yield from adjacent_slices
     elif adjacent_slices[1:]:
         for half in (adjacent_slices[: len(adjacent_slices) // 2], adjacent_slices[len(adjacent_slices) // 2 :]):
@@ -105,17 +111,23 @@ def group_adjacent_series_slices(slices: t.Iterable[Slice], backup_start: float,
         if number in reread or table_csv.is_too_wide_for_aggregates(slice.table) or _has_huge_float(slice.table, older):
             continue
         group = groups[-1] if groups else []
-        if 0 < len(group) < _MOST_COMPARED_SLICES and (group[-1].table, group[-1].until) == (slice.table, slice.after):
+        if 0 < len(group) < _MOST_COMPARED_SLICES and _can_be_compared_together(group[-1], slice):
             group.append(slice)
         else:
             groups.append([slice])
     return groups
 
 
+def _can_be_compared_together(first: Slice, second: Slice) -> bool:
+    formats = {each.older.filled is None for each in (first, second) if each.older}
+    return (first.table, first.until) == (second.table, second.after) and len(formats) == 1
+
+
 def _has_huge_float(table: Item, part: Part) -> bool:
     aggregates = zip(table_csv.list_aggregates_to_compare(table), part.seen, strict=False)
     extremes = [value for (function, _column), value in aggregates if function in ("min", "max")]
-    return any(isinstance(value, float) and abs(value) > _LARGEST_SUMMED_FLOAT for value in extremes)
+    is_finite = _NOT_FINITE.isdisjoint(part.seen)
+    return not is_finite or any(isinstance(value, float) and abs(value) > _LARGEST_SUMMED_FLOAT for value in extremes)
 
 
 def _is_due_for_rereading(part: Part, backup_start: float) -> bool:
@@ -191,7 +203,8 @@ class WindowContent(t.NamedTuple):
     """All rows of a time window."""
 
     rows: SeriesRows
-    aggregates: tuple[AggregateValue, ...]  # its aggregates; empty if they changed while it was read
+    aggregates: tuple[AggregateValue, ...]  # its aggregates; empty if rows came or went while it was read
+    filled: int | None  # see `Part.filled`
     missing: int  # number of rows that the database counts but does not return
 
 
@@ -211,9 +224,11 @@ def read_time_window_with_retries(
     before = aggregates or query_aggregates(session, table, after, last)
     for attempt in itertools.count(1):
         rows = read_rows_of_time_window(session, table, table.sql_name, after, last, on_progress, file=file)
+        if rows.number == before.rows:
+            return WindowContent(rows, before.values, before.filled, 0)
         current = query_aggregates(session, table, after, last)
         missing = max(0, min(before.rows, current.rows) - rows.number)
         if not missing or attempt == _ATTEMPTS:
             break
         before = current
-    return WindowContent(rows, current.values if current == before and current.rows == rows.number else (), missing)
+    return WindowContent(rows, (), None, missing)

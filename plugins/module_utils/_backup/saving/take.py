@@ -8,11 +8,12 @@ After an interrupted run, the next one keeps that moment and reads only the miss
 from __future__ import annotations
 
 import re
+import time
 import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
-from ..._common.log import log_ignored_error
+from ..._common.log import log_ignored_error, suppress
 from ..._common.parallel import TaskQueue
 from ..._common.quantities import format_bytes
 from ..._common.wording import pluralize, user_option_name
@@ -30,11 +31,16 @@ from ..reconnecting_session import (
     run_in_parallel_sessions,
 )
 from ..schema import tags
+from ..schema.items import Item
 from ..storage.destination import Destination
-from . import changed_series, series, unchanged_slices
+from . import changed_series, faults, series, unchanged_slices
 from .nearest_node import read_node_addresses
 from .old_periods import OldParts
 from .reading import SliceReader
+
+_MOST_UNREADABLE_TABLES = 20  # with more, the cause is not in the tables
+_ESTIMATE_SECONDS = 10
+_DROPPED = "dropped during the backup"
 
 
 def save_planned_backup(
@@ -44,12 +50,15 @@ def save_planned_backup(
     session_count: int,
     say: t.Callable[[str], None],
     warn: t.Callable[[str], None],
+    *,
+    skips_unreadable: bool = False,
 ) -> Backup:
     """Save all rows that the older backup does not have, and return the finished backup.
 
     Its `begun.json` must be written already. `warn` receives messages about damaged older backups.
     A backup that can never be finished is abandoned, so that the next run begins a new one. Then raise TaskError, with
-    reason schema_change if a new one will probably succeed.
+    reason schema_change if a new one will probably succeed. With `skips_unreadable`, a table that the database refuses
+    to read is left out instead.
     """
     while True:
         try:
@@ -60,23 +69,36 @@ def save_planned_backup(
                 warn(older.warning)
             saved = _save_rows(open_session, destination, backup, older, session_count, say)
         except TaskError as error:
-            if error.reason == Reason.TOO_OLD:
-                raise _abandon_too_old_backup(destination, backup, error) from error
-            if error.reason not in REFUSAL_REASONS:
-                raise
-            gone = changed_series.find_dropped_series(open_session, backup.catalogue)
-            if not gone:
-                raise _abandon_backup_of_changed_table(destination, backup, error.msg) from error
+            left_out = _choose_tables_to_leave_out(open_session, destination, backup, error, skips_unreadable)
             log_ignored_error()
         else:
             gone = changed_series.find_replaced_series(open_session, backup.catalogue)
             if not gone:
+                saved.catalogue.left_out.update(faults.find_short_replicas(open_session, saved))
                 _raise_if_files_are_lost(destination, saved)
                 return _close_periods_and_finish(destination, saved, older)
             if gone != changed_series.find_dropped_series(open_session, backup.catalogue):
                 problem = f"another table has taken the name {gone[0].display_name}"
                 raise _abandon_backup_of_changed_table(destination, backup, problem)
-        backup = replace(backup, catalogue=backup.catalogue.leave_out(dict.fromkeys(gone, "dropped during the backup")))
+            left_out = dict.fromkeys(gone, _DROPPED)
+        backup = replace(backup, catalogue=backup.catalogue.leave_out(left_out))
+
+
+def _choose_tables_to_leave_out(
+    open_session: OpenSession, destination: Destination, backup: Backup, error: TaskError, skips_unreadable: bool
+) -> dict[Item, str]:
+    """Return the tables without which the backup can go on after an error, with the reasons. Else raise TaskError."""
+    if error.reason == Reason.TOO_OLD:
+        raise _abandon_too_old_backup(destination, backup, error) from error
+    may_have_changed = error.reason in REFUSAL_REASONS
+    if may_have_changed and (gone := changed_series.find_dropped_series(open_session, backup.catalogue)):
+        return dict.fromkeys(gone, _DROPPED)
+    may_skip = (skips_unreadable or not may_have_changed) and len(backup.summary.faults) < _MOST_UNREADABLE_TABLES
+    if may_skip and isinstance(error, faults.UnreadableTableError):
+        return {table: error.cause for table in backup.catalogue.tables if table.id == error.table_id}
+    if may_have_changed:
+        raise _abandon_backup_of_changed_table(destination, backup, error.msg) from error
+    raise error
 
 
 def _close_periods_and_finish(destination: Destination, backup: Backup, older: OldParts) -> Backup:
@@ -90,8 +112,8 @@ def _close_periods_and_finish(destination: Destination, backup: Backup, older: O
             ends = [older.outdated.get(table.id), *(part.last for part in parts[table.id] if part.gap)]
             if end := max(filter(None, ends), default=None):
                 reaches[table.display_name] = end[0]
-    for name, time in reaches.items():
-        backup.catalogue.left_out[f"rows of {name} before {time}"] = "the next backups save them, the newest first"
+    for name, start in reaches.items():
+        backup.catalogue.left_out[f"rows of {name} before {start}"] = "the next backups save them, the newest first"
     backup = replace(backup, reaches=max(reaches.values(), default=""), checked=older.checked)
     return backup_files.finish_backup(destination, backup, parts)
 
@@ -136,11 +158,9 @@ def _save_rows(
             parts[slice.table.id][slice.number] = slice.older
         else:
             changed.append(slice)
-    relational_size = series_rows = 0
+    # With an older backup, nobody knows how much must be read.
+    relational_size, series_rows = (0, 0) if older else _estimate_work(open_session, tables)
     with RetryingSession(open_session) as session:
-        if not older:  # otherwise nobody knows how much must be read
-            relational_size = _estimate_size_of_tables(session, {item.id for item in tables if not item.series})
-            series_rows = sum(count_rows(session, item, item.sql_name, None, None) for item in tables if item.series)
         reader = SliceReader(destination, backup, read_node_addresses(session), parts)
     reporter = ProgressReporter(say)
     gap_ends = [part.last[0] for each in older.values() for part in each if part.gap and part.last]
@@ -203,13 +223,22 @@ def _raise_if_files_are_lost(destination: Destination, backup: Backup) -> None:
         )
 
 
+def _estimate_work(open_session: OpenSession, tables: t.Sequence[Item]) -> tuple[int, int]:
+    """Return the bytes of relational tables and the rows of time series, or zeros if that takes too long."""
+    deadline = time.monotonic() + _ESTIMATE_SECONDS
+    with suppress(TaskError), RetryingSession(open_session) as session:
+        session.limit_statements(_ESTIMATE_SECONDS)
+        rows = 0
+        for table in (table for table in tables if table.series):
+            if time.monotonic() > deadline:
+                return 0, 0
+            rows += count_rows(session, table, table.sql_name, None, None)
+        return _estimate_size_of_tables(session, {table.id for table in tables if not table.series}), rows
+    return 0, 0
+
+
 def _estimate_size_of_tables(session: RetryingSession, table_ids: set[int]) -> int:
-    """Return the size of the tables in bytes, to report the progress; 0 if the cluster does not tell it."""
-    try:
-        rows = session.run_sql("SELECT start_pretty, range_size FROM kwdb_internal.ranges")
-    except TaskError:
-        log_ignored_error()
-        return 0
+    rows = session.run_sql("SELECT start_pretty, range_size FROM kwdb_internal.ranges") if table_ids else []
     # In some releases only the key of a range, such as /Table/78/1/1000, shows the table that it belongs to.
     keys_and_sizes = ((re.match(r"/Table/(\d+)", row["start_pretty"]), row["range_size"] or 0) for row in rows)
     return sum(size for key, size in keys_and_sizes if key and int(key[1]) in table_ids)

@@ -18,12 +18,13 @@ from ..format import backup_files, slices
 from ..format.backup_files import Backup
 from ..options import BackupOptions
 from ..pace import MESSAGE_INTERVAL
-from ..reconnecting_session import REFUSAL_REASONS, OpenSession
+from ..reconnecting_session import OpenSession
 from ..refusals import ignore_failures
 from ..restoring.shares import WorkOrder
 from ..schema import tags
 from ..storage.destination import Destination
 from . import planning, run
+from .faults import REASONS_OF_ONE_TABLE
 from .moving_ranges import wait_for_settled_ranges
 from .reading import SliceReader
 
@@ -77,8 +78,8 @@ def help_with_step(
             if destination.read_file_sizes({f"{step.folder}/manifest.json", f"{step.folder}/dead.json"}):
                 raise TaskError("the backup has ended", Reason.NOT_FOUND)
 
-    # The first pod deals with a table that was dropped or altered.
-    with ignore_failures(*REFUSAL_REASONS), wait_for_settled_ranges(open_session, step, say, say):
+    # The first pod deals with a table that was dropped or altered, or cannot be read.
+    with ignore_failures(*REASONS_OF_ONE_TABLE), wait_for_settled_ranges(open_session, step, say, say):
         own = [each for each in divided if each.share == share]
         reader.save_slices(open_session, own, session_count, raise_if_step_has_ended)
     return reader.rows

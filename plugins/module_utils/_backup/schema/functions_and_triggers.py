@@ -14,6 +14,7 @@ import typing as t
 from dataclasses import dataclass
 
 from ..._common.log import log_ignored_error
+from ..._engine import lua_functions
 from ..._sql.errors import SqlError
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..._sql.table_names import list_table_names
@@ -142,10 +143,7 @@ def _read_functions(run_query: RunQuery, left_out: dict[str, str]) -> t.Iterator
 
     The engine does not store the names of their arguments. Any names will do, because the Lua code declares its own.
     """
-    descriptor = "kwdbdb_internal.pb_to_json('kwbase.sql.sqlbase.FunctionDescriptor', descriptor)::STRING"
-    for row in run_query(
-        f"SELECT name, {descriptor} AS about FROM system.user_defined_routine WHERE routine_type = 2 ORDER BY name"
-    ):
+    for row in run_query(lua_functions.QUERY):
         function = json.loads(row["about"])
         type_numbers = function["argumentTypes"] + function["returnType"]
         if max(type_numbers) >= len(_TYPES):

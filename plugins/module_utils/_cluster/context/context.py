@@ -68,8 +68,8 @@ class NewerRows(t.Protocol):
     def carry_back_schema(self, folder: str, survey: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
         """Give the old time series their saved names and columns, before clients write. Return the new survey."""
 
-    def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> None:
-        """Create the time series and devices that only the backup has."""
+    def prepare_tables(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
+        """Create the time series and devices that only the backup has. Return why some devices are not back."""
 
     def load(self, folder: str, survey: t.Mapping[str, t.Any]) -> list[str]:
         """Load the rows that the old stores lack. Return why some are not back."""

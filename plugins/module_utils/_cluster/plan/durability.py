@@ -120,12 +120,12 @@ def warn_of_release(spec: Spec, observed: Observed) -> list[str]:
 def warn_of_overriding_settings(spec: Spec, observed: Observed) -> list[str]:
     """Return a warning for each declared setting that keeps the mode from protecting rows."""
     safe = SETTINGS[resolve_mode(spec.durability, observed.journal)]
-    declared = {str(name).strip().lower(): str(value).lower() for name, value in (spec.settings or {}).items()}
+    declared = {str(name).strip().lower(): value for name, value in (spec.settings or {}).items()}
     return [
         f"{spec.name}: {name} in {user_option_name('settings')} overrides {user_option_name('durability')}, so a power "
         "failure may lose time series. To be safe, remove it and run deploy."
-        for name, value in safe.items()
-        if declared.get(name, value) != value
+        for name, value in declared.items()
+        if durability.voids_durability(name, value) or (name in safe and str(value).lower() != safe[name])
     ]
 
 

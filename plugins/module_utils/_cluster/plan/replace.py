@@ -84,7 +84,7 @@ def plan_replacement(
     lost_rows = [rows_by_id[node_id] for node_id in lost_node.ids if node_id in rows_by_id]
     ids_to_decommission = tuple(row.id for row in lost_rows if not row.is_decommissioning)
 
-    def build_step(kind: str, title: str, **fields: t.Any) -> Step:
+    def build_step(kind: str, title: str, **fields: t.Any) -> ReplaceStep:
         step_id = f"{kind}/{pod}"
         return ReplaceStep(step_id, title, OPERATION, pod=pod, local=local, lost_node=lost_node, loss=loss, **fields)
 

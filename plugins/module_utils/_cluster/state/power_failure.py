@@ -11,6 +11,7 @@ from ..._engine import start_command
 from ..._engine.durability import (
     AUTO,
     RELEASES_PROVEN_FOR_JOURNAL,
+    SAFE_DEFAULTS,
     SETTINGS,
     SYNC_FILES,
     WAL_LEVEL,
@@ -24,8 +25,7 @@ from .pods import find_database_container
 from .releases import format_version, running_releases
 
 CHOSEN_MODE = "durability"  # key in the journal's settings: the mode that `auto` stands for
-_SAFE_DEFAULTS = {"ts.raftlog_combine_wal.enabled": ("false",), "ts.raft_log.sync_period": ("0s", "00:00:00")}
-SETTING_NAMES = (SYNC_FILES, WAL_LEVEL, *_SAFE_DEFAULTS)
+SETTING_NAMES = (SYNC_FILES, WAL_LEVEL, *SAFE_DEFAULTS)
 NODE_LEVEL_QUERY = "SELECT wal_level FROM kwdb_internal.kwdb_tse_info"  # the level that the node really uses
 _BUSY_SHARE = 0.8  # of the time in which a node waits for its disk
 
@@ -135,7 +135,7 @@ def _explain_loss_by_settings(mode: Mode, settings: t.Mapping[str, str]) -> str:
     damage = f"{_LOSS}, and damage all stores"
     if SYNC_FILES not in settings:
         return f"{damage}. Only KWDB 3.1 and later can sync them"
-    safe_values = {name: (value,) for name, value in SETTINGS[mode].items()} | _SAFE_DEFAULTS
+    safe_values = {name: (value,) for name, value in SETTINGS[mode].items()} | SAFE_DEFAULTS
     if settings[SYNC_FILES] != "true":
         damage = f"{_LOSS}, and soon after a start all of them"
     unsafe = [

@@ -5,8 +5,8 @@
 from __future__ import annotations
 
 from ...._common.log import log_ignored_error
-from ...._common.wording import user_option_name
-from ...._engine import profiles
+from ...._common.wording import join_first_few, user_option_name
+from ...._engine import lua_functions, profiles
 from ...._engine.errors import EngineError
 from ...._engine.profiles import Version
 from ...._engine.release_pairs import TESTED_RELEASES, Ability, is_proven
@@ -27,6 +27,7 @@ def add_upgrade_warnings(ctx: Context, plan: Plan) -> Plan:
         plan = plan.with_notices(*_propose_snapshot_for_unknown_pair(ctx, oldest, target))
     # After a real run it is too late for these.
     plan = plan.with_early_warnings(before) if ctx.call.check else plan.with_notices(*before)
+    plan = plan.with_early_warnings(_warn_of_lua_functions(ctx, oldest, target))
     return plan.with_early_warnings(_warn_of_reinterpreted_settings(ctx, oldest, target))
 
 
@@ -75,6 +76,24 @@ def _warn_of_time_series(ctx: Context, plan: Plan, oldest: Version | None, targe
             "first restart if that release needs an offline upgrade or is an older one."
         )
     return [warning]
+
+
+def _warn_of_lua_functions(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:
+    """Return a warning that names the functions which the new release will break, or may if its image does not tell."""
+    since = lua_functions.FIRST_RESTRICTED_RELEASE
+    if ctx.spec.engine != "kwdb" or oldest is None or not oldest < since <= (target or since):
+        return []
+    try:
+        names = lua_functions.list_restricted_functions(ctx.engine.run_query(f"{lua_functions.QUERY} LIMIT ALL"))
+    except EngineError:
+        log_ignored_error()
+        return []
+    warning = (
+        f"KWDB {releases.format_version(since)} and later have no Lua libraries, and refuse calls in functions. "
+        f"These functions will fail, or cannot be restored from a backup: {join_first_few(names, 20)}. "
+        "The same goes for tables that use them. Rewrite them without calls."
+    )
+    return [warning] if names else []
 
 
 def _warn_of_reinterpreted_settings(ctx: Context, oldest: Version | None, target: Version | None) -> list[str]:

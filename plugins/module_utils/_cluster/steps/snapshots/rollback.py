@@ -170,14 +170,14 @@ def load_newer_rows(ctx: Context, step: Step) -> None:
     if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
         certificates.create_app_user(ctx, step)
     _apply_declared_objects(ctx, step, ("streams", *_AFTER_USERS))
-    if snapshot.backup:
-        open_newer_rows(ctx).prepare_tables(snapshot.backup, snapshot.survey)
+    problems = open_newer_rows(ctx).prepare_tables(snapshot.backup, snapshot.survey) if snapshot.backup else []
     failure = _apply_declared_objects(ctx, step, ("streams",)) or volume_failure
     if snapshot.backup:
         backup = f"backup {snapshot.location}/{snapshot.backup}"
-        if problems := open_newer_rows(ctx).load(snapshot.backup, snapshot.survey):
+        problems += open_newer_rows(ctx).load(snapshot.backup, snapshot.survey)
+        if problems:
             _raise_or_warn_of_missing_rows(
-                ctx, f"some rows of {backup} are not back: {join_first_few(problems, 3, '; ')}"
+                ctx, f"some rows or devices of {backup} are not back: {join_first_few(problems, 3, '; ')}"
             )
         ctx.warn(f"{ctx.spec.name}: all but time series is as of {snapshot.since}. The newer state is in {backup}.")
     wait_for_replicas(ctx, step.id)

@@ -98,18 +98,6 @@ def test_row_checksum_distinguishes_empty_text_from_null():
     assert len(set(table_csv.compute_row_checksums(build_table(), [["1", "1"], ["", None]]))) == 2
 
 
-@pytest.mark.parametrize(
-    ("text", "row_count", "sizes"),
-    [(None, 1200, [500, 500, 200]), ("x" * (2**19 - 9), 5, [2, 2, 1]), ("x" * (2**19 - 10), 6, [3, 3])],
-    ids=["short", "half a MiB", "less"],
-)
-def test_query_that_inserts_csv_rows_ends_after_500_rows_or_one_mebibyte(text, row_count, sizes):
-    statements = list(table_csv.build_insert_statements(build_table(), "orders", [["0", text]] * row_count))
-    assert [len(insert.rows) for insert in statements] == sizes
-    beginning = """INSERT INTO orders ("id", "text") SELECT c0::INT8, c1::STRING FROM (VALUES ('0', """
-    assert statements[0].sql.startswith(beginning)
-
-
 def test_query_that_reads_rows_selects_few_groups_by_key_range_and_many_by_group_number():
     """The database takes longer to plan a query with thousands of ranges than to read the slice."""
     few = table_csv.build_condition_for_row_groups(TABLE, [2, 3, 9], 4)

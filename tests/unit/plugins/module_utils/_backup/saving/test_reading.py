@@ -46,7 +46,7 @@ class Shop(FakeDatabase):
         bounds = {sign: int(key) for sign, key in re.findall(r"(>|<=) '(\d+)'", sql)}
         rows = [row for row in self.list_rows() if bounds.get(">", -1) < int(row[0]) <= bounds.get("<=", 10**6)]
         if offset := re.search(r"OFFSET (\d+)", sql):
-            return [{"k0": row[0]} for row in rows[int(offset[1]) :][:1]]
+            return [row[:1] for row in rows[int(offset[1]) :][:1]]
         if sql.startswith("SET") or not rows:
             return []
         columns = list(zip(*rows, strict=True))

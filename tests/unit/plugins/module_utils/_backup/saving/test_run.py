@@ -55,7 +55,7 @@ def make_steps(directory, monkeypatch, *reaches):
         create_backup(directory, int(time.time() / HOUR) + hour, reaches=each) for hour, each in enumerate(reaches)
     )
     monkeypatch.setattr(planning, "plan_backup", lambda *_arguments: (next(steps), True))
-    monkeypatch.setattr(take, "save_planned_backup", lambda *arguments: arguments[2])
+    monkeypatch.setattr(take, "save_planned_backup", lambda *arguments, **_options: arguments[2])
     return run.make_backup(directory, Mock(), OPTIONS, print)
 
 

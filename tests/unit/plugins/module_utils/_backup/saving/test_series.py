@@ -90,6 +90,23 @@ def test_time_series_values_swapped_between_rows_are_saved_within_two_weeks(dire
     assert read_saved_rows(directory, back_up(directory, database, 48 + hours, first)) == database.rows
 
 
+def test_window_is_read_again_if_null_has_become_zero(directory, database):
+    first = back_up(directory, database, 48)
+    database.zeros = 1
+    back_up(directory, database, 49, first)
+    assert database.count_statements(READ_ROWS) == 2
+
+
+def test_chain_of_format_4_goes_on_without_reading_its_history(directory, database):
+    first = back_up(directory, database, 48)
+    parts = first.parts[80]
+    earlier = replace(first, parts={80: (*(replace(part, filled=None) for part in parts[:4]), *parts[4:])})
+    back_up(directory, database, 49, earlier)
+    assert database.count_statements(READ_ROWS) == 1
+    due = back_up(directory, database, 48 + 14 * 24, earlier)
+    assert [part.filled for part in due.parts[80]] == [part.filled for part in parts]
+
+
 def test_backup_has_the_current_tags_of_each_device_even_without_rows(directory, database):
     first = back_up(directory, database, 48)
     database.places[1] = "hall-9"

@@ -171,6 +171,15 @@ def test_upgrade_warns_that_time_series_make_it_final(clock, how, words):
     assert not run_once(world, options={"image": NEW, **OFFLINE, **how}, check=True)["warnings"]
 
 
+@pytest.mark.parametrize(("image", "is_warned"), [(NOW, False), ("kwdb/kwdb:3.2.2", True)])
+def test_upgrade_names_the_lua_functions_that_it_breaks(image, is_warned):
+    ctx = context_with_settings(cluster_with_builds("V3.1.0", "V3.1.0", "V3.1.0", image=WAS), image=image)
+    rows = [{"name": "whole", "about": '{"functionBody": "function whole(a) return math.floor(a) end"}'}]
+    ctx.engine.run_query = lambda statement: rows if "user_defined_routine" in statement else []
+    warnings = planning.plan_deployment(ctx).run_preflight(ctx).warnings
+    assert any("from a backup: whole." in text for text in warnings) == is_warned
+
+
 @pytest.mark.parametrize(("value", "warned"), [("2", True), ("3", False), (None, False)])
 def test_upgrade_warns_of_a_setting_whose_value_gets_another_meaning(value, warned):
     ctx = context_with_settings(cluster_with_builds("V3.1.0", "V3.1.0", "V3.1.0", image=WAS), image=NOW)

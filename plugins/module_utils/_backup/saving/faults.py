@@ -1,0 +1,97 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Finds and reports what a backup could not read: whole tables, or the rows that a damaged replica lacks.
+
+Such a backup is finished and can be restored. But its run fails, and it takes the place of no older backup.
+"""
+
+from __future__ import annotations
+
+import random
+import typing as t
+from contextlib import contextmanager
+
+from ..._common.errors import Reason, TaskError
+from ..._common.wording import join_first_few
+from ..._engine.replica_counts import SeriesRange, compare_replicas, read_layout
+from ..format.backup_files import Backup
+from ..format.summary import SHORT_REPLICA, UNREADABLE, Summary
+from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
+from ..refusals import ignore_failures
+from ..schema.items import Item
+
+_COUNTING_SECONDS = 60.0
+REASONS_OF_ONE_TABLE = (*REFUSAL_REASONS, Reason.FORBIDDEN, Reason.RESOURCES, Reason.STATEMENT_TIMEOUT)
+_REMEDIES = {
+    SHORT_REPLICA: "Playbook status prints the repair of a damaged replica.",
+    UNREADABLE: "Make the table readable again, or drop it (docs/en/backup.md, Incomplete backups).",
+}
+
+
+class UnreadableTableError(TaskError):
+    """The database has failed a query of one table."""
+
+    def __init__(self, table: Item, error: TaskError) -> None:
+        super().__init__(f"{table.display_name}: {error.why}", error.reason, error.remedy, **error.facts)
+        self.table_id = table.id
+        self.cause = f"{UNREADABLE}; {error.why}"
+
+
+@contextmanager
+def reading_table(table: Item) -> t.Iterator[None]:
+    """Convert a failed query in the block into an UnreadableTableError, unless all tables would fail alike."""
+    try:
+        yield
+    except TaskError as error:
+        if error.reason not in REASONS_OF_ONE_TABLE:
+            raise
+        raise UnreadableTableError(table, error) from error
+
+
+def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, str]:
+    """Compare the replicas of the time series that a backup has just read. Return entries for its `left_out`.
+
+    To a query, an empty replica looks like deleted rows. So the tables that have shrunk most are counted first.
+    """
+    growth = {
+        table.id: backup.count_rows_of(table.id) / max(1, sum(part.rows for part in backup.before.get(table.id, ())))
+        for table in backup.catalogue.tables
+        if table.series
+    }
+    if not growth:
+        return {}
+
+    def rank(item: SeriesRange) -> float:
+        return min(1, growth[item.span.table_id])
+
+    # Older releases, and users without the role admin, cannot count replicas.
+    with ignore_failures(*REFUSAL_REASONS, Reason.FORBIDDEN), RetryingSession(open_session) as session:
+        layout = read_layout(session.run_sql)
+        ranges = [item for item in layout.ranges if item.span.table_id in growth]
+        random.shuffle(ranges)  # so that no range is left out by every backup
+        comparison = compare_replicas(session.run_sql, sorted(ranges, key=rank), layout.live_nodes, _COUNTING_SECONDS)
+        return {
+            f"some rows of {replica.range.table}": f"{SHORT_REPLICA}; node {replica.node} has {replica.rows:,} of "
+            f"{replica.expected_rows:,} rows of range {replica.range.id}"
+            for replica in comparison.short
+        }
+    return {}
+
+
+def has_met_short_replica(backup: Summary) -> bool:
+    return any(why.startswith(SHORT_REPLICA) for why in backup.faults.values())
+
+
+def raise_if_incomplete(backup: Summary) -> None:
+    if not (backup.finished and backup.faults):
+        return
+    faults = join_first_few([f"{name}: {why}" for name, why in backup.faults.items()], 3, "; ")
+    remedies = dict.fromkeys(_REMEDIES[why.partition(";")[0]] for why in backup.faults.values())
+    content = f"the values since {backup.reaches}, except" if backup.reaches else "everything but"
+    raise TaskError(
+        f"backup {backup.name} has {content} {faults}",
+        Reason.SQL,
+        f"{' '.join(remedies)} Older backups stay until then.",
+        changed=True,
+        left_out=backup.left_out,
+    )

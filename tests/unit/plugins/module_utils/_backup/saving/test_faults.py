@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""A backup that cannot read a table, or meets a damaged replica, fails and takes the place of no older one."""
+
+import itertools
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, table_csv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
+
+from tests.support.backup.factories import TABLE, build_unfinished_backup, read_all_backups
+from tests.support.backup.meters import METERS, READ_ROWS, Database, read_saved_rows
+from tests.support.failures import fails_with
+
+UNREADABLE = SqlError("sql", "scanning column data fail")
+
+
+@pytest.fixture
+def database(directory, monkeypatch):
+    hours = itertools.count(48)
+
+    def plan_backup(*_arguments):
+        backup = build_unfinished_backup(directory, next(hours), METERS, TABLE)
+        finished = [each for each in backup_files.list_backups(directory).backups if each.finished]
+        backup = planning._add_reusable_parts(backup, planning._find_backup_to_reuse(directory, backup, finished))
+        return planning._add_parts_of_unread_series(directory, backup, finished), False
+
+    monkeypatch.setattr(planning, "plan_backup", plan_backup)
+    monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
+    monkeypatch.setattr(replica_counts, "CONFIRM_SECONDS", 0)
+    database = Database()
+    database.rows = {(second, 1): second for second in range(0, 24_000, 600)}
+    database.replicas = {1: 40, 2: 40, 3: 40}
+    return database
+
+
+def back_up(directory, database, keep=1):
+    database.statements = []
+    options = BackupOptions(name="orders", namespace="shop", keep=keep, parallel=1)
+    return run.make_backup(directory, database.open_session, options, print).backup
+
+
+def test_empty_replica_fails_the_backup_and_the_older_one_stays(directory, database):
+    rows = dict(database.rows)
+    good = back_up(directory, database)
+    database.rows = {}
+    database.replicas[3] = 0
+    with fails_with("sql", "node 3 has 0 of 40 rows"):
+        back_up(directory, database)
+    assert read_saved_rows(directory, good) == rows
+    warnings = []
+    choice.read_chosen_backup(directory, "orders", "latest", warnings.append, good.cluster["id"])
+    assert good.name in warnings[0]
+
+
+def test_rows_that_all_replicas_lack_are_deleted_rows(directory, database):
+    back_up(directory, database)
+    database.rows = {}
+    database.replicas = {1: 0, 2: 0, 3: 0}
+    assert [back_up(directory, database).name] == [each.name for each in read_all_backups(directory)]
+
+
+def test_unreadable_table_is_left_out_and_goes_on_from_the_last_complete_backup(directory, database):
+    good = back_up(directory, database)
+    database.error = UNREADABLE
+    with fails_with("sql", "everything but table plant.meters: no query can read it; scanning column data fail"):
+        back_up(directory, database)
+    assert read_all_backups(directory)[0].catalogue.tables == [TABLE]
+    database.error = None
+    assert back_up(directory, database, keep=2).summary.faults == {}
+    assert database.count_statements(READ_ROWS) == 1
+    assert good in read_all_backups(directory)
+
+
+def test_files_of_a_removed_backup_stay_for_the_one_after_an_incomplete_one(directory, database):
+    good = back_up(directory, database)
+    database.error = UNREADABLE
+    with fails_with("sql"):
+        back_up(directory, database)
+    database.error = None
+    back_up(directory, database, keep=None)
+    backup_files.mark_as_removed(directory, good)
+    assert read_saved_rows(directory, back_up(directory, database, keep=None)) == database.rows
