@@ -3,8 +3,10 @@
 """Hits the senders and receivers of moving ranges with faults."""
 
 import time
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+
+import psycopg
 
 from tests.e2e.replicas.cluster import DISK_SIZE, NAME
 from tests.support.background import in_background
@@ -53,12 +55,23 @@ class Nemesis:
             yield
             until("the end of the fault", lambda: fault.ended or not fault.pod, 2 * _AWAY_SECONDS, 1)
 
+    def move_range(self, fault):
+        """Move a replica as the database does to balance its load: any before the fault, and onto a full receiver."""
+        if fault.ended or (fault.pod and (fault.kind, fault.role) != (FULL_DISK, RECEIVER)):
+            return
+        receivers = {node for node, pod in self.site.list_pods_by_node().items() if fault.pod in ("", pod)}
+        placement = self.site.readings.read_placement().items()
+        moves = [(number, old, new) for number, (nodes, _) in placement for old in nodes for new in receivers - nodes]
+        if moves:
+            with suppress(psycopg.Error):
+                Session(self.site.readings.addresses, 30.0).execute(f"SELECT relocate_range{self.random.choice(moves)}")
+
     def _await_victim(self, fault, over, patience):
         """Return a pod that a range has just left, or one that receives ranges; "" if the block has ended."""
         readings = self.site.readings
         session, deadline = Session(readings.addresses, 10.0), time.monotonic() + patience
         before = readings.read_placement(session)
-        while not over.wait(0.2):
+        while not over.wait(0.5):
             now = readings.read_placement(session)
             changes = [(before.get(number, state)[0], *state) for number, state in now.items()]
             left = {node for old, new, _learners in changes for node in old - new}
@@ -66,6 +79,8 @@ class Nemesis:
             victims = left if fault.role == SENDER else arriving
             if victims or time.monotonic() > deadline:
                 pods = self.site.list_pods_by_node()
+                if left and not victims & pods.keys():  # the ranges of a dead node come from its peers
+                    victims = {node for old, new, _learners in changes if old - new for node in old & new}
                 fault.role = fault.role if victims & pods.keys() else "bystander"
                 return pods[self.random.choice(sorted(victims & pods.keys() or pods))]
             before = now

@@ -15,6 +15,7 @@ import pytest
 
 from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair, playbook_of, small_disks
 from tests.e2e.replicas.nemesis import AWAY, FULL_DISK, KILL, RECEIVER, SENDER, Fault, Nemesis
+from tests.support.background import repeating
 from tests.support.kind.kindlab import IMAGE, temporary_place, until
 
 pytestmark = [
@@ -66,7 +67,7 @@ class Operator:
 
     def let_ranges_spread(self, fault):
         """Let a fault hit one of the moves that go on after a scale out, when no run watches."""
-        with self.nemesis.lurking(fault):
+        with self.nemesis.lurking(fault), repeating(lambda: self.nemesis.move_range(fault), 10):
             until("the fault has happened", lambda: fault.ended, 900, 1)
         self.site.await_calm()
         self._record("between runs", fault, self.look_at_status())

@@ -121,7 +121,7 @@ PARTS = (
     *(marked(name, note=REAL) for name in ("streams-restarts", "streams-nodes")),
     marked("power", "-s", note=REAL, seconds=5400),
     marked("damaged-stores", note=REAL),
-    marked("replicas-faults", "-rP", *THREE_AT_ONCE, note=REAL, seconds=7200),  # the seeds mostly wait
+    marked("replicas-faults", "-s", note=REAL, seconds=10800),
     marked("replicas-healthy", "-s", note=REAL, seconds=7200),
     marked("failing-pair", note=REAL),
     marked("snapshots-kills", "-rP", seconds=3600),

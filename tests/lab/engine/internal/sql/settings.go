@@ -200,7 +200,7 @@ var plainVars = map[string]string{
 	"default_tablespace": "", "default_transaction_isolation": "serializable", "distsql": "auto", "experimental_enable_temp_tables": "off", "extra_float_digits": "0",
 	"idle_in_transaction_session_timeout": "0", "intervalstyle": "postgres", "lock_timeout": "0", "row_security": "off", "search_path": "public",
 	"sql_safe_updates": "false", "standard_conforming_strings": "on", "synchronize_seqscans": "on", "tracing": "off", "transaction_isolation": "serializable",
-	"transaction_priority": "normal",
+	"transaction_priority": "normal", "tsinsert_direct": "on",
 }
 
 func (s *session) setVar(name, value string) error {
