@@ -117,7 +117,7 @@ def tables(draw):
     def cells_of(kind):
         return st.sampled_from((get_zero(kind), None, *draw_some(values_of(kind), 1, 3)))
 
-    client = draw(st.sampled_from((LITERAL, PREPARED, IMPORT, INFLUX)))
+    client = draw(st.sampled_from((LITERAL, PREPARED, IMPORT) * 2 + (INFLUX,)))
     is_series = client == INFLUX or draw(st.sampled_from((True, True, False)))
     if client == INFLUX:
         tags = ("VARCHAR", "VARCHAR")
@@ -133,5 +133,6 @@ def tables(draw):
     cells = list(map(cells_of, columns))
     rows = draw_some(st.tuples(*cells), 2, 5)
     column = draw(st.integers(0, len(columns) - 1))
-    correction = (draw(st.integers(0, len(rows) - 1)), column, draw(cells[column]))
+    row = draw(st.integers(0, len(rows) - 1))
+    correction = (row, column, draw(cells[column].filter(lambda value: value != rows[row][column])))
     return Table(client, tags, columns, draw_some(device, 1, 4), rows, correction, draw(device), is_series)

@@ -2,19 +2,20 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Every value that the real database accepts comes back from a backup, by each way of loading.
 
-KAIWUDB_TABLES sets the number of generated tables, and KAIWUDB_SEED chooses others. KAIWUDB_SHRINK=1 stops at the first
-failure and simplifies it, which takes some minutes.
+KAIWUDB_TABLES sets the number of generated tables, and KAIWUDB_SEED chooses others. With KAIWUDB_SHRINK=1, a failure is
+followed by a search for the simplest failing table, which takes long.
 """
 
+import math
 import os
+import random
 import subprocess
 import sys
 
 import psycopg
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import table_csv
-from hypothesis import HealthCheck, Phase, given, seed, settings
-from hypothesis import strategies as st
+from hypothesis import HealthCheck, find, given, seed, settings
 
 from tests.integration.backup.values.clients import Clients
 from tests.integration.backup.values.round_trip import RoundTrip
@@ -30,9 +31,10 @@ pytestmark = [
     pytest.mark.needs(*([] if IS_REAL else ["real"])),  # KAIWUDB_KWBASE will do too
 ]
 SEED = int(os.environ.get("KAIWUDB_SEED", "1"))
-SHRINKS = bool(os.environ.get("KAIWUDB_SHRINK"))
+SETTINGS = settings(max_examples=1000, deadline=None, database=None, suppress_health_check=list(HealthCheck))
 TABLES = int(os.environ.get("KAIWUDB_TABLES", "150"))  # for each driver
-TOGETHER = 1 if SHRINKS else 10  # tables in one backup
+TABLES_OF_NODE = 30  # it gets slower with each dropped one
+TOGETHER = 10  # tables in one backup
 GBK = "温度".encode("gbk")
 MAC = bytes.fromhex("001a2b3c4d5e")
 
@@ -104,32 +106,48 @@ def test_nan_comes_back_although_direct_inserts_are_turned_off(clients, tmp_path
         clients.run("SET CLUSTER SETTING server.tsinsert_direct.enabled = DEFAULT")
 
 
-def test_generated_values_come_back(clients, tmp_path):
-    failures = []
-    phases = [Phase.generate, Phase.shrink]
+def generate_tables(count, share):
+    """Return different tables. Hypothesis begins with simple ones and then varies each a little, so take few of many."""
+    generated = {}
 
-    @seed(SEED)
-    @settings(
-        max_examples=TABLES // TOGETHER,
-        phases=phases,
-        deadline=None,
-        database=None,
-        suppress_health_check=list(HealthCheck),
+    @seed(f"{SEED} {share}")
+    @settings(SETTINGS, max_examples=10 * count)
+    @given(tables())
+    def collect(table):
+        generated[table] = None
+
+    collect()
+    return random.Random(SEED).sample(list(generated), count)
+
+
+def find_failing_tables(clients, folder, generated):
+    """Try the tables together, which is faster, and after a fault one by one."""
+    try:
+        faults = RoundTrip(clients, folder, generated).find_faults()
+    except Exception as error:
+        faults = {"error": str(error)}
+    if faults and generated[1:]:
+        return [each for table in generated for each in find_failing_tables(clients, folder, [table])] or [faults]
+    if faults:
+        print("FAULT", *map(ascii, [*faults.items(), *generated]), sep="\n  ", flush=True)
+    return generated if faults else []
+
+
+@pytest.mark.parametrize("share", range(math.ceil(TABLES / TABLES_OF_NODE)))
+def test_generated_values_come_back(kwbase, tmp_path, share):
+    generated = generate_tables(TABLES_OF_NODE, share)
+    with run_outside_node(kwbase, tmp_path) as source:
+        clients = Clients(source, tmp_path)
+        batches = (generated[first : first + TOGETHER] for first in range(0, len(generated), TOGETHER))
+        failing = [table for batch in batches for table in find_failing_tables(clients, tmp_path, batch)]
+        if failing and os.environ.get("KAIWUDB_SHRINK"):
+            failing = [find(tables(), lambda table: find_failing_tables(clients, tmp_path, [table]), settings=SETTINGS)]
+    print(f"{len(generated)} tables; writes by client and acceptance: {dict(clients.writes)}")
+    assert failing == []
+    assert (
+        2 * sum(count for (_client, is_accepted), count in clients.writes.items() if is_accepted)
+        > clients.writes.total()
     )
-    @given(st.lists(tables(), min_size=TOGETHER, max_size=TOGETHER))
-    def try_tables(generated):
-        try:
-            faults = RoundTrip(clients, tmp_path, generated).find_faults()
-        except Exception as error:
-            faults = {"error": error}
-        assert not (SHRINKS and faults)
-        if faults:
-            print("FAULT", *map(ascii, [*faults.items(), *generated]), sep="\n  ", flush=True)
-            failures.append(list(faults))
-
-    try_tables()
-    print(f"{TABLES} tables, {len(failures)} failures; writes by client and acceptance: {dict(clients.writes)}")
-    assert failures == []
 
 
 @pytest.mark.skipif(psycopg.pq.__impl__ == "python", reason="this process has that driver")
