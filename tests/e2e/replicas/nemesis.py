@@ -104,7 +104,12 @@ class Nemesis:
         directory = self.place.directory(NAME, _ordinal_of(pod))
         on_node(worker, "mv", directory, f"{directory}.away")
         self.place.kubectl("delete", "pod", pod, "--grace-period=1", "--wait=false")
-        time.sleep(_AWAY_SECONDS)
+        end = time.monotonic() + _AWAY_SECONDS
+
+        def is_over():
+            return time.monotonic() > end or self.place.get("statefulset", NAME)["spec"]["replicas"] <= _ordinal_of(pod)
+
+        until("the pod may return, or a scale in has removed it", is_over, 2 * _AWAY_SECONDS, 2)
         on_node(worker, "mv", "--no-target-directory", f"{directory}.away", directory, check=False)
 
 

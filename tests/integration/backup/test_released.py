@@ -11,6 +11,7 @@ The folder tests/fixtures/backups has these archives:
 - 3316a73-altered.zip is from KWDB 3.2.2. One table got its primary key later, and one a column with DEFAULT now().
 - fba328b.zip has two backups like those of 9149474, in format 4 from KWDB 3.2.2. The database `store` also has the
   records of the migrations in the archive.
+- 5ea903f.zip is in format 4 from KWDB 3.2.2. It has bytes and an array that its own release could not restore.
 - kwdb-3.1.0.zip has two backups of time series from KWDB 3.1.0, whose tables have names that 3.2 refuses without
   quotes. Its expected.json has the rows that the database returned for the newest one.
 """
@@ -93,6 +94,16 @@ def test_altered_tables_of_an_earlier_release_are_restored(other, tmp_path):
     assert [item.same for item in other.restore(place, backup)] == [True, True]
     assert other.run("SELECT a FROM altered.keyed ORDER BY a") == [{"a": 1}, {"a": 2}]
     assert other.value("SELECT count(created) FROM altered.dated") == 2
+
+
+def test_values_that_an_earlier_release_has_saved_but_could_not_load_are_restored(other, tmp_path):
+    other.require_product("VARBYTES")
+    place = unpack_backups("5ea903f", tmp_path)
+    [backup] = read_all_backups(place, "orders")
+    assert [item.same for item in other.restore(place, backup)] == [True, True]
+    [row] = other.run("SELECT encode(frame, 'hex') AS frame, site, encode(mac, 'hex') AS mac FROM buses.frames")
+    assert row == {"frame": "01030000000ac5cd", "site": "hall 1", "mac": "001a2b3c4d5e"}
+    assert other.value("SELECT words[1] FROM lists.words") == "\u2028a"
 
 
 def test_time_series_of_kwdb_3_1_are_restored(other, tmp_path):
