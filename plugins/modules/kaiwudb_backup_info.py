@@ -106,6 +106,11 @@ backups:
     left_out:
       description: What the backup does not contain, each with the reason.
       type: dict
+    lacks:
+      description: The tables or rows that could not be read. Such a backup does not count as the newest one.
+      type: list
+      elements: str
+      version_added: 1.6.0
     only:
       description: Databases or tables that it was limited to; empty if it has everything.
       type: list

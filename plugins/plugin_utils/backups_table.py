@@ -57,7 +57,9 @@ def _format_row(backup: BackupFacts, now: datetime) -> list[str]:
 def _format_restrictions(backup: BackupFacts) -> str:
     """Return a note that the backup is incomplete or has only some databases or tables; else an empty text."""
     if not backup["finished"]:
-        return "incomplete: cannot be restored"
+        return "unfinished: cannot be restored"
+    if backup.get("lacks"):
+        return f"INCOMPLETE: lacks {join_first_few(backup['lacks'], 3)}"
     if backup["reaches"]:
         return f"only values since {backup['reaches']}"
     return f"only {join_first_few(backup['only'], 3)}" if backup["only"] else ""

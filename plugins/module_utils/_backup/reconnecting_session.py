@@ -120,7 +120,8 @@ class RetryingSession:
         """Run a query, and return what `process` makes of its rows as they arrive. A retry calls `process` again."""
 
         def stream(session: WireSession) -> T:
-            session.expects_raw_text = self._has_met_raw_text
+            if self._has_met_raw_text:
+                session.expect_raw_text()
             return process(session.stream_text_rows(Statement(0, query)))
 
         try:

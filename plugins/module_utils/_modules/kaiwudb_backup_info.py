@@ -48,10 +48,11 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     client = _create_optional_kube_client(module)
     namesakes = _list_other_clusters_with_same_name(all_backups, params, client)
     finished = [backup for backup in all_backups if backup.finished and backup.cluster_folder not in namesakes]
+    complete = [backup for backup in finished if not backup.faults]
     verified = backup_files.find_newest_backup_of_whole_databases(
-        backup for backup in finished if (backup.verified or {}).get("good")
+        backup for backup in complete if (backup.verified or {}).get("good")
     )
-    newest = backup_files.find_newest_backup_of_whole_databases(finished)
+    newest = backup_files.find_newest_backup_of_whole_databases(complete)
     schedule = _read_state_of_scheduled_backups(params, client)
     result: Result = {
         "changed": False,

@@ -188,8 +188,8 @@ def record_verification_in_lease(client: Client, backup: Backup) -> None:
 
     Do nothing for a backup of single tables. Ignore errors of the API server, because the backup is verified anyway.
     """
-    if backup_files.find_newest_backup_of_whole_databases([backup]) is None:
-        return  # a backup of single tables does not verify the others
+    if backup_files.find_newest_backup_of_whole_databases([backup]) is None or backup.summary.faults:
+        return  # a backup of some tables does not verify the others
     names = Names(backup.cluster["name"], backup.cluster["namespace"])
     if read_cluster_id(client, names) != backup.cluster["id"]:
         return  # it was deleted, or replaced by another one with its name

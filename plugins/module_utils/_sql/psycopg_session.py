@@ -75,7 +75,7 @@ class WireSession:
     ) -> None:
         """Prepare a session, which connects on entering the `with` block. A timeout of 0 seconds means no limit."""
         self.pod = target.pod
-        self.expects_raw_text = False
+        self._expects_raw_text = False
         self._client = client
         self._namespace = namespace
         self._target = target
@@ -138,10 +138,14 @@ class WireSession:
     def apply_change(self, change: Change) -> None:
         self.run_internal_sql(change.statement, change.arguments or None)
 
+    def expect_raw_text(self) -> None:
+        """Let `stream_text_rows` keep bytes that are not UTF-8, which makes it slower."""
+        self._expects_raw_text = True
+
     def stream_text_rows(self, statement: Statement) -> Iterator[tuple[str | None, ...]]:
         """Yield the rows of a result one by one, without keeping them in memory. Values are the text that the server sends.
 
-        Unless `expects_raw_text` is set, which is slower, a value that is not UTF-8 may raise UnicodeDecodeError.
+        Before `expect_raw_text`, a value that is not UTF-8 may raise UnicodeDecodeError.
         """
         pq = self._psycopg.pq
         if pq.__impl__ == "python" and can_fetch_chunks() and (library := libpq_rows.load_libpq(pq.version())):
@@ -152,7 +156,7 @@ class WireSession:
         with self._watch_for_errors_and_timeout(statement), self._connection.cursor() as cursor:
             for type_info in self._connection.adapters.types:
                 cursor.adapters.register_loader(type_info.oid, text_loader)
-            if self.expects_raw_text:
+            if self._expects_raw_text:
                 for name in _STRING_TYPES:
                     cursor.adapters.register_loader(name, _build_escaping_loader_class(self._psycopg, raw_text.ERRORS))
             yield from self._stream(cursor, statement, None)

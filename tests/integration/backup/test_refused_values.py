@@ -2,6 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Devices, settings and functions that a restore must not bring back in silence, or not at all."""
 
+import copy
 from dataclasses import replace
 
 import pytest
@@ -69,3 +70,31 @@ def test_table_that_calls_a_refused_function_is_named_with_that_cause(node, plac
     broken = change_catalogue(backup, items=(checked,), programs=(StoredProgram("function", "half", (), create),))
     with fails_with("differs", "function half was refused"):
         restore_as_copy(node, place, broken)
+
+
+def test_text_that_is_not_utf_8_comes_back_in_arrays_and_defaults(node, place):
+    gbk = r"b'\xd6\xd0'"
+    node.run(
+        "CREATE TABLE defaultdb.lists (words STRING[])",
+        f"INSERT INTO defaultdb.lists SELECT ARRAY[{gbk}:::STRING, NULL, 'NULL', '', 'a\\\",']",
+        "CREATE TS DATABASE p",
+        f"CREATE TABLE p.m (ts TIMESTAMPTZ NOT NULL, v INT, s VARCHAR DEFAULT {gbk}) TAGS (d INT NOT NULL) PRIMARY TAGS (d)",
+    )
+    node.restore(place, node.back_up(place), databases={"defaultdb": "again", "p": "q"})
+    assert node.value("SELECT a.words = b.words FROM again.lists AS a, defaultdb.lists AS b")
+    assert node.run("SHOW COLUMNS FROM q.m") == node.run("SHOW COLUMNS FROM p.m")
+
+
+def test_keys_that_are_not_utf_8_divide_a_table_whose_queries_are_distributed(live, place, name):
+    live.require_product("distributed queries")
+    live.run(
+        f"CREATE DATABASE {name}",
+        f"CREATE TABLE {name}.t (site STRING, n INT8, PRIMARY KEY (site, n))",
+        f"CREATE TABLE {name}.u (site STRING, n INT8, PRIMARY KEY (site, n DESC))",
+        *(rf"INSERT INTO {name}.{table} SELECT b'\xd6':::STRING, generate_series(1, 130)" for table in "tu"),
+    )
+    for first in range(3):  # each node in turn plans the queries
+        node = copy.copy(live)
+        node.session = lambda _number, _address, first=first: live.session(first)
+        backup = node.back_up(place, databases=(name,), reread=first < 2)
+        assert [each.found for each in node.restore(place, backup, databases={name: f"{name}_{first}"})] == [130, 130]

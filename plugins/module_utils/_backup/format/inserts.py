@@ -4,21 +4,19 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple, cast
 
 from ..._sql import raw_text
 from ..._sql.objects.change import quote_identifier
 from ..schema.items import Column, Item
-from .table_csv import NUMBER_TYPE, split_into_batches
+from .table_csv import NUMBER_TYPE, quote_array_elements, split_into_batches
 
 _MOST_INSERTED_ROWS = 500  # most rows in an INSERT into a relational table; more are not faster
 _MOST_INSERTED_VALUES = 70_000  # the same for time series, where each device in a statement has a cost of its own
 _MOST_INSERTED_BYTES = 1 << 20  # approximate limit of its size in bytes
 # INSERT into a time series takes no text for a number, and gives the sign of a bare word to a later value.
 _MINUS_INFINITY = "b'-Inf'"
-_ARRAY_ELEMENT = re.compile(r'"(?:[^"\\]|\\.)*"|([^{},"]+)', re.DOTALL)
 
 
 def count_rows_per_insert(table: Item) -> int:
@@ -117,8 +115,4 @@ def _quote_for_cast(text: str) -> str:
 
 def _quote_array(text: str) -> str:
     """Return the constant of an array. The database writes Unicode spaces without quotes, but trims them when it reads."""
-
-    def protect_spaces(element: re.Match[str]) -> str:
-        return f'"{element[1]}"' if element[1] and element[1] != element[1].strip() else element[0]
-
-    return _quote_for_cast(text if text.isascii() else _ARRAY_ELEMENT.sub(protect_spaces, text))
+    return _quote_for_cast(text if text.isascii() else quote_array_elements(text))

@@ -114,6 +114,7 @@ def backup_to_dict(backup: Summary) -> dict[str, t.Any]:
         "size": backup.size,
         "added": backup.added,
         "left_out": backup.left_out,
+        "lacks": list(backup.faults),
         "only": backup.selected_databases_or_tables,
         "reaches": backup.reaches or None,
         "verified": backup.verified,

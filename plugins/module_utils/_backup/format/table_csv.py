@@ -40,6 +40,8 @@ _SENT_AS_TEXT = re.compile(
 # Types whose texts are never empty, and contain no quote, comma or line break.
 _PLAIN = re.compile(r"(INT|FLOAT|DECIMAL|NUMERIC|REAL|DOUBLE|BOOL|DATE|TIME|UUID|BYTES|INTERVAL)[^\[]*", re.I)
 NUMBER_TYPE = re.compile(r"(INT|FLOAT)\d?", re.I)
+TEXT_ARRAY_TYPE = re.compile(r"(STRING|N?(VAR)?CHAR)(\(\d+\))?\[\]", re.I)
+_ARRAY_ELEMENT = re.compile(r'"(?:[^"\\]|\\.)*"|([^{},"]+)', re.DOTALL)
 _TIME = re.compile(r"TIMESTAMP(TZ)?(\(\d+\))?")
 _UTC = "+00:00"  # the end of a timestamp with a time zone
 _BOOLS = {"t": "true", "f": "false"}  # as `::STRING` writes them
@@ -52,6 +54,23 @@ _SIMPLE_LINE = re.compile(r'[^"\r\n]*(?:(?<![^,])"[^",]*"(?=[,\n])[^"\r\n]*)*\n'
 _FIELD = re.compile(r'(?:"([^"]*(?:""[^"]*)*)"|([^",\r\n]*))(,|\r?\n|\Z)')
 
 
+def _build_sql_for_text(column: Column) -> str:
+    """Return the SQL expression for a column's text. The cast of an array would replace bytes that are not UTF-8."""
+    name = quote_identifier(column.name)
+    if not TEXT_ARRAY_TYPE.fullmatch(column.type):
+        return f"{name}::STRING"
+    elements = f"array_to_string({name}, '{_SEPARATOR}', '{_NULL}')"
+    for old, new in (("\\", "\\\\"), ('"', '\\"'), (_SEPARATOR, '","')):
+        elements = f"replace({elements}, '{old}', '{new}')"
+    exact = f"""replace(concat('{{"', {elements}, '"}}'), '"{_NULL}"', 'NULL')"""
+    return f"CASE WHEN {name}::STRING LIKE '%\N{REPLACEMENT CHARACTER}%' THEN {exact} ELSE {name}::STRING END"
+
+
+def quote_array_elements(text: str) -> str:
+    """Return the text of an array with quotes around each element but NULL."""
+    return _ARRAY_ELEMENT.sub(lambda match: match[0] if match[1] in (None, "NULL") else f'"{match[1]}"', text)
+
+
 def _build_sql_for_csv_line(table: Item) -> str:
     """Return the SQL expression that formats a row as a CSV line. One concat() takes half the time of a chain of ||."""
     values = ", ',', ".join(map(_build_sql_for_csv_field, table.columns))
@@ -60,7 +79,7 @@ def _build_sql_for_csv_line(table: Item) -> str:
 
 def _build_sql_for_csv_field(column: Column) -> str:
     """Return the SQL expression that formats a column as a field of a CSV line."""
-    text = f"{quote_identifier(column.name)}::STRING"
+    text = _build_sql_for_text(column)
     if not _PLAIN.fullmatch(column.type):
         text = f"""'"' || replace({text}, '"', '""') || '"'"""
     return f"COALESCE({text}, '')"
@@ -101,7 +120,7 @@ def build_slice_query(
     as_of = "" if table.series else f" AS OF SYSTEM TIME {quote_literal(moment)}"
     order = f" ORDER BY {quote_identifiers(table.key)}" if table.key and not table.series else ""
     values = ", ".join(
-        quote_identifier(column.name) + ("" if _SENT_AS_TEXT.fullmatch(column.type) else "::STRING")
+        quote_identifier(column.name) if _SENT_AS_TEXT.fullmatch(column.type) else _build_sql_for_text(column)
         for column in table.columns
     )
     source = _build_from_expression(table, table_name or table.sql_name)
@@ -310,7 +329,7 @@ def build_group_checksums_query(
     texts = f", {quote_literal(_SEPARATOR)}, ".join(
         text if _PLAIN.fullmatch(column.type) else f"COALESCE({text}, {quote_literal(_NULL)})"
         for column in table.columns
-        for text in [f"{quote_identifier(column.name)}::STRING"]
+        for text in [_build_sql_for_text(column)]
     )
     source = _build_from_expression(table, table_name)
     where = _build_where_clause(table, after_key, last_key)

@@ -23,6 +23,7 @@ from functools import partial
 from ..._common.log import log_ignored_error
 from ..._common.wording import pluralize
 from ..._sql import raw_text
+from ..format.table_csv import TEXT_ARRAY_TYPE, quote_array_elements
 from ..schema.items import Item
 
 Row = t.Sequence["str | None"]
@@ -133,6 +134,8 @@ def _choose_normalizer(column_type: str, is_series: bool) -> t.Callable[[str], s
     """Return the function that gives equal values of a type equal texts; None if they have them already."""
     if _FLOAT4_TYPE.fullmatch(column_type):
         return _normalize_floats
+    if TEXT_ARRAY_TYPE.fullmatch(column_type):
+        return quote_array_elements
     if not is_series and (match := _TIME_TYPE.fullmatch(column_type)):
         return partial(_round_time, int(match[1] or 6))
     if match := _DECIMAL_TYPE.fullmatch(column_type):

@@ -24,7 +24,7 @@ _COUNTING_SECONDS = 60.0
 REASONS_OF_ONE_TABLE = (*REFUSAL_REASONS, Reason.FORBIDDEN, Reason.RESOURCES, Reason.STATEMENT_TIMEOUT)
 _REMEDIES = {
     SHORT_REPLICA: "Playbook status prints the repair of a damaged replica.",
-    UNREADABLE: "Make the table readable again, or drop it (docs/en/backup.md, Incomplete backups).",
+    UNREADABLE: "Make the table readable again (docs/en/backup.md, Incomplete backups).",
 }
 
 
@@ -91,7 +91,7 @@ def raise_if_incomplete(backup: Summary) -> None:
     raise TaskError(
         f"backup {backup.name} has {content} {faults}",
         Reason.SQL,
-        f"{' '.join(remedies)} Older backups stay until then.",
+        f"{' '.join(remedies)} This backup can be restored, and has replaced no older one.",
         changed=True,
         left_out=backup.left_out,
     )

@@ -24,6 +24,7 @@ _NOT_NULL = re.compile(rf"^\t({IDENTIFIER}) \S+(?: COLLATE \S+)? NOT NULL( DEFAU
 _COMPUTED_WITH_DEFAULT = re.compile(
     rf"^(\t({IDENTIFIER}) .*? NULL) DEFAULT (.*?)(?= AS \(.*\) STORED,?$)", re.MULTILINE
 )
+_RAW_DEFAULT = re.compile(r" DEFAULT e(?='(?:[^'\\]|\\.)*?\\x[89a-f])")
 
 
 def make_creatable(item: Item) -> Item:
@@ -38,9 +39,15 @@ def make_creatable(item: Item) -> Item:
         _remove_impossible_actions,
         _postpone_partitions,
         _postpone_defaults,
+        _write_raw_defaults_as_bytes,
     ):
         table = rewrite(table)
     return table
+
+
+def _write_raw_defaults_as_bytes(table: Item) -> Item:
+    """Correct the defaults that are not UTF-8. The engine prints them as texts, which it then refuses."""
+    return replace(table, create=_RAW_DEFAULT.sub(" DEFAULT b", table.create))
 
 
 def remove_mismatched_parents(items: t.Sequence[Item]) -> tuple[list[Item], dict[str, str]]:

@@ -40,7 +40,7 @@ def test_table_of_backups_shows_time_size_and_verification():
         "20261221T220000Z-5a2b  2026-12-21 22:00  60 min   1,234,567  48.0 MiB  -",
         "20261221T020000Z-77c1  2026-12-21 02:00  21 h     1,234,567  48.0 MiB  2026-12-21 03:10",
         "20261219T020000Z-0001  2026-12-19 02:00  69 h     1,234,567  48.0 MiB  -                        "
-        "incomplete: cannot be restored",
+        "unfinished: cannot be restored",
         "20261211T020000Z-0002  2026-12-11 02:00  11 days  1,234,567  48.0 MiB  NO: differs, 2026-12-21  only shop.t0, shop.t1, shop.t2 and 2 more",
     ]
     assert format_backups_table([], NOW) == []

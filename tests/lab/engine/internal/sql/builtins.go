@@ -182,6 +182,13 @@ func init() {
 		return nil, refuse("reading the engine's own messages")
 	}, types.String, types.Bytes))
 
+	define("array_to_string", none, over(types.String, func(_ *tree.EvalContext, a tree.Datums) (tree.Datum, error) {
+		var texts []string
+		for _, element := range tree.MustBeDArray(a[0]).Array {
+			texts = append(texts, s(pick(element == tree.DNull, a[2], element)))
+		}
+		return str(strings.Join(texts, s(a[1])))
+	}, types.StringArray, types.String, types.String))
 	define("array_length", none, over(types.Int, func(_ *tree.EvalContext, a tree.Datums) (tree.Datum, error) {
 		if length := tree.MustBeDArray(a[0]).Len(); length > 0 && i(a[1]) == 1 {
 			return num(int64(length))

@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Failures after which a session repeats a statement, and those that it reports at once."""
 
-from contextlib import closing
+from contextlib import closing, nullcontext
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import reconnecting_session
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import SESSION_STATEMENTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconnecting_session import (
+    SESSION_STATEMENTS,
+    RetryingSession,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.task import _GuardedSession
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError, classify_sql_error
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.session import Outcome
 
@@ -58,3 +62,17 @@ def test_retrying_session_reconnects_only_if_it_is_switched_to_another_node():
             session.run_sql("SELECT 1")
     assert database.addresses == [None, "a", "b"]
     assert database.statements[:5] == [*SESSION_STATEMENTS, "SELECT 1"]
+
+
+def test_query_is_repeated_for_raw_text_also_through_the_guard_of_a_restore():
+    class Session(FakeDatabase):
+        errors = "strict"
+
+        def expect_raw_text(self):
+            self.errors = "surrogateescape"
+
+        def answer(self, sql):
+            return [(b"\xd6".decode(errors=self.errors),)] if sql.startswith("SELECT") else []
+
+    with RetryingSession(lambda *_node: nullcontext(_GuardedSession(Session(), lambda: None))) as session:
+        assert session.stream_query_result("SELECT v", list) == [("\udcd6",)]

@@ -9,6 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup_info
@@ -87,3 +88,12 @@ def test_only_problems_of_the_clusters_own_cronjob_are_returned(tmp_path, monkey
     monkeypatch.setattr(kaiwudb_backup_info, "has_cluster_labels", lambda _job, _names: is_own)
     monkeypatch.setattr(kaiwudb_backup_info, "backups", Mock(format_backup_state=lambda *_state: ["newest", "failed"]))
     assert run_module(tmp_path, cluster="orders", namespace="db")["said"] == said
+
+
+def test_backup_that_lacks_a_table_does_not_count_as_the_newest(tmp_path):
+    complete = create_backups(tmp_path)[1]
+    catalogue = Catalogue(left_out={"table shop.log": "no query can read it; its file is damaged"})
+    create_backup(Directory(str(tmp_path)), int(time.time() / HOUR) - 1, catalogue=catalogue)
+    result = run_module(tmp_path, cluster="orders")
+    assert result["newest"]["name"] == complete
+    assert result["backups"][1]["lacks"] == ["table shop.log"]
