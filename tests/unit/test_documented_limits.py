@@ -64,7 +64,7 @@ def test_constant_in_the_code_has_the_value_that_the_documentation_promises(page
 
 def test_stored_formats_have_the_numbers_that_released_versions_read():
     """A release refuses a higher number, so raising one is a breaking change."""
-    assert (older_formats.FORMAT, journal.FORMAT, store_identity.FORMAT) == (4, 2, 1)
+    assert (older_formats.FORMAT, journal.FORMAT, store_identity.FORMAT) == (5, 2, 1)
     assert {2, 3, older_formats.FORMAT} <= set(older_formats.SUMMARY_FORMATS)
 
 

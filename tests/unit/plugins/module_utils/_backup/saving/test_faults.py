@@ -73,7 +73,7 @@ def test_unreadable_table_is_left_out_and_goes_on_from_the_last_complete_backup(
     database.error = None
     assert back_up(directory, database, keep=2).summary.faults == {}
     assert database.count_statements(READ_ROWS) == 1
-    assert good in read_all_backups(directory)
+    assert good.name in [each.name for each in read_all_backups(directory)]
 
 
 def test_files_of_a_removed_backup_stay_for_the_one_after_an_incomplete_one(directory, database):

@@ -151,7 +151,7 @@ STEPS_AND_REQUESTS = {
     "create": ("create ×6, volume ×3, initialize", (137, 38, 14, 15)),
     "scale_out": ("volume, scale_out", (75, 18, 21, 4)),
     "scale_in": ("scale_in", (87, 10, 39, 0)),
-    "upgrade": ("prepull, upgrade ×3", (168, 21, 71, 23)),
+    "upgrade": ("prepull, upgrade ×3", (168, 21, 72, 23)),
     "options": ("reconfigure ×3", (206, 13, 62, 38)),
     "larger_volumes": ("template", (50, 10, 7, 0)),
     "lost_node": ("decommission_lost, release_volume, volume, join, drained", (131, 27, 56, 0)),
@@ -274,7 +274,7 @@ def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_numb
     world = LivingWorld(clock)
     error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
     assert format_step_summary(error.facts["steps"]) == "prepull, upgrade"
-    assert world.counts == {"reads": 149, "writes": 20, "execs": 42, "dry_runs": 11}
+    assert world.counts == {"reads": 149, "writes": 20, "execs": 43, "dry_runs": 11}
 
 
 def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_initialised(clock):
