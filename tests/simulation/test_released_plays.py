@@ -29,6 +29,7 @@ CONTEXT = {
     "kaiwudb_security": "generated",
     "kaiwudb_databases": ["shop"],
     "kaiwudb_backup_location": "s3://backups/kaiwudb",
+    "vault_backup_key": "a-long-key-from-the-vault-0123456789",
     **dict.fromkeys(("vault_s3_access_key", "vault_s3_secret_key", "vault_report_password"), "from-the-vault"),
 }
 # These plays need a connection to a pod, or a lost node with its alert.
@@ -72,6 +73,9 @@ def test_deploy_plans_a_cluster_for_each_inventory_beside_the_users_own_variable
     certificates = secrets["Secret/kw-certificates"]
     (project.folder / "ca.crt").write_text(decode_secret(certificates)["ca.crt"])
     shared = CONTEXT | OWN_VARIABLES | {"vault_ca_key": decode_secret(secrets["Secret/kw-ca"])["ca.key"]}
+    (project.folder / "certs").mkdir()
+    (project.folder / "certs/ca.crt").write_text(decode_secret(certificates)["ca.crt"])
+    (project.folder / "certs/ca.key").write_text(shared["vault_ca_key"])
     for origin, variables in list_distinct("hosts"):
         # Ansible would look for this file beside the collection's playbook.
         variables = json.loads(json.dumps(variables).replace("'file', 'ca.crt'", "'file', inventory_dir ~ '/ca.crt'"))
