@@ -23,3 +23,4 @@ bugfixes:
   - The gate ``space`` counts the temporary copy of a range, and watches the receivers during the move.
   - A full disk and a store that is still in use are recognised in the messages of a database with RocksDB.
   - The example writer for devices retries an INSERT that fails with ``failed to send RPC``.
+  - A restart no longer fails because of a mount error that the old pod has overcome.

@@ -148,6 +148,12 @@ def test_other_event_or_that_of_an_earlier_pod_does_not_end_the_wait(ctx, event)
     assert failure(wait, ctx, NOT_YET).reason == "timeout"
 
 
+def test_earlier_mount_error_of_a_pod_that_is_ending_does_not_end_the_wait(ctx):
+    ctx.observed.pods["kw-2"]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
+    ctx.client.event_list = [MOUNT_ERROR]
+    assert failure(wait, ctx, NOT_YET).reason == "timeout"
+
+
 def test_wait_ends_early_with_the_mount_error_of_the_awaited_pod(ctx):
     """Here, a file may have the name of the directory."""
     ctx.client.put({"kind": "Pod", "metadata": {"name": "kw.volume-2", "uid": "helper"}, "spec": {"nodeName": "w1"}})
