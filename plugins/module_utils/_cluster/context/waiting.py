@@ -19,7 +19,7 @@ from ..spec.images import suggest_other_names
 from ..state.damaged_stores import shows_damaged_store
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
-from ..state.pods import container_start_time, extract_cause_from_kubelet_message
+from ..state.pods import extract_cause_from_kubelet_message
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
 from ..state.verdict import Verdict
 from ..state.way_back import describe_kube_node_remedy
@@ -170,7 +170,7 @@ def _add_creation_error_to_verdict(ctx: Context, verdict: Verdict) -> Verdict:
 def _add_mount_error_to_verdict(ctx: Context, verdict: Verdict) -> Verdict:
     """Turn the verdict into a permanent failure if the pod's events say that a directory to mount does not exist."""
     pod = ctx.observed.pods.get(verdict.pod) or ctx.client.get("Pod", verdict.pod, ctx.spec.namespace)
-    if pod and (pod["metadata"].get("deletionTimestamp") or container_start_time(pod)):
+    if pod and pod["metadata"].get("deletionTimestamp"):
         return verdict  # its events tell of a mount that has succeeded since, or no longer matters
     # "not a directory": a helper pod mounts a directory, but a file has its name.
     permanent_errors = ("does not exist", "no such file", "not a directory")
