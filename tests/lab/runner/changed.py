@@ -67,7 +67,8 @@ def group_nearest_first(tests: Sequence[MarkedTest], changed_files: Sequence[str
     for test in tests:
         groups[test.file, tuple(test.subjects), tuple(test.parts)].append(test)
     # Among equally near tests, those with faults come last, because one file of them can take all the time.
-    shorter_first = sorted(groups.values(), key=lambda group: group[0].file.startswith("tests/e2e/faults/"))
+    with_faults = ("tests/e2e/faults/", "tests/e2e/replicas/")
+    shorter_first = sorted(groups.values(), key=lambda group: group[0].file.startswith(with_faults))
     measured = [(measure_nearness(group[0].file, group[0].subjects, changed_files), group) for group in shorter_first]
     return [group for nearness, group in sorted(measured, key=lambda pair: -pair[0]) if nearness]
 
