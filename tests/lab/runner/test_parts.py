@@ -46,7 +46,7 @@ def test_markers_and_tables_agree(tests):
         (f"{UTILS}/_cluster/state/zones.py", ["tests/e2e/test_zones.py"]),
         (f"{UTILS}/_backup/restoring/restore.py", ["tests/integration/backup/test_restore.py"]),
         (f"{UTILS}/_kube/client.py", ["tests/integration/api_server/test_kube_client.py"]),
-        (f"{UTILS}/_cluster/steps/decommission.py", ["tests/e2e/test_large_ranges.py"]),
+        (f"{UTILS}/_cluster/steps/decommission.py", ["tests/e2e/test_damaged_replicas.py"]),
         ("roles/scale/tasks/main.yml", ["tests/e2e/test_molecule.py"]),
         ("docs/en/backup.md", ["tests/e2e/test_docs.py"]),
         ("tests/e2e/test_workers.py", ["tests/e2e/test_workers.py"]),
