@@ -23,4 +23,5 @@ bugfixes:
   - The gate ``space`` counts the temporary copy of a range, and watches the receivers during the move.
   - A full disk and a store that is still in use are recognised in the messages of a database with RocksDB.
   - The example writer for devices retries an INSERT that fails with ``failed to send RPC``.
+  - After a scale in or a crash, a restart no longer waits until Kubernetes kills each pod at the end of its grace period.
   - A restart no longer fails because of a mount error that the old pod has overcome.

@@ -23,7 +23,7 @@ from ..state.pods import extract_cause_from_kubelet_message
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
 from ..state.verdict import Verdict
 from ..state.way_back import describe_kube_node_remedy
-from . import autoscaler, locality, pending_claims, stuck_pods
+from . import autoscaler, locality, pending_claims, stalled_drain, stuck_pods
 from .context import POLL_SECONDS, CallTimeOver, Context
 from .countdown import REPORT_INTERVAL
 
@@ -87,6 +87,7 @@ def wait_until_done(
                 is_reported = True
                 verdict = _add_creation_error_to_verdict(ctx, verdict)
                 ctx.report_progress(f"{step_id}   {verdict.why}{_explain_kube_node_problem(ctx, verdict.pod)}")
+                stalled_drain.renew_leases_if_stopping(ctx, verdict.pod)
             if is_reported and not verdict.never and verdict.pod:
                 verdict = _add_mount_error_to_verdict(ctx, verdict)
             _raise_if_failure_is_permanent(ctx, verdict, step_id)

@@ -5,6 +5,7 @@
 import contextlib
 import re
 from dataclasses import replace
+from unittest.mock import Mock, call
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
@@ -15,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Timers
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
 from tests.support.cluster.factories import ID, kube_node, live, uninitialized, unready_pods, without_engine
@@ -49,6 +51,18 @@ def test_wait_returns_when_its_condition_holds(ctx, clock):
 def test_long_wait_reports_its_cause_once(ctx):
     wait(ctx, *[NOT_YET] * 12, Verdict.not_yet("another"), DONE)
     assert ctx.handover.lines == ["upgrade/kw-2   pod kw-2 is Pending"]
+
+
+@pytest.mark.parametrize(("is_stopping", "queries"), [(True, 1), (False, 0)])
+def test_long_wait_renews_the_leases_once_if_its_pod_is_stopping(ctx, is_stopping, queries):
+    ctx.engine = Mock()
+    ctx.engine.run_query.side_effect = EngineError("hung", "no answer")
+    if is_stopping:
+        ctx.observed.pods["kw-2"]["metadata"]["deletionTimestamp"] = "2099-01-01T00:00:00Z"
+    wait(ctx, *[NOT_YET] * 30, DONE)
+    assert (
+        ctx.engine.run_query.call_args_list == [call("SELECT count(lease_holder) FROM kwdb_internal.ranges")] * queries
+    )
 
 
 def test_wait_notices_within_a_minute_that_the_kubernetes_node_of_its_pod_has_failed(clock):
