@@ -440,7 +440,7 @@ sections:
     rows:
       kaiwudb_restore_backup:
         option: kaiwudb_restore.backup
-        zh: 备份的名称或其唯一前缀。`latest` 为最新的完整备份。
+        zh: 备份的名称或其唯一前缀。`latest` 为最新的已完成备份。
       kaiwudb_restore_cluster:
         option: kaiwudb_restore.cluster
         zh: 制作备份的集群，默认与目标同名。有多个同名集群时加上 ID，如 `orders-1c2d3e4f`。

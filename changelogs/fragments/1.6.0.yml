@@ -17,6 +17,8 @@ bugfixes:
   - A text that is not UTF-8 no longer stops all backups, and keeps its bytes.
   - Incremental backups notice numbers that were corrected to or from NULL, and corrections beside an infinite value.
   - A restore leaves out settings that void the durability, unless that is ``fast``. It sets ``ts.dedup.rule`` before it loads rows, and so does ``verify_backup``.
+  - A run that completed an interrupted backup succeeded without the rows that were written since. It now adds a current backup.
+  - A row of a time series in the year 0 no longer stops all backups.
   - A backup waits only seconds for the estimate of its size.
   - A scale in could succeed and wipe the leaving node although a replica of a time series had arrived empty.
   - A backup could take an empty replica for deleted rows, and then delete the backups that had them.

@@ -179,7 +179,7 @@ location:
   type: str
   sample: s3://backups/kaiwudb/orders-1c2d3e4f/20261219T080000Z-5a2b
 continued:
-  description: Whether this run completed a backup that an earlier run had begun.
+  description: Whether this run completed a backup that an earlier run had begun. It then makes a current one too, which RV(backup) describes.
   returned: success
   type: bool
 removed:

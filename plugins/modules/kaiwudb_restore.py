@@ -23,7 +23,7 @@ options:
   backup:
     description:
       - Name of the backup, as M(kaiwudb.kubernetes.kaiwudb_backup_info) lists it. A prefix is enough if it matches only one backup.
-      - V(latest) is the newest complete backup. Backups of single tables are only used if there is no other.
+      - V(latest) is the newest finished backup. Backups of single tables are only used if there is no other.
     type: str
     default: latest
   cluster:

@@ -59,7 +59,7 @@ def _format_restrictions(backup: BackupFacts) -> str:
     if not backup["finished"]:
         return "unfinished: cannot be restored"
     if backup.get("lacks"):
-        return f"INCOMPLETE: lacks {join_first_few(backup['lacks'], 3)}"
+        return f"INCOMPLETE: may lack {join_first_few(backup['lacks'], 3)}"
     if backup["reaches"]:
         return f"only values since {backup['reaches']}"
     return f"only {join_first_few(backup['only'], 3)}" if backup["only"] else ""

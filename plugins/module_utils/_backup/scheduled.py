@@ -51,7 +51,6 @@ CERTIFICATES = Path("/certificates")
 IDENTITY = Path(identity_secrets.MOUNT_PATH)
 CLAIM = Path("/backups")
 TERMINATION_LOG = Path("/dev/termination-log")
-_MAX_AGE_OF_CONTINUED = 3600  # seconds; after completing an interrupted backup of an older moment, make another one
 _SLOW_SECONDS = 900  # for a longer backup, the compiled psycopg is worth an image
 _MAX_MESSAGE_BYTES = 4000  # Kubernetes truncates longer termination messages
 # Ports and paths that stop the proxies of Istio and Linkerd, which would keep the pod running after the backup.
@@ -93,18 +92,13 @@ def build_session_opener(settings: t.Mapping[str, t.Any]) -> OpenSession:
 
 
 def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str], None]) -> dict[str, t.Any]:
-    """Make a backup with the pod's settings. Return the result for the pod's termination message.
-
-    If this completes an interrupted backup of more than an hour ago, make another one.
-    """
+    """Make a backup with the pod's settings. Return the result for the pod's termination message."""
     began = time.monotonic()
     options, destination = _open_location(settings)
     secrets = _read_mounted_secrets() if options.key else {}
-    result = run.make_backup(destination, build_session_opener(settings), options, say, secrets=secrets)
-    if result.continued and time.time() - result.backup.seconds > _MAX_AGE_OF_CONTINUED:
-        say(f"completed the interrupted backup of {result.backup.formatted_time}; now a new one begins")
-        second = run.make_backup(destination, build_session_opener(settings), options, say, secrets=secrets)
-        result = second._replace(removed=result.removed + second.removed, warnings=result.warnings + second.warnings)
+    result = run.make_current_backup(
+        lambda: run.make_backup(destination, build_session_opener(settings), options, say, secrets=secrets), say
+    )
     backup = result.backup
     for line in (*backup.catalogue.left_out_warnings, *result.warnings):
         say(line)

@@ -32,8 +32,12 @@ SETTINGS = {
     Mode.FAST: {SYNC_FILES: "true"},
 }
 COMBINED_LOGS = "ts.raftlog_combine_wal.enabled"
-# With other values, even a killed process loses acknowledged rows, in every mode.
-SAFE_DEFAULTS = {COMBINED_LOGS: ("false", "off"), "ts.raft_log.sync_period": ("0s", "00:00:00", "0")}
+# With other values, a crash loses acknowledged rows in every mode.
+SAFE_DEFAULTS = {
+    COMBINED_LOGS: ("false", "off"),
+    "ts.raft_log.sync_period": ("0s", "00:00:00", "0"),
+    "kv.raft_log.disable_synchronization_unsafe": ("false", "off"),
+}
 # That effect of level 3 is not documented. So a release has to pass `make thorough PART=power` first.
 RELEASES_PROVEN_FOR_JOURNAL = ((3, 2, 2),)
 # At level 1, earlier releases sync the log while its last write is still in a buffer of the process

@@ -74,7 +74,9 @@ def _back_up_source(options: BackupOptions, source: Source, call: ModuleCall) ->
     refuse_path_in_installed_collection("location", location.url)
     source.read_cluster_id()
     call.show(f"{user_option_name('source')} is set, so this run reads {source.address}, and no cluster in Kubernetes")
-    saved = run.make_backup(location, source.open_session, options, call.show, check_mode=call.check)
+    saved = run.make_current_backup(
+        lambda: run.make_backup(location, source.open_session, options, call.show, check_mode=call.check), call.show
+    )
     if not (options.key or options.passwords or source.login.tls_mode == "disable"):
         saved.warnings.append(f"this backup has no passwords. Set {user_option_name('key')}, so that users keep them.")
     if any(user["name"] == APP_USER for user in saved.backup.catalogue.users):
@@ -92,15 +94,14 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
         _refuse_during_rollback(client, names)
     open_session = task.connect(names)
     secrets = read_identity_secrets(client, names) if options.key else {}
-    saved = run.make_backup(
-        location,
-        open_session,
-        options,
-        call.show,
-        secrets=secrets,
-        check_mode=call.check,
-        workers=prepare_saving(task),
-    )
+
+    def make_backup() -> run.BackupResult:
+        workers = prepare_saving(task)
+        return run.make_backup(
+            location, open_session, options, call.show, secrets=secrets, check_mode=call.check, workers=workers
+        )
+
+    saved = run.make_current_backup(make_backup, call.show)
     backup = saved.backup
     url = f"{location.url}/{backup.folder}"
     if not call.check and backup_files.find_newest_backup_of_whole_databases([backup]):

@@ -16,7 +16,11 @@ from tests.support.failures import fails_with
 
 pytestmark = [pytest.mark.thorough, pytest.mark.subjects("restores"), pytest.mark.part("backups-restores")]
 ROW = "('2026-01-01', 1, {}, '', 1, 'the great hall', 2)"
-UNSAFE = {"ts.raftlog_combine_wal.enabled": "true", "ts.raft_log.sync_period": "10s"}
+UNSAFE = {
+    "ts.raftlog_combine_wal.enabled": "true",
+    "ts.raft_log.sync_period": "10s",
+    "kv.raft_log.disable_synchronization_unsafe": "true",
+}
 
 
 @pytest.fixture
@@ -58,7 +62,25 @@ def test_settings_that_void_the_durability_are_left_out_unless_it_is_fast(node, 
     node.run("CREATE DATABASE plant", f"SET CLUSTER SETTING ts.wal.wal_level = {level}")
     backup = change_catalogue(node.back_up(place), settings=[{"name": name, "value": UNSAFE[name]} for name in UNSAFE])
     assert list(restore_as_copy(node, place, backup).left_out) == [f"cluster setting {name}" for name in left_out]
-    assert node.value("SELECT count(*) FROM system.settings WHERE name LIKE 'ts.raft%'") == 2 - len(left_out)
+    assert node.value("SELECT count(*) FROM system.settings WHERE name LIKE '__.raft%'") == 3 - len(left_out)
+
+
+@pytest.mark.parametrize("year", ["0000", "0001", "0300"])
+def test_rows_of_a_device_whose_clock_was_never_set_come_back(node, place, year):
+    """They are more than a slice, in a full backup and in an incremental one."""
+    table = create_time_series(node, "plant")
+    times = [
+        f"{each}-01-01 00:{minute:02}:{second:02}"
+        for each in (year, 2026)
+        for minute in range(9)
+        for second in range(60)
+    ]
+    node.run(f"INSERT INTO {table} VALUES {', '.join(ROW.replace('2026-01-01', time).format(1) for time in times)}")
+    node.back_up(place)
+    node.run(f"INSERT INTO {table} VALUES {ROW.replace('2026', year).format(2)}")
+    restore_as_copy(node, place, node.back_up(place))
+    query = "SELECT ts::STRING, * FROM {}.meters ORDER BY 1"
+    assert node.run(query.format("again")) == node.run(query.format("plant"))
 
 
 def test_table_that_calls_a_refused_function_is_named_with_that_cause(node, place):

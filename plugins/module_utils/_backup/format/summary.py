@@ -97,6 +97,10 @@ class Summary(AnyBackup):
         return {name: why for name, why in self.left_out.items() if why.startswith((UNREADABLE, SHORT_REPLICA))}
 
     @property
+    def has_met_short_replica(self) -> bool:
+        return any(why.startswith(SHORT_REPLICA) for why in self.left_out.values())
+
+    @property
     def is_partial(self) -> bool:
         return bool(self.selected_databases_or_tables) or self.lacks_time_series
 

@@ -103,10 +103,12 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
             f"To restore it instead, set {user_option_name('backup')} to its name."
         )
     complete = next((each for each in finished if not (each.is_partial or each.reaches or each.faults)), None)
+    if latest.has_met_short_replica:
+        _refuse_backup_of_damaged_replica(latest, complete)
     if latest.faults and complete:
         warn(
-            f"the latest backup lacks {join_first_few(list(latest.faults), 3)}. To restore the latest complete backup "
-            f"({complete.formatted_time}), run again with {user_option_name('backup')}={complete.name}."
+            f"the latest backup lacks {join_first_few(list(latest.faults), 3)}. To add that from {complete.formatted_time}, "
+            f"run restore with {user_option_name('tables')} and {user_option_name('backup')}={complete.name}."
         )
     full_backup = next((each for each in finished if not each.is_partial and not each.reaches), None)
     if latest.is_partial and full_backup:
@@ -116,6 +118,15 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
             f"backup ({full_backup.formatted_time}), run again with {user_option_name('backup')}={full_backup.name}."
         )
     return latest
+
+
+def _refuse_backup_of_damaged_replica(latest: Summary, complete: Summary | None) -> t.NoReturn:
+    option = user_option_name("backup")
+    remedy = f"To restore it as it is, set {option}={latest.name}."
+    if complete:
+        remedy += f" For the latest complete backup ({complete.formatted_time}), set {option}={complete.name}."
+    problem = f"the latest backup has met a damaged replica, and may lack {join_first_few(list(latest.faults), 3)}"
+    raise Refusal(problem, Reason.DAMAGED, remedy, resumable=False)
 
 
 def plan_restore(

@@ -94,7 +94,7 @@ def _choose_settings(session: RetryingSession, plan: RestorePlan) -> tuple[list[
     unsafe = [setting for setting in saved if voids_durability(setting.name, setting.value)]
     if not unsafe or (mode := _read_durability(session)) is Mode.FAST:
         return saved, {}
-    why = f"a killed node would lose acknowledged rows, although the durability is {mode}"
+    why = f"a crash could lose acknowledged rows, although the durability is {mode}"
     left_out = {f"cluster setting {setting.name}": f"with {setting.value}, {why}" for setting in unsafe}
     return [setting for setting in saved if setting not in unsafe], left_out
 

@@ -78,10 +78,6 @@ def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, 
     return {}
 
 
-def has_met_short_replica(backup: Summary) -> bool:
-    return any(why.startswith(SHORT_REPLICA) for why in backup.faults.values())
-
-
 def raise_if_incomplete(backup: Summary) -> None:
     if not (backup.finished and backup.faults):
         return

@@ -107,7 +107,7 @@ def make_backup(
     with report_blocking_transactions(open_session, say):
         result = attempt_twice()
         steps: list[Summary] = []
-        while result.backup.reaches and not check_mode and not faults.has_met_short_replica(result.backup.summary):
+        while result.backup.reaches and not check_mode and not result.backup.summary.has_met_short_replica:
             steps = [*steps[-_MOST_STEPS_WITHOUT_PROGRESS:], result.backup.summary]
             _raise_if_steps_do_not_catch_up(steps)
             say(f"backup {steps[-1].name} has all values back to {steps[-1].reaches}; older values follow")
@@ -117,6 +117,17 @@ def make_backup(
             result = BackupResult(following.backup, False, removed, warnings)
     faults.raise_if_incomplete(result.backup.summary)
     return result
+
+
+def make_current_backup(make: t.Callable[[], BackupResult], say: t.Callable[[str], None]) -> BackupResult:
+    """Call `make` for a backup. If that completes an interrupted one, which keeps its earlier moment, make another."""
+    first = make()
+    if not first.continued or not first.backup.finished or first.backup.asked.get("as_of"):
+        return first
+    say(f"completed the interrupted backup of {first.backup.formatted_time}; now a new one begins")
+    second = make()
+    warnings = list(dict.fromkeys(first.warnings + second.warnings))
+    return BackupResult(second.backup, True, first.removed + second.removed, warnings)
 
 
 def _raise_if_steps_do_not_catch_up(steps: t.Sequence[Summary]) -> None:

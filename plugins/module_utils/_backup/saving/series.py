@@ -32,6 +32,8 @@ _ATTEMPTS = 5  # to read as many rows as the database counts
 _MOST_COMPARED_SLICES = 32  # most windows per comparison; the sum of too many would hide a small change
 # A sum with a larger value no longer shows changes of ordinary ones. Many instruments send 9.9e37 for an overload.
 _LARGEST_SUMMED_FLOAT = 1e15
+# The ends of windows are compared as texts, so their years need four digits. The first window has all earlier rows.
+_YEAR_1000 = -30_610_224_000.0
 _NOT_FINITE = frozenset(("inf", "-inf", "nan"))  # as a session returns such floats
 Key = tuple[str, ...]
 AggregateValue = t.Any  # of an aggregate: a number, a decimal number or a time as text, or None
@@ -52,8 +54,16 @@ def query_aggregates(session: RetryingSession, table: Item, after: Key | None, u
     [row] = session.run_sql(table_csv.build_aggregates_query(table, after, until))
     filled = int(row.pop("filled") or 0)
     values = tuple(row.values())
-    first, last = (parse_time(value).timestamp() if value else math.inf for value in values[1:3])
+    first, last = map(_parse_bound, values[1:3])
     return WindowAggregates(values[0], first, last, values, filled)
+
+
+def _parse_bound(time: str | None) -> float:
+    if not time:
+        return math.inf
+    if time.endswith("BC"):
+        return _YEAR_1000
+    return max(parse_time(time).timestamp(), _YEAR_1000)
 
 
 def find_unchanged_slices(session: RetryingSession, adjacent_slices: t.Sequence[Slice]) -> t.Iterator[Slice]:

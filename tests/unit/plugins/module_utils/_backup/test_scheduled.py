@@ -23,10 +23,10 @@ from tests.support.failures import fails_with
 SETTINGS = {"name": "orders", "namespace": "shop", "domain": "lab", "options": {}}
 
 
-@pytest.mark.parametrize(("hours", "backup_count"), [(24, 2), (0, 1)])
-def test_scheduled_run_that_completes_an_old_backup_also_makes_a_new_one(directory, monkeypatch, hours, backup_count):
-    continued, new = (create_backup(directory, int(time.time() / HOUR) + 1 - age) for age in (hours, 0))
-    results = [run.BackupResult(continued, True, ["a"], ["damaged"]), run.BackupResult(new, False, ["b"], [])]
+@pytest.mark.parametrize("backup_count", [1, 2])
+def test_run_that_completes_an_interrupted_backup_also_makes_a_new_one(directory, monkeypatch, backup_count):
+    first, new = (create_backup(directory, int(time.time() / HOUR) + 1 - age) for age in (1, 0))
+    results = [run.BackupResult(first, backup_count == 2, ["a"], ["damaged"]), run.BackupResult(new, False, ["b"], [])]
     monkeypatch.setattr(run, "make_backup", make_backup := Mock(side_effect=results))
     monkeypatch.setattr(scheduled, "CA_FILE", Path(__file__))
     lines = list[str]()

@@ -52,9 +52,10 @@ def test_empty_replica_fails_the_backup_and_the_older_one_stays(directory, datab
     with fails_with("sql", "node 3 has 0 of 40 rows"):
         back_up(directory, database)
     assert read_saved_rows(directory, good) == rows
-    warnings = []
-    choice.read_chosen_backup(directory, "orders", "latest", warnings.append, good.cluster["id"])
-    assert good.name in warnings[0]
+    with fails_with("damaged", f"backup={good.name}"):
+        choice.read_chosen_backup(directory, "orders", "latest", print, good.cluster["id"])
+    short = read_all_backups(directory)[0]
+    assert choice.read_chosen_backup(directory, "orders", short.name, print, good.cluster["id"]) == short
 
 
 def test_rows_that_all_replicas_lack_are_deleted_rows(directory, database):
@@ -69,7 +70,10 @@ def test_unreadable_table_is_left_out_and_goes_on_from_the_last_complete_backup(
     database.error = UNREADABLE
     with fails_with("sql", "everything but table plant.meters: no query can read it; scanning column data fail"):
         back_up(directory, database)
-    assert read_all_backups(directory)[0].catalogue.tables == [TABLE]
+    warnings = []
+    latest = choice.read_chosen_backup(directory, "orders", "latest", warnings.append, good.cluster["id"])
+    assert latest.catalogue.tables == [TABLE]
+    assert good.name in warnings[0]
     database.error = None
     assert back_up(directory, database, keep=2).summary.faults == {}
     assert database.count_statements(READ_ROWS) == 1
