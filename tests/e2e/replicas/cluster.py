@@ -7,8 +7,12 @@ import shlex
 from contextlib import contextmanager
 from datetime import datetime, timezone
 
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
+
 from tests.e2e.replicas.readings import COLUMNS, TABLE, Readings
-from tests.support.kind.kindlab import INFO, Process, on_node, until, workers
+from tests.support.kind.kindlab import Process, on_node, until, workers
 
 NAME = "plant"
 DISK_SIZE = "3G"
@@ -29,6 +33,7 @@ class Site:
             "confirm": NAME,
             "databases": [{"name": NAME, "engine": "time_series"}],
         }
+        self.client = Client({"kubeconfig": str(place.kubeconfig)})
         self.must_play("deploy")
         self.readings = Readings(place.addresses(f"{NAME}-public"), seed)
         self.readings.execute(f"CREATE TABLE {TABLE} {COLUMNS}")
@@ -62,7 +67,9 @@ class Site:
         self.place.patch("configmap", f"{NAME}-journal", {"data": accepted})
 
     def check_replicas(self):
-        return self.place.good(NAME, module=INFO).data.get("replica_check") or {}
+        """Make the check of `status` in this process, because starting Ansible would take longer than the check."""
+        cluster = {"name": NAME, "namespace": self.place.namespace}
+        return read_cluster_info(self.client, cluster, ModuleCall(), checks_replicas=True)["replica_check"] or {}
 
     def await_calm(self):
         """Wait until all pods are ready, and each range of a time series has at least three replicas."""

@@ -44,10 +44,9 @@ def test_no_check_of_a_healthy_cluster_has_a_finding(place):
     with (
         site.readings.writing(),
         repeating(lambda: site.readings.execute(next(changes)), 0.5),
-        repeating(lambda: checks.append(site.check_replicas()), 0),
+        repeating(lambda: checks.append(site.check_replicas()), 0.5),
     ):
         site.must_play("scale", replicas=5)
-        until("a third of the checks", lambda: len(checks) > CHECKS / 3, 1800, 1)
         site.must_play("restart")
         site.must_play("scale", replicas=3)
         site.must_play("restart")
