@@ -2,6 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """A node that cannot write a range gets an empty replica. The scale in stops, and the printed command repairs the node."""
 
+import re
+
 import pytest
 
 from tests.support.kind.kindlab import INFO, REPLACE, STANDIN, on_node, until
@@ -19,6 +21,14 @@ def read_check(place):
     return place.good(NAME, module=INFO).data["replica_check"]
 
 
+def find_receiver(place):
+    """Return the id of a node that must receive a range of the time series when the last node leaves."""
+    nodes = [place.node_id(NAME, ordinal) for ordinal in range(4)]
+    rows = place.sql(NAME, "SELECT replicas FROM kwdb_internal.ranges_no_leases WHERE range_type = 'TS_RANGE'")
+    holders = [set(map(int, re.findall(r"\d+", row))) for row in rows.splitlines()[1:]]
+    return next(node for each in holders if nodes[-1] in each for node in nodes if node not in each)
+
+
 def test_status_compares_the_replicas(place):
     place.good(NAME, replicas=4, databases=[{"name": NAME, "engine": "time_series"}])
     place.sql(NAME, f"CREATE TABLE {TABLE}")
@@ -29,9 +39,8 @@ def test_status_compares_the_replicas(place):
 
 
 def test_scale_in_stops_and_keeps_the_volume_if_a_copy_arrives_empty(place):
-    receivers = ",".join(str(place.node_id(NAME, ordinal)) for ordinal in range(3))
-    place.sql(NAME, f"SET CLUSTER SETTING lab.failing_receivers = '{receivers}'")
     place.await_gates(NAME, **SCALE_IN)
+    place.sql(NAME, f"SET CLUSTER SETTING lab.failing_receivers = '{find_receiver(place)}'")
     result = place.refused(NAME, "replicas_equal", **SCALE_IN)
     place.sql(NAME, "SET CLUSTER SETTING lab.failing_receivers = ''")
     assert f"replace_node -e kaiwudb_node={read_check(place)['replace']}" in result.msg
