@@ -2,11 +2,15 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Whole runs on a database whose replicas of time series can be empty or have wrong values."""
 
+import random
 import re
+from collections import Counter
+from contextlib import suppress
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
@@ -219,7 +223,7 @@ def test_node_with_the_last_sound_replica_is_not_replaced(clock):
     world.disk_dies(0)
     world.series_logs[2].receives(fails=True)
     world.series_logs[3].receives(fails=True)
-    with refused(GATE, "has the last sound replica of a range of plant.meters"):
+    with refused(GATE, "A sound replica of plant.meters would be lost with this node"):
         repair(world, "kw-0")
 
 
@@ -228,12 +232,39 @@ def test_repair_is_refused_without_a_sound_replica_and_names_the_backup(clock):
     for node in (1, 2, 3):
         world.series_logs[node].starts(tables_with_deleted_devices=[78])
     with refused(
-        GATE, "No sound replica would remain of plant.meters.*restore_tables=plant.meters=plant.meters_restored"
+        GATE, "No sound replica is certain to remain of plant.meters.*restore_tables=plant.meters=plant.meters_restored"
     ):
         repair(world, "kw-1")
     assert world.node_id_on(1) == 2
     world.series = []  # the table is dropped
     assert read_status(world)["replica_check"] is None
+
+
+def test_repair_is_refused_if_a_damaged_node_that_cannot_be_drained_would_send_copies(clock):
+    world = SeriesWorld(clock, workers=3)
+    world.empty |= {(1, 1), (2, 2), (3, 3)}
+    assert read_status(world)["replica_check"]["restore"] == ["plant.meters"]
+    with refused(GATE, "No sound replica is certain to remain of plant.meters"):
+        repair(world, "kw-0")
+    assert len(world.empty) == 3
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_printed_repairs_never_add_a_damaged_replica_to_a_range(clock, seed):
+    chance = random.Random(seed)
+    nodes = chance.choice((3, 4, 5))
+    world = SeriesWorld(clock, replicas=nodes, workers=nodes)
+    replicas = sorted((number, node) for number, holders in world.ranges.items() for node in holders)
+    world.empty |= set(chance.sample(replicas, chance.choice((2, 3, 4))))
+    for _repair in range(2 * nodes):
+        before = Counter(number for number, _node in world.empty)
+        if not (pod := read_status(world)["replica_check"]["replace"]):
+            break
+        with suppress(TaskError):  # it names the next node
+            repair(world, pod)
+        assert not Counter(number for number, _node in world.empty) - before
+    check = read_status(world)["replica_check"]
+    assert world.is_sound() or check["restore"]
 
 
 def test_scale_in_stops_when_a_receiver_runs_out_of_room(clock):

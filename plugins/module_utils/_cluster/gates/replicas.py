@@ -24,7 +24,7 @@ def check_replicas_are_equal(check: ReplicaCheck, observed: Observed) -> Gate:
 
 
 def check_sound_replica_remains(check: ReplicaCheck, observed: Observed, node_ids: tuple[int, ...]) -> Gate:
-    """Return the gate that holds if every range of these nodes has a sound replica on another one."""
+    """Return the gate that holds if every range of these nodes keeps its sound replicas, and has one elsewhere."""
     if not check.findings:
         return check_replicas_are_equal(check, observed)
     limit = "a sound one remains"
@@ -34,7 +34,7 @@ def check_sound_replica_remains(check: ReplicaCheck, observed: Observed, node_id
     sentence, command = replica_check.describe_way_through_backup(check, tables)
     if pod := replica_check.find_pod_to_repair(check, observed):
         sentence, command = replica_check.describe_repair(check, observed)
-        sentence = f"This node has the last sound replica of a range of {', '.join(tables[:3])}, so {pod} comes first. {sentence}"
+        sentence = f"A sound replica of {', '.join(tables[:3])} would be lost with this node, so {pod} comes first. {sentence}"
     waiver = f"To replace it anyway, set {user_option_name('waive')}={NAME}."
     problem = replica_check.describe_findings(check, observed)
     return Gate(NAME, check.answer.value, limit, False, f"{problem}.", remedy=f"{waiver} {sentence} {command}")

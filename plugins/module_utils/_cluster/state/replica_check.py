@@ -40,7 +40,7 @@ class Coverage:
 class NodeRisk:
     """What the replacement of a node has to consider."""
 
-    needed_for: tuple[str, ...] = ()  # tables that would have a range without a sound replica
+    needed_for: tuple[str, ...] = ()  # tables that could lose a sound replica, or would have none
     drained: tuple[int, ...] = ()  # other nodes that must give up their leases, or they would send bad copies
 
 
@@ -157,8 +157,8 @@ def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) ->
     """Return a sentence and a command for tables that have no sound replica."""
     since = min(finding.since for finding in check.findings)
     sentence = (
-        f"No sound replica would remain of {join_first_few(tables, _MOST_NAMED)}. Unless the devices can send their "
-        "rows again (docs/en/damaged-replicas.md), restore a backup from before "
+        f"No sound replica is certain to remain of {join_first_few(tables, _MOST_NAMED)}. Unless the devices can "
+        "send their rows again (docs/en/damaged-replicas.md), restore a backup from before "
         f"{format_utc(since)} under other names (kaiwudb_restore_backup chooses it), copy the newer rows that are "
         "right, then drop the damaged tables and rename the restored ones:"
     )

@@ -137,8 +137,17 @@ def find_sound_nodes(findings: t.Sequence[Finding], observed: Observed, layout: 
 
 
 def list_tables_that_need_node(sound_nodes: t.Mapping[SeriesRange, set[int]], node: int) -> list[str]:
-    """Return the tables with a range on this node that has no sound replica on another."""
-    return sorted({item.table for item, nodes in sound_nodes.items() if node in item.nodes and not nodes - {node}})
+    """Return the tables that could lose a sound replica, or would have none, if this node were replaced.
+
+    The copy that takes the place of its sound replica is sound only if no bad replica can hold the lease.
+    """
+    without_lease = {node, *choose_nodes_to_drain(sound_nodes, node)}
+
+    def needs_node(item: SeriesRange, sound: set[int]) -> bool:
+        bad_senders = item.nodes - sound - without_lease
+        return not sound - {node} or (node in sound and bool(bad_senders))
+
+    return sorted({item.table for item, sound in sound_nodes.items() if node in item.nodes and needs_node(item, sound)})
 
 
 def choose_nodes_to_drain(sound_nodes: t.Mapping[SeriesRange, set[int]], replaced: int) -> list[int]:
