@@ -68,7 +68,7 @@ class Life:
 
     def __init__(self, home: Path, env: dict[str, str]) -> None:
         self.home, self.env = home, {**env, **ws.cluster_env()}
-        self.place = Place(home / "places", prefix="bench")
+        self.place = Place(home, prefix="bench")
 
     def __enter__(self) -> Life:
         return self

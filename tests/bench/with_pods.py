@@ -73,7 +73,7 @@ def deploy(bench: Bench) -> list[Figure]:
 
 def _deploy_by_hand(home: Path) -> float:
     """Deploy a cluster with kubectl, and return the seconds until the first SQL answer."""
-    place = Place(home / "places", prefix="bench")
+    place = Place(home, prefix="bench")
 
     def list_pods() -> list[dict[str, Any]]:
         return list(place.get("pods", selector="app=db"))
