@@ -325,6 +325,31 @@ resumable:
   description: Whether the same run can continue when the cause is corrected.
   returned: failure
   type: bool
+remedies:
+  description: The ways out of the failure, the best one first.
+  returned: failure
+  type: list
+  elements: dict
+  version_added: 1.6.0
+  contains:
+    playbook:
+      description: The playbook to run. Empty if the same run is to be repeated.
+      type: str
+    variables:
+      description: Its extra variables.
+      type: dict
+    first:
+      description: What you must do before. Empty if there is nothing to do.
+      type: str
+    is_decision:
+      description: Whether it gives up data, availability or the requested change. Never run such a remedy automatically.
+      type: bool
+    changes_inventory:
+      description: Whether the variables also belong into the inventory.
+      type: bool
+    command:
+      description: The command to paste.
+      type: str
 evidence:
   description: Events and last log lines of a pod that cannot start.
   returned: failure

@@ -29,6 +29,7 @@ from ..module_utils._common import interruption, values, wording
 from ..module_utils._common.errors import InputError, Reason, Refusal
 from ..module_utils._common.log import LOG_SWITCH, is_log_on, log_ignored_error, suppress
 from ..module_utils._common.paths import parse_local_path
+from ..module_utils._common.remedy import INVENTORY_ARGUMENTS
 from ..module_utils._kube.errors import KubeError
 from ..module_utils._kube.kubeconfig import read_kubeconfig
 from ..module_utils._modules.discreet_module import RETURNED_LOG
@@ -80,7 +81,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             # With these, messages name the variables that the user typed, and give commands to paste.
             for_messages = {
                 wording.OPTION_VARIABLES: json.dumps(self._variable_names),
-                wording.INVENTORY_ARGUMENTS: self._format_inventory_and_limit(),
+                INVENTORY_ARGUMENTS: self._format_inventory_and_limit(),
             }
             self._task.environment = [*(self._task.environment or ()), for_messages]
         for line in typed_arguments.explain_unquoted_values(self.MODULE.arguments, given, self._variable_names):

@@ -30,7 +30,16 @@ def shorten_for_terminal(result: Result) -> Result:
     if Display().verbosity or not is_read_by_people:
         return result
     fields = (*_SHORT_FIELDS, "schema_version", "did") if "schema_version" in result else _SHORT_FIELDS
-    return {name: result[name] for name in fields if name in result}
+    short = {name: result[name] for name in fields if name in result}
+    if commands := _format_new_commands(result):
+        short["msg"] = f"{result['msg']}   {commands}"
+    return short
+
+
+def _format_new_commands(result: Result) -> str:
+    """Return the commands of the failure's remedies that its message lacks."""
+    commands = [remedy["command"] for remedy in result.get("remedies", ()) if remedy["command"] not in result["msg"]]
+    return f"Command: {'   Or: '.join(commands)}" if commands else ""
 
 
 def fail_once(result: Result) -> Result:

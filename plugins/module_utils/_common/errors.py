@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .remedy import Remedy
 from .types import StrEnum
 from .wording import NOTHING_CHANGED, user_option_name
 
@@ -173,14 +174,18 @@ class TaskError(Exception):
         explanation: what failed and why, as one sentence.
         reason: a stable code for programs, such as `nodes_needed` or `image_pull`.
         remedy: what the user can do, as full sentences.
+        remedies: the same for programs, and for the command to paste.
         facts: further fields of the module's result, such as `step`, `node`, `waited`, `evidence`, `resumable`.
     """
 
-    def __init__(self, explanation: str, reason: str, remedy: str = "", **facts: t.Any) -> None:
+    def __init__(
+        self, explanation: str, reason: str, remedy: str = "", *, remedies: t.Iterable[Remedy] = (), **facts: t.Any
+    ) -> None:
         super().__init__(explanation)
         self.why = explanation
         self.reason = reason
         self.remedy = remedy
+        self.remedies = tuple(remedies)
         self.facts = facts
 
     @property
@@ -209,6 +214,7 @@ class TaskError(Exception):
             "step": None,
             "node": None,
             "resumable": True,
+            "remedies": [remedy.to_result() for remedy in self.remedies],
             **self.facts,
         }
 

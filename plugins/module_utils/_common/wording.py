@@ -9,13 +9,11 @@ import json
 import os
 import re
 from collections.abc import Sequence
-from shlex import quote
 
-from .awx_job import read_awx_job_id
+from .remedy import Remedy
 
 # Environment variable with JSON: option -> Ansible variable that sets it. Tasks set it for their module.
 OPTION_VARIABLES = "KAIWUDB_OPTION_VARIABLES"
-INVENTORY_ARGUMENTS = "KAIWUDB_INVENTORY_ARGUMENTS"  # environment variable with the -i and --limit of this cluster
 NOTHING_CHANGED = "Nothing was changed."
 
 
@@ -34,16 +32,8 @@ def user_option_name(name: str) -> str:
 
 
 def format_playbook_command(playbook: str, **options: object) -> str:
-    """Return the command that runs a playbook of the collection on this cluster, with these options as variables.
-
-    AWX has no command line, so there it names the job template.
-    """
-    settings = [f"kaiwudb_{name}={value}" for name, value in options.items()]
-    if read_awx_job_id():
-        return f"the job template of {playbook}.yml" + (f", with {', '.join(settings)}" if settings else "")
-    variables = (f"-e {quote(setting)}" for setting in settings)
-    words = ("ansible-playbook", os.environ.get(INVENTORY_ARGUMENTS), f"kaiwudb.kubernetes.{playbook}", *variables)
-    return " ".join(filter(None, words))
+    """Return the command that runs a playbook of the collection on this cluster, with these options as variables."""
+    return Remedy(playbook, options).format_command()
 
 
 @functools.lru_cache(maxsize=1)

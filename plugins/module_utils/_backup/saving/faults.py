@@ -32,7 +32,9 @@ class UnreadableTableError(TaskError):
     """The database has failed a query of one table."""
 
     def __init__(self, table: Item, error: TaskError) -> None:
-        super().__init__(f"{table.display_name}: {error.why}", error.reason, error.remedy, **error.facts)
+        super().__init__(
+            f"{table.display_name}: {error.why}", error.reason, error.remedy, remedies=error.remedies, **error.facts
+        )
         self.table_id = table.id
         self.cause = f"{UNREADABLE}; {error.why}"
 

@@ -81,6 +81,7 @@ def refuse_failed_gates(ctx: Context, gates: t.Sequence[Gate], step: Step) -> No
         f"refused {step.id}: gate {gate.name}: {gate.sentence}",
         gate.name,
         gate.remedy,
+        remedies=gate.remedies,
         step=step.id,
         node=step.pod,
         gates=[item.to_module_result() for item in judged],

@@ -123,6 +123,7 @@ def _build_timeout_error(ctx: Context, verdict: Verdict, step_id: str, seconds: 
         f"{cause}, unchanged for {format_rounded_duration(seconds)}{kube_node_problem}",
         Reason.TIMEOUT,
         f"The run has stopped. Run it again to continue.{hints}",
+        remedies=verdict.remedies,
         step=step_id,
         node=verdict.pod,
         waited=round(seconds),
@@ -240,7 +241,7 @@ def _build_permanent_failure_error(
     facts: dict[str, t.Any] = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
     if verdict.never == Reason.STORE_RETIRED:  # as where the plan refuses such a store
         facts["resumable"] = False
-    return TaskError(f"{what_is_stuck} (for {lasted:.0f} s)", verdict.never, remedy, **facts)
+    return TaskError(f"{what_is_stuck} (for {lasted:.0f} s)", verdict.never, remedy, remedies=verdict.remedies, **facts)
 
 
 def _format_new_events(verdict: Verdict, events: t.Sequence[str]) -> str:

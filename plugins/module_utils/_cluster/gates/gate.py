@@ -6,8 +6,9 @@ from __future__ import annotations
 
 import textwrap
 import typing as t
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 
+from ..._common.remedy import Remedy
 from ..spec.gate_catalog import BY_NAME, WAIVABLE
 
 UNKNOWN = "unknown"  # the value of a gate that cannot be measured at present
@@ -31,6 +32,7 @@ class Gate:
     hopeless: bool = False  # whether waiting cannot help this time, although it may help with such gates
     may_last: float = 0.0  # seconds for which its value may stay the same, if that is longer than `wait_timeout`
     remedy: str = ""  # advice that ends with a command, and so comes last in a refusal
+    remedies: tuple[Remedy, ...] = ()
 
     @property
     def makes_run_wait(self) -> bool:
@@ -50,7 +52,7 @@ class Gate:
 
     def to_module_result(self) -> dict[str, t.Any]:
         # The sentence describes a failure, so it is left out if the gate holds.
-        fields = {name: value for name, value in asdict(self).items() if name not in ("hopeless", "may_last", "remedy")}
+        fields = {name: getattr(self, name) for name in ("name", "value", "limit", "holds", "waived")}
         sentence = "" if self.holds else f"{self.sentence} {self.remedy}".strip()
         return {**fields, "sentence": sentence, "waits": self.makes_run_wait}
 
@@ -81,9 +83,11 @@ def format_gate_lines(gates: t.Sequence[Gate]) -> list[str]:
     return [line for row in dict.fromkeys(rows) for line in row.splitlines()]
 
 
-def build_gate_that_fails_if_any(name: str, affected: t.Sequence[object], explanation: str) -> Gate:
+def build_gate_that_fails_if_any(
+    name: str, affected: t.Sequence[object], explanation: str, remedies: t.Iterable[Remedy] = ()
+) -> Gate:
     """Return a gate that passes only if the list `affected` is empty. Its value is the length of the list."""
-    return Gate(name, str(len(affected)), "≤ 0", not affected, explanation)
+    return Gate(name, str(len(affected)), "≤ 0", not affected, explanation, remedies=tuple(remedies))
 
 
 def build_minimum_duration_gate(name: str, seconds: float, needed_seconds: float, explanation: str) -> Gate:

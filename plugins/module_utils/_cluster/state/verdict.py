@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
+from ..._common.remedy import Remedy
 from ..._common.types import Object
 
 
@@ -24,15 +25,27 @@ class Verdict:
     progress: str = ""  # how far it has come, for a person
     kind: str = ""  # an identifier of the cause, if `why` contains text that varies
     may_last: float = 0.0  # seconds for which the cause may stay the same, if that is longer than the wait's own limit
+    remedies: tuple[Remedy, ...] = ()  # for the failure, if the wait ends with this verdict
 
     @classmethod
     def not_yet(cls, why: str, *, pod: str = "", progress: str = "", kind: str = "", may_last: float = 0.0) -> Verdict:
         return cls(done=False, why=why, pod=pod, progress=progress, kind=kind, may_last=may_last)
 
     @classmethod
-    def stuck(cls, why: str, *, reason: str, patience: float = 0.0, pod: str = "", container: str = "") -> Verdict:
+    def stuck(
+        cls,
+        why: str,
+        *,
+        reason: str,
+        patience: float = 0.0,
+        pod: str = "",
+        container: str = "",
+        remedies: tuple[Remedy, ...] = (),
+    ) -> Verdict:
         """Return a verdict that fails the wait with `reason` once it has lasted for `patience` seconds."""
-        return cls(done=False, why=why, never=reason, patience=patience, pod=pod, container=container)
+        return cls(
+            done=False, why=why, never=reason, patience=patience, pod=pod, container=container, remedies=remedies
+        )
 
     @property
     def cause_id(self) -> str:

@@ -38,7 +38,7 @@ def pre_pull_image(ctx: Context, step: PullImageStep) -> None:
         cause = f"Kubernetes node {node} cannot run {ctx.spec.image}, but {pod or 'a pod'} needs it there: {error.why}"
         facts = {**error.facts, "node": pod or error.facts.get("node")}
         error.add_remedy("No pod was restarted.")
-        raise TaskError(cause, error.reason, error.remedy, **facts) from error
+        raise TaskError(cause, error.reason, error.remedy, remedies=error.remedies, **facts) from error
     nodes, build = sorted(set(step.kube_node_by_pod.values())), ", ".join(sorted(filter(None, set(builds))))
     ctx.write_journal(replace(ctx.observed.journal, pulled={"image": ctx.spec.image, "nodes": nodes, "build": build}))
     ctx.report_progress(f"{ctx.spec.image} is pulled on {', '.join(nodes)}" + (f" (build {build})" if build else ""))

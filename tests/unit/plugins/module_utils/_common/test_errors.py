@@ -23,10 +23,10 @@ def test_advice_is_appended_to_the_remedy():
 
 
 def test_every_error_result_has_the_same_fields():
-    usual = {"step": None, "node": None, "resumable": True}
+    usual = {"step": None, "node": None, "resumable": True, "remedies": []}
     assert TaskError("no", "because").result() == {"msg": "no", "reason": "because", **usual}
     facts = {"step": "upgrade/kw-2", "node": "kw-2", "waited": 3, "resumable": False}
-    assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **facts}
+    assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **usual, **facts}
     invalid = {"msg": "replicas: too few", "reason": "invalid_option", "option": "replicas", "resumable": False}
     assert InputError("replicas", "too few").result() == usual | invalid
 

@@ -6,7 +6,6 @@ import re
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import wording
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import release_pairs
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.release_pairs import Ability
 
@@ -45,7 +44,7 @@ def test_rolling_upgrade_of_a_pair_that_fails_is_refused_before_any_write(clock,
 
 
 def test_refusal_gives_the_command_that_works_with_its_downtime_and_the_newest_backup(clock, monkeypatch):
-    monkeypatch.setenv(wording.INVENTORY_ARGUMENTS, "-i hosts.yml --limit kw")
+    monkeypatch.setenv("KAIWUDB_INVENTORY_ARGUMENTS", "-i hosts.yml --limit kw")
     world = cluster_with_series(clock)
     message = failure(run_once, world, options={"image": NEW, "pause_after": 1}).msg
     assert re.search(r"plant.meters.*Backup: there is none yet.* down for about \d+ s", message)

@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+import json
+import shlex
+
+import pytest
+from ansible.parsing.splitter import parse_kv
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy import INVENTORY_ARGUMENTS, Remedy
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.short_failures import shorten_for_terminal
+
+REPLACE = Remedy("replace_node", {"node": "kw-2"}, first="Add a machine.", is_decision=True)
+
+
+def test_command_chooses_the_cluster_of_the_run(monkeypatch):
+    monkeypatch.setenv(INVENTORY_ARGUMENTS, "--limit kw")
+    assert (
+        REPLACE.format_command() == "ansible-playbook --limit kw kaiwudb.kubernetes.replace_node -e kaiwudb_node=kw-2"
+    )
+
+
+def test_awx_gets_a_job_template_but_its_report_a_command(monkeypatch):
+    monkeypatch.setenv("AWX_JOB_ID", "7")
+    assert REPLACE.format_command() == "the job template of replace_node.yml, with kaiwudb_node=kw-2"
+    assert REPLACE.format_command("-i hosts").startswith("ansible-playbook -i hosts ")
+
+
+@pytest.mark.parametrize(
+    ("value", "read"),
+    [(False, "false"), (4, "4"), ("daily 02:30", "daily 02:30"), (["--a=b"], ["--a=b"]), ({"A": "b"}, {"A": "b"})],
+)
+def test_ansible_reads_the_value_from_the_command(value, read):
+    argument = shlex.split(Remedy("deploy", {"x": value}).format_command())[-1]
+    assert (json.loads if argument.startswith("{") else parse_kv)(argument) == {"kaiwudb_x": read}
+
+
+def test_failure_returns_its_remedies():
+    [returned] = Refusal("no", "node_gone", remedies=[REPLACE]).result()["remedies"]
+    assert Remedy.from_result(returned) == REPLACE
+
+
+@pytest.mark.parametrize("advice", ["Replace it.", f"Replace it: {REPLACE.format_command()}"])
+def test_terminal_prints_the_command_once(advice):
+    shown = shorten_for_terminal(Refusal("no", "node_gone", advice, remedies=[REPLACE]).result())
+    assert shown["msg"].count(REPLACE.format_command()) == 1
