@@ -14,6 +14,7 @@ from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._engine.profiles import Profile
 from ..spec.names import annotations_of
+from ..spec.snapshot import COPY_SPEED, FULLEST_DISK
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.snapshot import Method, Snapshot, Stage
@@ -24,9 +25,7 @@ from .step import Changes, RestartStep, SnapshotStep, Step
 from .step_kinds import Kind, Trait
 
 _IS_DEFAULT_CLASS = "snapshot.storage.kubernetes.io/is-default-class"
-_FULLEST_DISK = 0.85  # after a plain copy
 _FIXED_SECONDS = 10  # to shut clients out, to start the pods that copy, and to let clients in again
-_COPY_SPEED = 200e6  # bytes per second that a plan assumes
 
 
 class StoreSpace(t.NamedTuple):
@@ -93,11 +92,11 @@ def explain_lack_of_room(stores: t.Sequence[StoreSpace], earlier: Snapshot | Non
     freed = earlier.size if earlier and earlier.method is Method.COPY and earlier.stage is Stage.KEPT else 0
     for store in (store for store in stores if not store.has_reflinks):
         sizes = [other.size for other in stores if other.disk == store.disk]
-        room = max(0, store.available + freed * len(sizes) - round(store.capacity * (1 - _FULLEST_DISK)))
+        room = max(0, store.available + freed * len(sizes) - round(store.capacity * (1 - FULLEST_DISK)))
         if sum(sizes) > room:
             return (
                 f"The disk of {store.pod} has no reflinks. A copy needs {format_bytes(sum(sizes))}, but only "
-                f"{format_bytes(room)} are left until it is {_FULLEST_DISK * 100:.0f} % full."
+                f"{format_bytes(room)} are left until it is {FULLEST_DISK * 100:.0f} % full."
             )
     return ""
 
@@ -151,8 +150,8 @@ def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapsho
         return [trial]
     seconds, speed = float(_FIXED_SECONDS), ""
     if snapshot.method is Method.COPY:
-        seconds += snapshot.size / _COPY_SPEED
-        speed = f" at {_COPY_SPEED / 1e6:.0f} MB/s"
+        seconds += snapshot.size / COPY_SPEED
+        speed = f" at {COPY_SPEED / 1e6:.0f} MB/s"
     elif snapshot.method is Method.VOLUME_SNAPSHOTS:
         speed = ", and what the storage needs"
     downtime = f"adds about {format_rounded_duration(seconds)} of downtime{speed}"

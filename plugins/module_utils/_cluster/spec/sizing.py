@@ -18,6 +18,7 @@ from ..._common.times import format_exact_duration, format_rounded_duration
 from ..._common.wording import pluralize
 from ..._engine import partitions
 from ..._engine.durability import AUTO, Mode, calculate_synced_rows_per_second, format_rate
+from .snapshot import COPY_SPEED, FULLEST_DISK
 
 GIB = 1024**3
 REPLICAS = 3
@@ -37,6 +38,7 @@ ORDINARY_SYNC = "2ms"
 SYNC_SHARE = 0.5  # share of the possible syncs that writes use; the rest is for catching up
 WRITE_SHARE = 0.25  # share of the cores for writes; the rest is for queries, and for the work of a node that is down
 DATA_SHARE = 2 / 3  # share of a disk for data; the rest is for the data of a node that leaves
+DATA_SHARE_WITH_COPY = FULLEST_DISK / 2  # if the snapshot of an upgrade is a copy on the same disk
 MIN_NODE_SIZE = (4, 8)  # minimum of cores and GiB of memory per node, as KaiwuDB recommends
 MAX_NODE_SIZE = (16, 4096)  # maximum of cores and GiB of disk per node; larger clusters get more nodes
 MAX_NODES = 1000  # maximum of nodes per cluster
@@ -115,15 +117,26 @@ def _parse_duration(option: str, value: t.Any) -> float:
 
 def calculate_cluster_size(load: Load) -> Size:
     """Return the smallest cluster for this load. Raise InputError if no cluster is large enough."""
-    disk = load.disk_bytes_per_data_copy * REPLICAS / DATA_SHARE / GIB  # of all nodes
+    # Durability journal needs ext4, which has no reflinks.
+    data_share = DATA_SHARE_WITH_COPY if load.durability is Mode.JOURNAL else DATA_SHARE
+    disk = load.disk_bytes_per_data_copy * REPLICAS / data_share / GIB  # of all nodes
     cores = load.rows_per_second / ROWS_PER_CORE / WRITE_SHARE
     nodes = max(3, math.ceil(disk / MAX_NODE_SIZE[1]), math.ceil(cores / MAX_NODE_SIZE[0]))
     if nodes > MAX_NODES:
         remedy = "Keep the rows for a shorter time, or use several clusters"
         raise InputError("size_devices", f"this load needs {nodes:,} database nodes, which is too many. {remedy}")
     cores_per_node = max(MIN_NODE_SIZE[0], _round_up_to_even(cores / nodes))
-    disk_per_node = max(10, _round_up_to_two_significant_digits(disk / nodes))
+    disk_per_node = _calculate_disk_size(load, nodes, data_share)
     return Size(nodes, cores_per_node, max(MIN_NODE_SIZE[1], 2 * cores_per_node), disk_per_node)
+
+
+def _calculate_store_bytes(load: Load, nodes: int) -> float:
+    return load.disk_bytes_per_data_copy * REPLICAS / nodes
+
+
+def _calculate_disk_size(load: Load, nodes: int, data_share: float) -> int:
+    """Return the GiB of a disk that the store of one node fills to this share."""
+    return max(10, _round_up_to_two_significant_digits(_calculate_store_bytes(load, nodes) / data_share / GIB))
 
 
 def _round_up_to_even(number: float) -> int:
@@ -137,9 +150,9 @@ def _round_up_to_two_significant_digits(number: float) -> int:
 
 def format_size_proposal(load: Load) -> list[str]:
     """Return the proposed cluster size as inventory variables, after comment lines that describe the load."""
-    cluster_size = calculate_cluster_size(load)
-    is_sync_enough = _count_rows_to_send_together(load, cluster_size) == 1
+    is_sync_enough = _count_rows_to_send_together(load, calculate_cluster_size(load)) == 1
     load = replace(load, durability=load.durability or (Mode.SYNC if is_sync_enough else Mode.JOURNAL))
+    cluster_size = calculate_cluster_size(load)
     rate = f"{load.rows_per_second:,.0f}" if load.rows_per_second >= 10 else f"{load.rows_per_second:.2g}"
     interval = format_exact_duration(int(load.interval)) if load.interval >= 1 else f"{load.interval:g} s"
     values_each = f"{pluralize(load.columns, 'value')} every {interval}"
@@ -149,6 +162,7 @@ def format_size_proposal(load: Load) -> list[str]:
         f"up to {format_bytes(load.disk_bytes_per_data_copy)} of disk for each of {REPLICAS} copies.",
         *_format_partition_advice(load),
         *_format_price_of_durability(load, cluster_size),
+        *_format_snapshot_costs(load, cluster_size),
         *_format_backup_costs(load, cluster_size),
         f"kaiwudb_durability: {load.durability}",
         f"kaiwudb_replicas: {cluster_size.nodes}",
@@ -184,6 +198,18 @@ def _format_price_of_durability(load: Load, cluster_size: Size) -> list[str]:
     if together > 1 or load.durability is Mode.JOURNAL:
         lines.append("# Durability journal has no such limit. It needs volumes of ext4 with data=journal.")
     return lines
+
+
+def _format_snapshot_costs(load: Load, cluster_size: Size) -> list[str]:
+    downtime = format_rounded_duration(max(1.0, _calculate_store_bytes(load, cluster_size.nodes) / COPY_SPEED))
+    cost = f"# On ext4, the snapshot of an upgrade is a copy, which adds about {downtime} of downtime."
+    with_copy = _calculate_disk_size(load, cluster_size.nodes, DATA_SHARE_WITH_COPY)
+    without_copy = _calculate_disk_size(load, cluster_size.nodes, DATA_SHARE)
+    if cluster_size.disk < with_copy:
+        return [cost, f"# It needs disks of {with_copy}Gi. The size below is for XFS or VolumeSnapshots."]
+    if cluster_size.disk > without_copy:
+        return [cost, f"# The disks have room for it. With VolumeSnapshots, {without_copy}Gi are enough."]
+    return [cost]
 
 
 def _format_backup_costs(load: Load, cluster_size: Size) -> list[str]:

@@ -47,6 +47,18 @@ def test_proposal_follows_the_time_of_a_sync_and_adds_no_cores_for_it(arguments,
     assert [text for text in [*words, 'kaiwudb_cpu: "4"'] if text not in proposal] == []
 
 
+@pytest.mark.parametrize(
+    ("durability", "words"),
+    [
+        ("", ["kaiwudb_storage_size: 2900Gi", "With VolumeSnapshots, 1900Gi are enough"]),
+        ("sync", ["kaiwudb_storage_size: 1900Gi", "It needs disks of 2900Gi"]),
+    ],
+)
+def test_proposal_counts_the_space_and_downtime_of_a_snapshot(durability, words):
+    proposal = propose_for_plant(durability)
+    assert [text for text in [*words, "about 2 h of downtime"] if text not in proposal] == []
+
+
 @pytest.mark.parametrize("typed", [2, "2", "0.5", "0ms", "-1ms", "fast", "2m"])
 def test_sync_time_without_a_plausible_unit_is_refused(typed):
     with pytest.raises(InputError, match=r"size_sync_time.*such as 2ms"):
@@ -71,7 +83,7 @@ def simulate_peak_days(retention, interval):
 
 def test_peak_use_of_the_proposed_disk_is_at_most_75_percent_for_retentions_up_to_five_years():
     for days in range(1, 5 * 365 + 2):
-        text = "\n".join(sizing.format_size_proposal(sizing.parse_load(3000, "1s", 10, f"{days}d")))
+        text = "\n".join(sizing.format_size_proposal(sizing.parse_load(3000, "1s", 10, f"{days}d", "fast")))
         printed = {name: int(number) for name, number in re.findall(r"(\w+): (\d+)", text)}
         peak_bytes = simulate_peak_days(days, printed.get("partition_interval", 10)) * 86400 * 3000 * 10 * 5 * 3
         assert 0.6 < peak_bytes / (printed["kaiwudb_replicas"] * printed["kaiwudb_storage_size"] * 2**30) <= 0.75, text
@@ -89,7 +101,8 @@ def test_proposed_size_is_printed_as_inventory_variables():
     variables = yaml.safe_load("\n".join(lines))
     options = {name.removeprefix("kaiwudb_"): value for name, value in variables.items()}
     parsed = allowed_values.parse_requested_options({"name": "kw", "namespace": "db", **options})
-    assert parsed["replicas"] == sizing.calculate_cluster_size(sizing.parse_load(3000, "1s", 4, "365d")).nodes
+    load = sizing.parse_load(3000, "1s", 4, "365d", "journal")
+    assert parsed["replicas"] == sizing.calculate_cluster_size(load).nodes
 
 
 @pytest.mark.parametrize(("devices", "rate"), [(5, "0.5"), (100, "10"), (1234, "123")])
