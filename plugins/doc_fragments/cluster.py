@@ -202,8 +202,8 @@ options:
       - A new production cluster gets V(auto). Trial and adopted clusters have V(fast).
       - Values in C(settings) override the settings of the mode. A later run without these values restores those
         of the mode.
+      - Only a change from or to V(fast) restarts the nodes, one by one.
       - One of V(sync), V(fast), V(journal), V(auto).
-      - A change restarts the nodes, one by one.
       - 'Default for a new cluster: V(auto).'
     type: str
   cache:

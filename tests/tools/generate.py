@@ -328,7 +328,7 @@ def describe_option(option: Any) -> list[str]:
         text.append("Needed when the cluster is created.")
     if option.fixed and option.scope != "identity":
         text.append("Cannot change later.")
-    elif option.scope == "template" and option.name != "image":
+    elif option.scope == "template" and option.name not in ("image", "durability"):
         text.append(RESTARTS)
     if option.former:
         text.append(f"Its former name C({option.former}) also works until 2.0.0.")

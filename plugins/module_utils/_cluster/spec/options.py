@@ -298,6 +298,7 @@ OPTIONS: tuple[Option, ...] = (
         "V(auto): existing data keeps its mode. A new cluster gets V(journal) if its volumes and its release allow that, or else V(sync).",
         "A new production cluster gets V(auto). Trial and adopted clusters have V(fast).",
         "Values in O(settings) override the settings of the mode. A later run without these values restores those of the mode.",
+        "Only a change from or to V(fast) restarts the nodes, one by one.",
         choices=("sync", "fast", "journal", "auto"),
         scope="template",
     ),
