@@ -37,6 +37,7 @@ plugins:
   search: {lang: [en], separator: '[\s\-`()/=，。、：；？！（）「」]+|(?=[\u4e00-\u9fff])'}
   offline: {}
 markdown_extensions:
+  - admonition
   - attr_list
   - tables
   - toc: {permalink: true} # its slugs: site/hooks.py
@@ -90,6 +91,7 @@ nav:
           - docs/en/playbooks.md
           - docs/en/steps.md
           - docs/en/gates.md
+          - docs/en/limits.md
           - docs/en/benchmarks.md
           - docs/en/glossary.md
   - 中文:
@@ -139,5 +141,6 @@ nav:
           - docs/zh/playbooks.md
           - docs/zh/steps.md
           - docs/zh/gates.md
+          - docs/zh/limits.md
           - docs/zh/benchmarks.md
           - docs/zh/glossary.md

@@ -738,8 +738,8 @@ sections:
         en: 'Set by the roles: the result of their module.'
         zh: role 返回的模块结果。
       kaiwudb_job:
-        en: 'Set by playbooks: the [artifact](awx.md#job-artifacts) for the next AWX job.'
-        zh: playbook 留给下一个 AWX 作业的[产物](awx.md#作业产物)。
+        en: 'Set by playbooks: the [artifact](limits.md#job-artifacts) for the next AWX job.'
+        zh: playbook 留给下一个 AWX 作业的[产物](limits.md#作业产物)。
       kaiwudb_live:
         en: 'Set by the [dynamic inventory](many-clusters.md#dynamic-inventory): the cluster''s state
           in Kubernetes.'

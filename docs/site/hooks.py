@@ -4,16 +4,25 @@
 
 from __future__ import annotations
 
+import re
+
 from pymdownx.slugs import slugify
 
 LANGUAGES = {"en": "English", "zh": "中文"}
 HOME = {"en": "README.md", "zh": "README.zh.md"}
+WARNING = re.compile(r"^> \[!WARNING\]\n((?:>.*\n)+)", re.MULTILINE)
 
 
 def on_config(config):
     """Anchors as GitHub makes them, in any script."""
     config.mdx_configs.setdefault("toc", {})["slugify"] = slugify(case="lower")
     return config
+
+
+def on_page_markdown(markdown, page, config, files):
+    """Convert GitHub's warnings into admonitions."""
+    title = "警告" if page.file.src_uri.startswith("docs/zh/") else "Warning"
+    return WARNING.sub(lambda found: f'!!! warning "{title}"\n' + re.sub(r"(?m)^> ?", "    ", found[1]), markdown)
 
 
 def on_page_context(context, page, config, nav):

@@ -47,8 +47,8 @@ WORDS = {3: "three", 10: "ten"}
 
 @pytest.mark.parametrize(("page", "promise", "value"), [
     ("docs/en/how-it-works.md", "The lock of a killed run expires after {} s", lock.LEASE_SECONDS),
-    ("docs/en/sql.md", "more than {} results", f"{run.MAX_OUTCOMES:,}"),
-    ("docs/en/sql.md", "returns the first {}, the last", f"{run.FIRST_OUTCOMES:,}"),
+    ("docs/en/limits.md", "more than {} results", f"{run.MAX_OUTCOMES:,}"),
+    ("docs/en/limits.md", "returns the first {}, the last", f"{run.FIRST_OUTCOMES:,}"),
     ("docs/en/sql.md", "runs a file of up to {} MB", script.MAX_FILE_BYTES // 10**6),
     ("docs/en/live-page.md", "127.0.0.1:{}", server.DEFAULT_PORT),
     ("docs/en/many-clusters.md", "kaiwudb_waves: {}", str(list(waves.WAVES)).replace("'", '"')),

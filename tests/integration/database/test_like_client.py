@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""kaiwudb_sql does on the real database what `kwbase sql` does. The exceptions are in a table of docs/en/sql.md.
+"""kaiwudb_sql does on the real database what `kwbase sql` does. The exceptions are in a table of docs/en/limits.md.
 
 KAIWUDB_SCRIPTS=100 KAIWUDB_SEED=500 make thorough PART=sql-client
 """

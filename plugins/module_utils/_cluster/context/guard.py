@@ -7,7 +7,7 @@
 2. `hold()` around all changes.
 3. `check()` wherever the work can be left for a later run, and `check_lock()` before the writes in between.
 
-The section "Change freeze" of the manual lists the modules that are exempt.
+The section "Modules during a pause" of the manual lists the modules that are exempt.
 """
 
 from __future__ import annotations

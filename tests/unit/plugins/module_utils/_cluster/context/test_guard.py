@@ -71,8 +71,8 @@ LONG_SQL = ("kaiwudb_restore", "kaiwudb_rebuild", "kaiwudb_sql")
 
 
 def list_documented_modules(treatment="[^|]+", language="en"):
-    page = (REPO / "docs" / language / "day-to-day.md").read_text(encoding="utf-8")
-    table = re.search(r"(?s)kubernetes\.pause.*?\n(\|.*?)\n\n", page)[1]
+    page = (REPO / "docs" / language / "limits.md").read_text(encoding="utf-8")
+    table = re.search(r"(?s)`paused`.*?\n(\|.*?)\n\n", page)[1]
     return re.findall(r"kaiwudb_\w+", "".join(re.findall(rf"(?m)^\|([^|]+)\| {treatment} \| \S.+\|$", table)))
 
 
