@@ -16,6 +16,7 @@ from ..._engine.errors import NO_SPACE, STORE_IN_USE, UNREACHABLE, find_crash_ca
 from ..._kube.errors import KubeError, suppress_http_status
 from ..plan.volumes import growth, missing_directories
 from ..spec.images import suggest_other_names
+from ..spec.ports import list_ports_between_nodes
 from ..state.damaged_stores import shows_damaged_store
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
@@ -156,7 +157,7 @@ def _explain_unreachable_peers(ctx: Context, pod: str) -> str:
             )
     if UNREACHABLE not in log:
         return ""
-    ports = f"{ctx.spec.sql_port} and {ctx.spec.brpc_port}" if ctx.profile.has_brpc else ctx.spec.sql_port
+    ports = " and ".join(map(str, list_ports_between_nodes(ctx.spec.values, ctx.profile)))
     return (
         f" The database in {pod} reaches no other node. If a NetworkPolicy restricts outgoing connections (egress), "
         f"allow the pods to reach DNS, and each other on ports {ports}."

@@ -12,10 +12,11 @@ from ..._common.types import Object
 from ..spec.backup_schedule import CA_FILE
 from ..spec.certificates import CA
 from ..spec.names import APP, COMPONENT, INSTANCE, KEPT_BY_ARGO, MANAGED_BY, drop_empty_fields
+from ..spec.ports import PORTS
 from ..state.records import AddedMetadata
 
 _OPTIONAL_KEYS = ("password", CA, CA_FILE)  # the collection writes and removes these keys of Secrets as options change
-_OWN_PORTS = ("sql", "http", "brpc", None)
+_OWN_PORTS = (*(port.name for port in PORTS), None)
 _OWN_METADATA = (APP, COMPONENT, INSTANCE, MANAGED_BY, *KEPT_BY_ARGO, "orphan", "foregroundDeletion")
 # Kubernetes and the collection describe one particular object with these, such as the binding of a claim.
 _RESERVED_PREFIX = re.compile(r"(?!app\.)([^/]+\.)?(kubernetes\.io|k8s\.io)/|kaiwudb\.kubernetes/")

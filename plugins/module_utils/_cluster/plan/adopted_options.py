@@ -12,8 +12,9 @@ from ..._engine import start_command
 from ..._engine.profiles import PROFILES, START_SINGLE_REPLICA, Profile, choose_profile
 from ..spec import certificates
 from ..spec.names import ADOPTED, CLAIM_TEMPLATE_NAME, CONTAINER, annotations_of, drop_empty_fields
-from ..spec.options import OPTIONS, Options, default_options
+from ..spec.options import BY_NAME, OPTIONS, Options, default_options
 from ..spec.pod_template import NO_REPORTS
+from ..spec.ports import PORTS
 from ..spec.spec import Spec
 from ..state.adopt import ForeignCluster
 
@@ -29,8 +30,8 @@ _POD_FIELD_DEFAULTS = {"dnsPolicy": "ClusterFirst", "schedulerName": "default-sc
 _OWN_VARIABLES = ("POD_NAME", "LD_LIBRARY_PATH", start_command.NAMESPACE_VARIABLE)
 # Flags that the collection itself writes into the start command.
 _OWN_FLAGS = (
-    "logtostderr", "insecure", "certs-dir", "join", "advertise-addr", "advertise-host", "advertise-port", "host", "listen-addr", "port", "p", "http-addr",
-    "http-host", "http-port", "brpc-addr", "store", "s", "cache", "max-sql-memory",
+    "logtostderr", "insecure", "certs-dir", "join", "advertise-addr", "advertise-host", "advertise-port", "host",
+    "http-host", "store", "s", "cache", "max-sql-memory", *(flag for port in PORTS for flag in port.flags),
 )  # fmt: skip
 
 
@@ -111,9 +112,9 @@ def _derive_command_options(flags: t.Sequence[start_command.Flag], profile: Prof
     values = dict(flags)
     literals = {name: value for name, value in values.items() if "$" not in value}
     return {
-        "sql_port": _find_port_in_flags(values, "listen-addr", "port", "p"),
-        "http_port": _find_port_in_flags(values, "http-addr", "http-port"),
-        "brpc_port": _find_port_in_flags(values, "brpc-addr") if profile.has_brpc else None,
+        **{
+            port.option: _find_port_in_flags(values, *port.flags) if port.exists_in(profile) else None for port in PORTS
+        },
         "cache": literals.get("cache"),
         "max_sql_memory": literals.get("max-sql-memory"),
         "extra_args": [
@@ -319,7 +320,7 @@ def _find_adoption_obstacles(
     budget = found_cluster.objects["PodDisruptionBudget"].get(names.budget)
     if budget and found_cluster.protects_other_pods(budget):
         yield f"PodDisruptionBudget {names.budget} protects other pods, but the collection needs its name. Rename it"
-    ports = {options[name] or usual for name, usual in (("sql_port", 26257), ("http_port", 8080), ("brpc_port", 27257))}
+    ports = {options[port.option] or BY_NAME[port.option].default for port in PORTS}
     for name in (names.name, names.public):
         service = found_cluster.objects["Service"].get(name)
         if service is None:

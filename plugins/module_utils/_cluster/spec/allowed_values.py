@@ -14,10 +14,12 @@ from ..._common.log import suppress
 from ..._common.times import UTC_FORMAT, parse_time
 from ..._common.unquoted_texts import refuse_unquoted_number
 from ..._common.wording import user_option_name
+from ..._engine.profiles import PROFILES
 from ..._sql.objects import declared
 from . import caches, cron
 from .gate_catalog import WAIVABLE
 from .options import FORGETTABLE, MAX_NETWORKS, MAX_REPLICAS, OPERATIONS, OPTIONS, Option, Options
+from .ports import PORTS
 
 _LABEL = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 # The grammar of github.com/distribution/reference. Only the registry's host can have upper-case letters. The first part
@@ -375,5 +377,6 @@ def _refuse_conflicting_options(requested: Options) -> None:
     if replicas == 1 and not is_single_node:
         problem = f"1 is not allowed without {single_node}, because a single node can never become a cluster"
         raise InputError("replicas", f"{problem}. Set that option, or use 3 or more")
-    if engine in ("kwdb2", "bini") and "brpc_port" in requested:
-        raise InputError("brpc_port", f"engine {engine} has no such port. Leave it out")
+    for port in PORTS:
+        if engine and port.option in requested and not port.exists_in(PROFILES[engine]):
+            raise InputError(port.option, f"engine {engine} has no such port. Leave it out")

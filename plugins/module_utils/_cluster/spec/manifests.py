@@ -26,6 +26,7 @@ from .names import (
     Names,
     drop_empty_fields,
 )
+from .ports import list_ports_between_nodes, numbers_by_port_name
 from .spec import Spec
 
 
@@ -71,7 +72,10 @@ def _build_service_port(name: str, port: int, node_port: int | None = None) -> M
 def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
     """Return the Services for the database nodes, for applications, for the UI, and for clients outside Kubernetes."""
     names = spec.names
-    sql, http = _build_service_port("sql", spec.sql_port), _build_service_port("http", spec.http_port)
+    all_ports = [
+        _build_service_port(name, number) for name, number in numbers_by_port_name(spec.values, profile).items()
+    ]
+    http = _build_service_port("http", spec.http_port)
 
     def build_service(name: str, *ports: Manifest, annotations: t.Any = None, **other_fields: t.Any) -> Manifest:
         body = {"selector": names.pod_selector, "ports": list(ports), **other_fields}
@@ -83,13 +87,12 @@ def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
     scrape = (
         dict(zip(monitoring.ANNOTATIONS, annotation_values, strict=False)) if spec.monitoring == "annotations" else None
     )
-    brpc = [_build_service_port("brpc", spec.brpc_port)] if profile.has_brpc else []
     # Nodes must find each other before they are ready, because they only become ready after the initialisation.
     headless = {"clusterIP": "None", "publishNotReadyAddresses": True}
     public_sql = _build_service_port("sql", spec.sql_port, spec.sql_node_port)
     ui = build_service(names.ui, _build_service_port("http", spec.http_port, spec.ui_node_port), type="NodePort")
     return [
-        build_service(names.name, sql, http, *brpc, annotations=scrape, **headless),
+        build_service(names.name, *all_ports, annotations=scrape, **headless),
         build_service(names.public, public_sql, http, annotations=spec.service_annotations, type=spec.service_type),
         *([ui] if spec.ui == "nodeport" else []),
         *([_build_outside_service(spec)] if spec.outside != "none" else []),
@@ -138,7 +141,7 @@ def _build_network_policy(spec: Spec, profile: Profile) -> Manifest:
     nodes = [{"podSelector": {"matchLabels": names.pod_selector}}]
     http = [*(spec.http_clients or ()), *(_PROMETHEUS if spec.monitoring != "none" else ())]
     rules = [
-        build_ingress_rule(nodes, spec.sql_port, *([spec.brpc_port] if profile.has_brpc else [])),
+        build_ingress_rule(nodes, *list_ports_between_nodes(spec.values, profile)),
         build_ingress_rule(_list_sql_clients(spec), spec.sql_port),
         # Probes need no rule: a kubelet can always reach the pods on its own node.
         *([build_ingress_rule(http, spec.http_port)] if http else []),

@@ -11,6 +11,7 @@ from ..._engine.profiles import PROFILES, Profile
 from . import caches
 from .diff import merge_overrides
 from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, ZONE_LABEL, Manifest, drop_empty_fields
+from .ports import numbers_by_port_name
 from .spec import Spec
 
 TMP_VOLUME = "kaiwudb-tmp"  # a name that no volume in pod_overrides is likely to have
@@ -243,7 +244,7 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         join=[] if spec.single_node else [names.pod_address(ordinal, spec.sql_port) for ordinal in range(3)],
         sql_port=spec.sql_port,
         http_port=spec.http_port,
-        brpc_port=spec.brpc_port if profile.has_brpc else None,
+        brpc_port=spec.brpc_port,
         single_node=spec.single_node,
         single_replica=spec.single_replica,
         certs_dir=certs_dir,
@@ -263,7 +264,7 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
 
 
 def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:
-    ports = {"sql": spec.sql_port, "http": spec.http_port, **({"brpc": spec.brpc_port} if profile.has_brpc else {})}
+    ports = numbers_by_port_name(spec.values, profile)
     scheme = "HTTPS" if spec.is_secure else "HTTP"
     namespace_variable = _build_field_variable(start_command.NAMESPACE_VARIABLE, "metadata.namespace")
     pre_stop_action = (
