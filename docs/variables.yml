@@ -175,6 +175,8 @@ sections:
     rows:
       kaiwudb_service_type:
         zh: 对外 Service 的类型。非安全集群使用 `LoadBalancer` 需要 `kaiwudb_confirm`。
+      kaiwudb_service_labels:
+        zh: 集群所有 Service 的附加标签。
       kaiwudb_service_annotations:
         zh: 对外 Service 的注解。
       kaiwudb_sql_node_port:

@@ -356,6 +356,10 @@ options:
       - One of V(ClusterIP), V(NodePort), V(LoadBalancer).
       - 'Default for a new cluster: V(ClusterIP).'
     type: str
+  service_labels:
+    description:
+      - More labels for all Services of the cluster.
+    type: raw
   service_annotations:
     description:
       - Annotations of the public Service.

@@ -186,6 +186,7 @@ KNOWN = frozenset(
         "kaiwudb_security",
         "kaiwudb_serial",
         "kaiwudb_service_annotations",
+        "kaiwudb_service_labels",
         "kaiwudb_service_type",
         "kaiwudb_settings",
         "kaiwudb_single_node",

@@ -405,6 +405,10 @@ argument_specs:
           - One of V(ClusterIP), V(NodePort), V(LoadBalancer).
           - 'Default for a new cluster: V(ClusterIP).'
         type: str
+      kaiwudb_service_labels:
+        description:
+          - More labels for all Services of the cluster.
+        type: raw
       kaiwudb_service_annotations:
         description:
           - Annotations of the public Service.

@@ -91,12 +91,15 @@ def _build_services(spec: Spec, profile: Profile) -> list[Manifest]:
     headless = {"clusterIP": "None", "publishNotReadyAddresses": True}
     public_sql = _build_service_port("sql", spec.sql_port, spec.sql_node_port)
     ui = build_service(names.ui, _build_service_port("http", spec.http_port, spec.ui_node_port), type="NodePort")
-    return [
+    services = [
         build_service(names.name, *all_ports, annotations=scrape, **headless),
         build_service(names.public, public_sql, http, annotations=spec.service_annotations, type=spec.service_type),
         *([ui] if spec.ui == "nodeport" else []),
         *([_build_outside_service(spec)] if spec.outside != "none" else []),
     ]
+    for service in services:
+        service["metadata"]["labels"] = {**(spec.service_labels or {}), **names.labels}
+    return services
 
 
 def _build_outside_service(spec: Spec) -> Manifest:

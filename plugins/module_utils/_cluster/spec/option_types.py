@@ -68,6 +68,7 @@ class OptionTypes:
         termination_grace_period: int
         pod_overrides: Object | None
         service_type: str
+        service_labels: Object | None
         service_annotations: Object | None
         sql_node_port: int | None
         ui: str

@@ -435,6 +435,7 @@ OPTIONS: tuple[Option, ...] = (
         choices=("ClusterIP", "NodePort", "LoadBalancer"),
         scope="object",
     ),
+    _build_option("service_labels", "texts", "More labels for all Services of the cluster.", scope="object"),
     _build_option("service_annotations", "texts", "Annotations of the public Service.", scope="object"),
     _build_option(
         "sql_node_port",
