@@ -51,7 +51,8 @@ _COMMANDS = {
 }
 _ROW_COMMANDS = ("INSERT", "UPSERT", "UPDATE", "DELETE")
 _ANALYZE = ("ANALYZE", "ANALYSE")
-# The functions of kwbase/pkg/sql/sem/builtins that change or end something. Users' functions cannot reach the data.
+# The functions of kwbase/pkg/sql/sem/builtins that change or end something. Users' functions count as reads: those in
+# Lua cannot reach the data. Against those in SQL, check mode relies on its read-only transaction.
 _WRITING_FUNCTIONS = frozenset({"NEXTVAL", "SETVAL", "RELOCATE_RANGE", "SET_VMODULE", "FORCE_PANIC", "FORCE_LOG_FATAL"})
 
 

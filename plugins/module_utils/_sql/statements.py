@@ -16,6 +16,7 @@ from .tokens import BLANKS, SplitError, UnclosedError, tokenize
 
 # A line such as DELIMITER \\ is for the engine's command line, not for the database. After it, \\ ends a statement.
 _DELIMITER = re.compile(r"delimiter[ \t]+(\S+)[ \t\r]*(?:\n|$)", re.IGNORECASE)
+_ROUTINES = ("PROCEDURE", "TRIGGER", "FUNCTION")  # releases after KWDB 3.2.2 also have functions in SQL
 _QUERY_WORDS = ("SELECT", "TABLE", "VALUES", "UNION", "INTERSECT", "EXCEPT")
 # Most statements of a dump are short and have no comment or escape, so their end is found without tokens.
 _PLAIN = r"""[^;'"$/-]*"""
@@ -178,7 +179,7 @@ def _find_statement_end(text: str, start: int, delimiter: str) -> tuple[int, int
             delimiter_line = None if has_content or word != "DELIMITER" else _DELIMITER.match(text, begin)
             if delimiter_line:
                 return start, delimiter_line.end(), "" if delimiter_line[1] == ";" else delimiter_line[1]
-            is_routine = is_routine or (previous_word == "CREATE" and word in ("PROCEDURE", "TRIGGER"))
+            is_routine = is_routine or (previous_word == "CREATE" and word in _ROUTINES)
             if is_routine and word in ("BEGIN", "CASE"):
                 depth += 1
             elif is_routine and depth and word in ("END", "ENDHANDLER"):

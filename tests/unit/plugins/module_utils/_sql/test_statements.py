@@ -32,6 +32,10 @@ def test_script_is_split_at_semicolons_outside_of_quotes(text, expected):
     assert [statement.text for statement in split_statements(text)] == expected
 
 
+FUNCTIONS = (
+    "CREATE FUNCTION f() RETURNS int LANGUAGE SQL BEGIN DECLARE a int; RETURN a; END",
+    "CREATE FUNCTION f() RETURNS int LANGUAGE LUA BEGIN 'function f() return 1; end' END",
+)
 PROCEDURE = """CREATE PROCEDURE p(a int)
 label test:
 begin
@@ -43,6 +47,8 @@ end test"""
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
+        *((f"{function}; select f()", [function, "select f()"]) for function in FUNCTIONS),
+        (f"delimiter //\n{FUNCTIONS[0]} //", [FUNCTIONS[0]]),
         (f"{PROCEDURE}; call p(1); begin; select 2; end;", [PROCEDURE, "call p(1)", "begin", "select 2", "end"]),
         (f"-- as documented\nDELIMITER \\\\\n{PROCEDURE} \\\\\nDelimiter ;\r\ncall p(1);", [PROCEDURE, "call p(1)"]),
         (f"delimiter $$\n{PROCEDURE.replace('$$', '$x$')}\n$$\ndelimiter ;", [PROCEDURE.replace("$$", "$x$")]),
