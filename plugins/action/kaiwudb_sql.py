@@ -29,6 +29,9 @@ class ActionModule(ModuleAction):
                     )
         if self._variable_names.get("database") == "kaiwudb_migrations_database":
             self._warn_of_other_database()
+        if (variable := self._variable_names.get("baseline")) == "kaiwudb_migrations_baseline":
+            # Before ansible-core 2.19, the task's template makes a text of a number, and so hides the missing quotes.
+            self._task.args |= self._reader.read_options({"baseline": variable})
         return super()._run_module()
 
     def _warn_of_other_database(self) -> None:

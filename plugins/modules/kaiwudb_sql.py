@@ -48,13 +48,14 @@ options:
   baseline:
     description:
       - The version that a database with tables but without a history has already. Only later and repeatable files run. With V(0), all files run.
-      - A first run needs it if a file would drop or empty an existing table. Write a version with a dot in quotes.
+      - A first run needs it if a file would drop or empty an existing table. Write the version in quotes.
     type: raw
     version_added: 1.5.0
   placeholders:
     description:
       - Values for each C(${name}) in the files of O(migrations). They may be secrets. Between quotes a value stays text, and elsewhere it is SQL.
       - A placeholder without a value stays as it is, with a warning. As a password it is refused.
+      - Write numbers and words such as C(no) in quotes, because YAML changes them. A pending file that uses such a value without quotes is refused.
     type: dict
     version_added: 1.5.0
   positional_args:

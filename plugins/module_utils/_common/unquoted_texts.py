@@ -15,6 +15,11 @@ class TextFromNumber(str):
     __slots__ = ()
 
 
+def may_differ_from_typed(value: t.Any) -> bool:
+    """Return whether YAML may have made this value of another text: NO becomes false, and 012 becomes 10."""
+    return isinstance(value, (bool, float)) or (isinstance(value, int) and not 0 <= value <= 7)
+
+
 def parse_text(option: str, value: t.Any) -> str:
     """Return an option's value as text, "" for None. Raise InputError for a boolean, a list or a dictionary.
 
@@ -28,7 +33,7 @@ def parse_text(option: str, value: t.Any) -> str:
         raise InputError(option, f"is {str(value).lower()}, {cause}; write it in quotes")
     if isinstance(value, (t.Mapping, list, tuple)):
         raise InputError(option, "is a list or a dictionary; give a single text")
-    plain = isinstance(value, str) or (isinstance(value, int) and 0 <= value <= 7)
+    plain = isinstance(value, str) or (isinstance(value, int) and not may_differ_from_typed(value))
     typed = str(value) if plain else TextFromNumber(value)
     if "\0" in typed:
         raise InputError(option, "has a NUL character; remove it")

@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from ..._common.errors import InputError, Reason, Refusal
+from ..._common.unquoted_texts import TextFromNumber, may_differ_from_typed
 from ..._common.wording import join_first_few, user_option_name
 from . import flyway
 from .existing_tables import ExistingTables, Table
@@ -26,7 +27,25 @@ def parse_baseline(value: object) -> str:
         raise InputError("baseline", f"YAML has read the number {value}, so 1.10 would be 1.1; put it in quotes")
     if text and not re.fullmatch(f"[Vv]?{VERSION}", text):
         raise InputError("baseline", f"{text!r} is no version; write it like 3 or '2.1'")
-    return format_version(text)
+    return TextFromNumber(text) if may_differ_from_typed(value) else format_version(text)
+
+
+def check_unquoted_baseline(baseline: str, migrations: Sequence[Migration]) -> list[str]:
+    """Return a warning if YAML has read the baseline as a number. Raise InputError if it may be another file's version."""
+    if not isinstance(baseline, TextFromNumber):
+        return []
+    for migration in migrations:
+        typed = re.match(f"[VB]({VERSION})", migration.name)
+        if typed and migration.version != baseline and _read_as_yaml_integer(typed[1]) == int(baseline):
+            problem = f"YAML has read the number {baseline}, which it also makes of {typed[1]} in {migration.name}"
+            raise InputError("baseline", f"{problem}; put the version in quotes")
+    return [f"{user_option_name('baseline')} is taken as {baseline}. YAML changes numbers such as 012, so use quotes."]
+
+
+def _read_as_yaml_integer(text: str) -> int | None:
+    if re.fullmatch("0[0-7_]*", text):
+        return int(text.replace("_", ""), 8)
+    return int(text) if re.fullmatch("[1-9][0-9_]*", text) else None
 
 
 def add_baseline(records: Sequence[Record], baseline: str, who: str, *, has_tables: bool) -> list[Record]:
@@ -34,7 +53,10 @@ def add_baseline(records: Sequence[Record], baseline: str, who: str, *, has_tabl
     kept = [record for record in records if not (record.file == BASELINE and record.is_rolled_back)]
     if baseline == NOTHING_APPLIED or not (has_tables or len(kept) < len(records)):
         return kept
-    return [Record(baseline, BASELINE, "", 0, True, who), *(record for record in kept if record.version != baseline)]
+    return [
+        Record(str(baseline), BASELINE, "", 0, True, who),
+        *(record for record in kept if record.version != baseline),
+    ]
 
 
 def select_files_up_to_baseline(pending: Sequence[Migration], baseline: str) -> list[Migration]:

@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
 from ..._common.errors import InputError
+from ..._common.unquoted_texts import may_differ_from_typed
 from ..errors import SqlError
 from ..tokens import tokenize
 
@@ -23,6 +24,7 @@ class Placeholders:
     """The values of placeholders, by their names in lower case."""
 
     values: Mapping[str, str] = field(default_factory=dict, repr=False)
+    unquoted: frozenset[str] = frozenset()  # the names whose values YAML may have changed
 
     @classmethod
     def parse(cls, given: Mapping[str, object]) -> Placeholders:
@@ -32,7 +34,7 @@ class Placeholders:
                 raise InputError("placeholders", f"the value of {name} must be a text without NUL characters")
             if value is not None:
                 values[str(name).lower()] = str(value).lower() if isinstance(value, bool) else str(value)
-        return cls(values)
+        return cls(values, frozenset(str(name).lower() for name in given if may_differ_from_typed(given[name])))
 
     def add_built_in(self, **values: str) -> Placeholders:
         return replace(self, values={**{_BUILT_IN + name: value for name, value in values.items()}, **self.values})
@@ -40,6 +42,13 @@ class Placeholders:
     def list_missing(self, text: str) -> list[str]:
         """Return the placeholders of a text that have no value, as they are written."""
         return sorted({match[0] for match in _PLACEHOLDER.finditer(text) if match[1].lower() not in self.values})
+
+    def refuse_unquoted(self, text: str, file: str) -> None:
+        """Raise InputError if a text uses a value that may not be the one that the user has typed."""
+        used = {match[1].lower() for match in _PLACEHOLDER.finditer(text)}
+        if names := ", ".join(sorted(used & self.unquoted)):
+            problem = f"{file} uses {names}, which YAML has read as a number or boolean (012 as 10, NO as false)"
+            raise InputError("placeholders", f"{problem}; put the value in quotes")
 
     def fill_verbatim(self, text: str) -> str:
         return _PLACEHOLDER.sub(lambda match: self.values.get(match[1].lower(), match[0]), text)

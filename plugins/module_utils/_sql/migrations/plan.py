@@ -151,11 +151,16 @@ def warn_of_high_baseline(migrations: Sequence[Migration], records: Sequence[Rec
 
 
 def check_placeholders(pending: Sequence[Migration]) -> list[str]:
-    """Return a warning for each placeholder without a value. Raise Refusal if one would become a password."""
+    """Return a warning for each placeholder without a value.
+
+    Raise Refusal if one would become a password, and InputError for a value that needs quotes.
+    """
     advice = f"Give it one in {user_option_name('placeholders')}."
     files: dict[str, list[str]] = {}
     for migration in pending:
-        if not (missing := migration.placeholders.list_missing(migration.read_text())):
+        text = migration.read_text()
+        migration.placeholders.refuse_unquoted(text, migration.name)
+        if not (missing := migration.placeholders.list_missing(text)):
             continue
         for statement in migration.read_statements():
             if name := find_password(statement.text, missing):

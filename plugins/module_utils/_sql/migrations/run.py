@@ -103,6 +103,8 @@ class MigrationRun:
         self.warnings += first_run.warn_of_other_histories(tables, database)
         if self.baseline:
             self.records = first_run.add_baseline(self.records, self.baseline, self.call.who, has_tables=bool(existing))
+            if any(record.file == plan.BASELINE and record.version == self.baseline for record in self.adopted):
+                self.warnings += first_run.check_unquoted_baseline(self.baseline, migrations)
         self.version = plan.find_version(self.records)
         self.call.show(f"database {database} has {f'version {self.version}' if self.version else 'no version yet'}")
         self.warnings += plan.warn_of_missing_files(migrations, self.records)

@@ -52,3 +52,20 @@ def test_baseline_is_a_version():
     for value in (1.1, True, "latest", -1):
         with refuses_option("baseline"):
             first_run.parse_baseline(value)
+
+
+@pytest.mark.parametrize(("typed", "value"), [("012", 10), ("1_10", 110), ("0_12", 10)])
+def test_baseline_that_yaml_may_have_made_of_another_version_needs_quotes(tmp_path, typed, value):
+    (tmp_path / f"V{typed}__index.sql").write_text("SELECT 1")
+    migrations = files.read_folder(str(tmp_path)).migrations
+    with refuses_option("baseline"):
+        first_run.check_unquoted_baseline(first_run.parse_baseline(value), migrations)
+    assert first_run.check_unquoted_baseline(first_run.parse_baseline(typed), migrations) == []
+
+
+@pytest.mark.parametrize(("value", "warnings"), [(7, 0), (10, 1), (12, 1)])
+def test_other_baseline_without_quotes_is_used(tmp_path, value, warnings):
+    for version in ("7", "10", "12", "019", "1.2"):
+        (tmp_path / f"V{version}.sql").write_text("SELECT 1")
+    migrations = files.read_folder(str(tmp_path)).migrations
+    assert len(first_run.check_unquoted_baseline(first_run.parse_baseline(value), migrations)) == warnings

@@ -68,3 +68,13 @@ def test_values_are_masked_in_errors():
 def test_escaped_values_are_masked(shown):
     values = Placeholders.parse({"password": "Sekret密é'\nX"})
     assert values.mask(SqlError("constraint", f"(s)=(e'{shown}')")).message == "(s)=(e'********')"
+
+
+@pytest.mark.parametrize("value", [5349, 1.1, False])
+def test_value_that_yaml_may_have_changed_is_refused_only_if_a_pending_file_uses_it(tmp_path, value):
+    (tmp_path / "V1.sql").write_text("SELECT '${CODE}'")
+    (tmp_path / "V2.sql").write_text("SELECT ${n}")
+    first, second = files.read_folder(str(tmp_path), Placeholders.parse({"Code": value, "n": 5})).migrations
+    assert plan.check_placeholders([second]) == []
+    with refuses_option("placeholders"):
+        plan.check_placeholders([first, second])
