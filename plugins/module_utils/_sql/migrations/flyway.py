@@ -4,12 +4,13 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
-from ..objects.change import quote_literal
+from ..objects.change import quote_identifier, quote_literal
 from .files import Migration, format_version, name_repeatable, parse_version
 from .plan import BASELINE, ROLLED_BACK, Record, find_baseline, find_version, index_files
 
@@ -42,21 +43,21 @@ def convert_rows(rows: Iterable[Mapping[str, t.Any]]) -> list[Record]:
     return list(records.values())
 
 
-def choose_table(histories: Mapping[str, Sequence[Record]], migrations: Sequence[Migration]) -> str | None:
-    """Return the table with the history of this folder, and not that of another application.
+def choose_schema(histories: Mapping[str, Sequence[Record]], migrations: Sequence[Migration]) -> str | None:
+    """Return the schema with the history of this folder, and not that of another application.
 
     It has most of the folder's files. If none has any, the only table counts unless it has passed their versions.
     """
     files = index_files(migrations)
-    shared = {table: sum(_is_record_of(item, files.get(item.key)) for item in histories[table]) for table in histories}
+    shared = {name: sum(_is_record_of(item, files.get(item.key)) for item in histories[name]) for name in histories}
     if any(shared.values()):
-        return max(shared, key=lambda table: shared[table])
+        return max(shared, key=lambda name: shared[name])
     if len(histories) != 1:
         return None
-    [(table, records)] = histories.items()
+    [(schema, records)] = histories.items()
     baseline, reached = find_baseline(records), parse_version(find_version(records))
     has_passed = any(baseline < parse_version(item.version) <= reached for item in migrations if not item.is_baseline)
-    return None if has_passed else table
+    return None if has_passed else schema
 
 
 def select_new(
@@ -87,6 +88,18 @@ def select_new(
                 continue
         new.append(record)
     return new
+
+
+def refuse_files_without_schema(pending: Sequence[Migration], schema: str) -> None:
+    """Raise Refusal if Flyway has worked in a schema of its own, and a pending file would use `public` instead."""
+    if schema == "public":
+        return
+    names_schema = re.compile(rf'\bsearch_path\b|(?<!\w){re.escape(schema)}"?\.', re.IGNORECASE)
+    for migration in pending:
+        if not names_schema.search(migration.placeholders.fill_verbatim(migration.read_text())):
+            cause = f"Flyway has run its files in schema {schema}, but {migration.name} would run in schema public"
+            remedy = f"Begin each pending file with: SET search_path = {quote_identifier(schema)}, public;"
+            raise Refusal(cause, Reason.INVALID_OPTION, remedy, option="migrations", resumable=False)
 
 
 def _is_record_of(record: Record, migration: Migration | None) -> bool:

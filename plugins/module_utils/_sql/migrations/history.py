@@ -71,11 +71,12 @@ class History:
         return session.run_internal_sql(f"SELECT * FROM {self.table}").rows or []
 
     def read_flyway(self, session: WireSession) -> dict[str, list[plan.Record]]:
-        """Return Flyway's records by the name of their table. Each schema may have one."""
-        tables = [
-            quote_identifier(*table) for table in list_tables(session, self.database) if table.name == flyway.TABLE
-        ]
-        return {table: flyway.convert_rows(session.read_text_rows(f"SELECT * FROM {table}")) for table in tables}
+        """Return Flyway's records by their schema. Each schema may have a table of them."""
+        return {
+            table.schema: flyway.convert_rows(session.read_text_rows(f"SELECT * FROM {quote_identifier(*table)}"))
+            for table in list_tables(session, self.database)
+            if table.name == flyway.TABLE
+        }
 
     def create(self, session: WireSession) -> None:
         session.run_internal_sql(f"CREATE TABLE IF NOT EXISTS {self.table} ({_COLUMNS})")

@@ -13,6 +13,7 @@ from ..._common.call import ModuleCall
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import pluralize
 from ..errors import SqlError
+from ..objects.change import quote_identifier
 from ..psycopg_session import WireSession
 from ..run import StatementRequest, find_syntax_error
 from ..statements import Statement
@@ -95,7 +96,7 @@ class MigrationRun:
     def _plan(self, session: WireSession, migrations: Sequence[Migration]) -> list[Migration]:
         """Complete the records, and return the pending files. Raise Refusal if they must not run."""
         database = self.history.database
-        self._add_records_of_flyway(session, migrations)
+        schema = self._add_records_of_flyway(session, migrations)
         files = plan.index_files(migrations)
         is_first_run = not self.stored and not any(item.is_baseline or item.key in files for item in self.records)
         tables = list_tables(session) if is_first_run else []
@@ -110,6 +111,7 @@ class MigrationRun:
         self.warnings += plan.warn_of_missing_files(migrations, self.records)
         self.warnings += plan.warn_of_high_baseline(migrations, self.records)
         pending = plan.list_pending(migrations, self.records, self.history.table)
+        flyway.refuse_files_without_schema(pending, schema)
         if covered := first_run.select_files_up_to_baseline(pending, self.baseline):
             advice = first_run.explain_unused_baseline(self.records, self.baseline, database)
             first_run.refuse_loss(covered, list_tables(session), database, advice)
@@ -122,16 +124,19 @@ class MigrationRun:
                 self.warnings.append(first_run.warn_of_tables(existing, database))
         return pending
 
-    def _add_records_of_flyway(self, session: WireSession, migrations: Sequence[Migration]) -> None:
+    def _add_records_of_flyway(self, session: WireSession, migrations: Sequence[Migration]) -> str:
+        """Take over the history of this folder, and return the schema in which its files have run."""
         histories = self.history.read_flyway(session)
-        if not (table := flyway.choose_table(histories, migrations)):
+        if not (schema := flyway.choose_schema(histories, migrations)):
             if any(histories.values()) and not self.records:
                 self.warnings.append(f"{flyway.TABLE} has none of this folder's files, so it is not taken over.")
-            return
+            return "public"
+        table = quote_identifier(self.history.database, schema, flyway.TABLE)
         new = {
-            record.version: record for record in flyway.select_new(histories[table], self.records, migrations, table)
+            record.version: record for record in flyway.select_new(histories[schema], self.records, migrations, table)
         }
         self.records = list(({record.version: record for record in self.records} | new).values())
+        return schema
 
     def _check_syntax(self, session: WireSession, migration: Migration) -> None:
         """Let the database parse all statements before the first one runs, so that a typo leaves no half file."""

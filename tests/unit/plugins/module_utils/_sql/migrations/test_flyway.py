@@ -19,7 +19,7 @@ def list_pending(folder, rows):
         (folder / f"{name}.sql").write_text(name)
     migrations = files.read_folder(str(folder)).migrations
     theirs = flyway.convert_rows(values | {"installed_rank": rank} for rank, values in enumerate(rows))
-    records = flyway.select_new(theirs, [], migrations, "t") if flyway.choose_table({"t": theirs}, migrations) else []
+    records = flyway.select_new(theirs, [], migrations, "t") if flyway.choose_schema({"t": theirs}, migrations) else []
     return " ".join(migration.path.stem for migration in plan.list_pending(migrations, records, "ours"))
 
 
@@ -45,3 +45,13 @@ def test_only_what_flyway_has_not_applied_is_pending(tmp_path, rows, pending):
 def test_history_that_flyway_refuses_is_not_taken_over(tmp_path, rows, reason):
     with fails_with(reason, "V1.sql"):
         list_pending(tmp_path, rows)
+
+
+def test_file_must_name_the_schema_in_which_flyway_has_worked(tmp_path):
+    texts = ("SET search_path = app; CREATE TABLE a ()", 'CREATE TABLE "app".b ()', "CREATE TABLE c (app INT)")
+    for version, text in enumerate(texts, 1):
+        (tmp_path / f"V{version}.sql").write_text(text)
+    migrations = files.read_folder(str(tmp_path)).migrations
+    flyway.refuse_files_without_schema(migrations, "public")
+    with fails_with("invalid_option", "V3.sql"):
+        flyway.refuse_files_without_schema(migrations, "app")
