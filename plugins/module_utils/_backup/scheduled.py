@@ -107,7 +107,7 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
         "at": backup.formatted_time,
         "rows": backup.row_count,
         "size": backup.size,
-        **{name: len(backup.asked.get(name) or ()) for name in ("databases", "tables")},  # 0: all
+        **{name: len(backup.asked[name]) for name in ("databases", "tables") if backup.asked.get(name)},  # if not all
         "where": f"{settings.get('claim') or destination.url}/{backup.folder}",
         "removed": len(result.removed),
         "hides": describe_cluster_hidden_by(destination, backup),

@@ -32,7 +32,8 @@ def test_run_that_completes_an_interrupted_backup_also_makes_a_new_one(directory
     lines = list[str]()
     report = scheduled.make_scheduled_backup(SETTINGS | {"options": {"location": directory.url}}, lines.append)
     name = results[backup_count - 1].backup.name
-    assert {"name": name, "removed": backup_count, "databases": 0, "tables": 0}.items() <= report.items()
+    assert {"name": name, "removed": backup_count}.items() <= report.items()
+    assert report.keys().isdisjoint(("databases", "tables"))
     assert len(lines) == backup_count and lines[-1] == "damaged"
     assert make_backup.call_args.args[2].s3["s3_ca_cert"] == __file__
 
