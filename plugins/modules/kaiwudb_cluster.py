@@ -60,12 +60,12 @@ EXAMPLES = r"""
     name: orders
     namespace: orders
     create_namespace: true
-    image: docker.io/kwdb/kwdb:3.2.1
+    image: docker.io/kwdb/kwdb:3.2.2
     security: generated
     replicas: 3
     storage_size: 10Gi
 
-- name: See what an upgrade would do
+- name: See what the upgrade of an older cluster would do
   kaiwudb.kubernetes.kaiwudb_cluster:
     name: orders
     namespace: orders
