@@ -95,7 +95,7 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                 self._refuse_or_warn_of_bad_variables()
                 self._refuse_file_that_is_lost()
                 self._tell_module_of_its_role()
-                result.update(self._run_module())
+                result.update(self._excuse_missing_cluster(self._run_module()))
         except Refusal as refusal:
             result.update(failed=True, changed=False, **refusal.result())
         except interruption.Interrupted as ended:
@@ -110,6 +110,16 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
             is_removal = self._task.args.get("state") == "absent"
             result["inventory"] = {} if is_removal else self._find_extra_vars_to_save()
         return result
+
+    def _excuse_missing_cluster(self, answer: Result) -> Result:
+        """Turn the failure for a missing cluster into a warning, if this is check mode of a user's play."""
+        empty = self.MODULE.result_without_cluster
+        is_users_check = self._task.check_mode and "__kaiwudb_in_playbook" not in self._variables
+        if empty is None or not is_users_check or answer.get("reason") != Reason.NO_CLUSTER:
+            return answer
+        cluster = f"cluster {self._task.args['name']} in namespace {self._task.args['namespace']}"
+        self._display.warning(f"there is no {cluster}. This task will fail, unless an earlier one creates it.")
+        return {**empty, "changed": True, "msg": "would run when the cluster exists"}
 
     def _collect_module_arguments(self) -> Result:
         """Return the task's arguments plus the options that `kaiwudb_*` variables set. Record the variables' names."""

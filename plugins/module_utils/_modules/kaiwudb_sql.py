@@ -335,4 +335,9 @@ _EXCLUSIVE = [
     *(("migrations", name) for name in _NOT_WITH_MIGRATIONS),
     *((name, other) for name in ("baseline", "placeholders") for other in ("query", "src")),
 ]
-MODULE = Module({**AUTH_ARGS, **ARGUMENTS}, run_module, rules={"mutually_exclusive": _EXCLUSIVE})
+MODULE = Module(
+    {**AUTH_ARGS, **ARGUMENTS},
+    run_module,
+    rules={"mutually_exclusive": _EXCLUSIVE},
+    result_without_cluster={"rows": [], "rowcount": 0, "columns": [], "results": []},
+)

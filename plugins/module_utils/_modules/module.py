@@ -51,6 +51,8 @@ class Module:
     # Further arguments of AnsibleModule, such as mutually_exclusive.
     rules: t.Mapping[str, t.Any] = field(default_factory=dict)
     long: bool = False  # whether a run may be divided into several short calls
+    # What a user's task returns in check mode if an earlier task has yet to create the cluster; None: it fails.
+    result_without_cluster: Result | None = None
 
     def run(self, module_class: type[DiscreetModule] = DiscreetModule, show: Show = lambda _line: None) -> t.NoReturn:
         """Run the module, and exit with its result or error. `show` prints a line of progress for the user."""

@@ -50,7 +50,9 @@ def build_sql_object_module(
             warn_of_change_during_pause(client, Names(module.params["name"], module.params["namespace"]), module.warn)
         return result | {"server": client.server}
 
-    return Module({**AUTH_ARGS, **LOGIN_ARGUMENTS, **arguments}, run_module, rules=rules)
+    no_changes: Result = {"queries": [], "changes": []}
+    all_arguments = {**AUTH_ARGS, **LOGIN_ARGUMENTS, **arguments}
+    return Module(all_arguments, run_module, rules=rules, result_without_cluster=no_changes)
 
 
 def build_admin_login(params: t.Mapping[str, t.Any]) -> Login:

@@ -14,7 +14,7 @@ from types import SimpleNamespace
 import pytest
 from ansible import errors
 from ansible.plugins.action import ActionBase
-from ansible_collections.kaiwudb.kubernetes.plugins.action import kaiwudb_cluster, kaiwudb_show
+from ansible_collections.kaiwudb.kubernetes.plugins.action import kaiwudb_cluster, kaiwudb_db, kaiwudb_show, kaiwudb_sql
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import interruption, wording
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
@@ -426,3 +426,15 @@ def test_values_of_a_removal_are_not_proposed_for_the_inventory(remote, state):
     action = remote({"changed": True}, args={"state": state}, module=kaiwudb_cluster.ActionModule.MODULE)
     action._find_extra_vars_to_save = lambda: {"kaiwudb_deletion_protection": {"wanted": False, "inventory": True}}
     assert bool(action.run_with_this_python()["inventory"]) == (state == "present")
+
+
+@pytest.mark.parametrize("plugin", [kaiwudb_sql, kaiwudb_db])
+@pytest.mark.parametrize(("check_mode", "variables", "fails"), [
+    (True, {}, False), (False, {}, True), (True, {"__kaiwudb_in_playbook": True}, True),
+])  # fmt: skip
+def test_sql_in_a_play_that_would_create_its_cluster_only_warns(remote, plugin, check_mode, variables, fails):
+    missing = {"failed": True, "reason": "no_cluster", "msg": "there is none"}
+    action = remote(missing, module=plugin.ActionModule.MODULE, check_mode=check_mode, failed_when=["false"])
+    result = action.run_with_this_python(**variables)
+    assert result.get("failed", False) == fails
+    assert len(action.warnings) == (not fails)
