@@ -20,6 +20,10 @@
           check_mode: false
           changed_when: false
 
+        - name: Refuse a paused cluster, as the real run does when it writes
+          ansible.builtin.include_tasks: tasks/recover/pause.yml
+          when: ansible_check_mode
+
         - name: Read the table as it was
           ansible.builtin.import_tasks: tasks/recover/read.yml
 

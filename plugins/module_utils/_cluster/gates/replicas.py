@@ -34,7 +34,9 @@ def check_sound_replica_remains(check: ReplicaCheck, observed: Observed, node_id
     sentence, command = replica_check.describe_way_through_backup(check, tables)
     if pod := replica_check.find_pod_to_repair(check, observed):
         sentence, command = replica_check.describe_repair(check, observed)
-        sentence = f"A sound replica of {', '.join(tables[:3])} would be lost with this node, so {pod} comes first. {sentence}"
+        sentence = (
+            f"A sound replica of {', '.join(tables[:3])} would be lost with this node, so {pod} comes first. {sentence}"
+        )
     waiver = f"To replace it anyway, set {user_option_name('waive')}={NAME}."
     problem = replica_check.describe_findings(check, observed)
     return Gate(NAME, check.answer.value, limit, False, f"{problem}.", remedy=f"{waiver} {sentence} {command}")
