@@ -6,5 +6,5 @@
     namespace: "{{ kaiwudb_namespace | default('') }}"
     state: started
   vars:
-    __kaiwudb_reads: [connection, waive, max_runtime, wait_timeout]
+    __kaiwudb_reads: [connection, waive, max_runtime, wait_timeout, durability] # the last only to warn that it stays
   register: kaiwudb_result

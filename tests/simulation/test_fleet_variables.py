@@ -95,3 +95,13 @@ def test_ui_opens_no_port_if_any_cluster_asks_for_the_page(tmp_path, seconds):
     done = run_playbook(tmp_path, "-i", "hosts", "-e", variables, "--check", "kaiwudb.kubernetes.ui")
     assert ("opens the HTTP port of us" in done.stdout) is not bool(seconds)
     assert not (seconds and done.returncode), done.stdout
+
+
+def test_check_mode_of_recover_table_refuses_a_paused_cluster(tmp_path, monkeypatch):
+    monkeypatch.setenv("PWD", str(tmp_path))
+    world = LivingWorld(use_fake_clock(monkeypatch))
+    run_once(world, options={"paused": True})
+    project = Project(tmp_path)
+    project.add_host("eu", {"kaiwudb_table": "shop.orders", "kaiwudb_as_of": "-1h"}, world.state())
+    assert project.run("kaiwudb.kubernetes.recover_table", "--check")
+    assert "kw is paused (2023-11-14T22:30:00Z by ann)" in project.output, project.output

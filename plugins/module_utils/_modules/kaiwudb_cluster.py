@@ -22,7 +22,8 @@ from .._cluster.plan.deferred import (
     defer_image_and_replicas,
     refuse_or_warn_of_undone_changes,
 )
-from .._cluster.plan.images import keep_spelling_of_image
+from .._cluster.plan.idle_options import warn_of_options_that_start_ignores
+from .._cluster.plan.images import keep_spelling_of_image, warn_of_misleading_tag
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.remove import refuse_unconfirmed_removal
 from .._cluster.plan.sleep import limit_spec_to_stopped_cluster, plan_cluster_start, plan_cluster_stop
@@ -100,7 +101,9 @@ class ClusterTask(Task):
         return {"differences": list_planned_changes_and_manual_edits(plan, ctx.observed, build)}
 
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:
-        """Warn that a kept schedule does not get the given options, which may be meant for playbook backup alone."""
+        if result["changed"]:
+            result["warnings"] += warn_of_misleading_tag(ctx.observed)
+        # The given options may be meant for playbook backup alone.
         if self.backup_options is not None and "backup_schedule" not in self.requested and ctx.spec.backup_schedule:
             result["warnings"].append(
                 f"{ctx.spec.name}: scheduled backups keep their earlier location, key and other options, because "
@@ -138,6 +141,7 @@ class SleepTask(Task):
         # All other options stay as they are, even if a play gives them.
         super().__init__({name: value for name, value in requested.items() if name in _SLEEP_OPTIONS})
         self.state = state
+        self.given = requested
 
     def read_database(self, ctx: Context) -> Context:
         ctx.refresh_database_state()  # also of a stopped cluster
@@ -151,6 +155,7 @@ class SleepTask(Task):
             return Draft(plan_cluster_stop(ctx.spec, ctx.observed))
         plan = plan_cluster_start(ctx.spec, ctx.observed, ctx.profile)
         plan = planning.plan_follow_up(ctx, plan, repairs_streams=True)
+        plan = plan.with_warnings(*warn_of_options_that_start_ignores(self.given, ctx.spec, ctx.observed))
         return Draft(plan, preflight=(dry_run.refuse_full_quota, *preflight.USUAL_CHECKS))
 
 

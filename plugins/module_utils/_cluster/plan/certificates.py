@@ -9,6 +9,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from ..._common.errors import InputError, Reason, Refusal
+from ..._common.log import suppress
 from ..._common.times import UTC_FORMAT, parse_time
 from ..._common.wording import user_option_name
 from ..._sql.objects import password_hashes
@@ -171,6 +172,8 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
         phases = certificates.plan_ca_replacement(current_files, ca, observed.at) if ca else []
     except CertificateError as error:
         raise Refusal(f"the CA cannot be used: {error.msg}", error.reason, resumable=False) from error
+    if spec.ca_certificate and not spec.ca_key and ca != ca_secret.get(CA) and certificates.REPLACE in phases:
+        phases = []  # the new CA could sign nothing; `warn_of_idle_options` says so
     ca_since = _require_past_time("ca_since", spec, observed)
     if not spec.ca_certificate and (
         certificates.is_issued_before(ca, ca_since) or expiry.needs_new_ca(ca, observed.at) if ca else ca_since
@@ -182,7 +185,7 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
         cause = f"no longer for {', '.join(surplus)}"
     if not cause or certificates.REPLACE in phases:
         return phases
-    if spec.ca_key or ca_secret.get("ca.key"):
+    if _has_key_of_ca_in_use(spec, ca_secret, current_files):
         renewal = Phase("renew", f"of the same CA, for {spec.certificate_days} days: {cause}")
         return _insert_before_ca_removal(phases, renewal)
     if urgent_cause:
@@ -193,6 +196,15 @@ def _plan_renewal_of_generated_certificates(spec: Spec, observed: Observed, curr
             f"its Secret, if there is one, and set {user_option_name('ca_since')} to today.",
         )
     return phases
+
+
+def _has_key_of_ca_in_use(spec: Spec, ca_secret: Files, current_files: Files) -> bool:
+    if spec.ca_certificate and spec.ca_key:
+        return True
+    if spec.ca_certificate and CA in ca_secret:  # the Secret stays when the user's CA takes over
+        with suppress(CertificateError):
+            return "ca.key" in ca_secret and certificates.is_signed_by(current_files["node.crt"], ca_secret[CA])
+    return bool(ca_secret.get("ca.key"))
 
 
 def _explain_urgent_renewal(spec: Spec, observed: Observed, current_files: Files, certificates_since: str) -> str:

@@ -37,6 +37,7 @@ from . import (
 from .deferred import list_deferred_steps
 from .durability import plan_durability, plan_uncompared_change, warn_of_overriding_settings, warn_of_release
 from .headline import format_headline
+from .idle_options import warn_of_idle_options
 from .interrupted import find_interrupted_step_id, plan_interrupted_step
 from .plan import Plan, add_resume_step, exclude_disallowed_steps, refuse_steps_during_pause
 from .rollout import plan_rollout
@@ -190,6 +191,7 @@ def _list_warnings(
     if not volumes_only:
         warnings += single_replica.warn_of_missing_backup_schedule(spec)
         warnings += warn_of_release(spec, observed)
+        warnings += warn_of_idle_options(spec, observed, steps)
         warnings += warn_of_overriding_settings(spec, observed)
     return [*warnings, *describe_pods_that_lost_their_data(observed).values()]
 

@@ -11,6 +11,7 @@ from ..._common import quantities
 from ..._common.log import suppress
 from ..._common.times import to_unix_time
 from ..._common.types import Object
+from ..._common.wording import user_option_name
 from ..._engine.errors import NO_SPACE, EngineError
 from ..._kube.errors import KubeError
 from ..context import stuck_pods
@@ -36,7 +37,8 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> Spec:
     if not spec.storage_limit or size is None or not observed.initialized or "reconfigure" not in spec.operations:
         return spec
     if spec.storage == "local":
-        return replace(spec, warnings=(f"{spec.name}: {growth.LOCAL_VOLUME_ADVICE}",))
+        warning = f"{spec.name}: {user_option_name('storage_limit')} has no effect: {growth.LOCAL_VOLUME_ADVICE}"
+        return replace(spec, warnings=(warning,))
     if volumes.is_smaller(size, spec.storage_size):  # they grow already
         return spec
     stores = read_database_stores(ctx)

@@ -20,6 +20,7 @@ from ..._tls import checks
 from ..._tls.certificates import (
     BACKDATED_BY,
     CertificateAndKey,
+    is_issued_by,
     issue_certificate,
     join_certificates,
     parse_certificates,
@@ -133,6 +134,12 @@ def add_trusted_ca(files: Files, ca: str) -> dict[str, str]:
 
 def hash_certificate_files(files: Files) -> str:
     return sha256("".join(files.get(name, "") for name in sorted(FILES)).encode()).hexdigest()
+
+
+def is_signed_by(certificate: str, ca: str) -> bool:
+    """Return whether one of the certificates in `ca` has signed the certificate or its chain."""
+    issuers = parse_certificates(ca, "The CA")
+    return any(is_issued_by(item, issuer) for item in parse_certificates(certificate) for issuer in issuers)
 
 
 def is_issued_before(certificate: str, since: str) -> bool:

@@ -91,7 +91,7 @@ def _prepare_files_for_phase(ctx: Context, step: CertificateStep, current_files:
     if step.subject == "trust":
         return certificates.add_trusted_ca(current_files, desired_ca)
     if step.subject == "distrust":
-        return {**current_files, CA: desired_ca}
+        return {**current_files, CA: step.files.get(CA) or ctx.spec.ca_certificate or desired_ca}  # it needs no key
     if step.files:
         leaves = step.files
     elif ca is None:

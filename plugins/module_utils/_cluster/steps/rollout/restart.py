@@ -244,6 +244,8 @@ def _check_pod_and_delete_if_outdated(ctx: Context, pod: str) -> verdict.Verdict
         return next((item for item in verdicts if not item.done), serving)
     if not serving.done:
         return serving
+    if ctx.observed.journal.operation.origin.get("image") == ctx.spec.image:
+        return verdict.DONE  # the cluster has run with this image before, whatever its tag says
     node, image_version = ctx.observed.database_node_of(pod), profiles.parse_image_version(ctx.spec.image)
     node_version = profiles.parse_version(node.build) if node else None
     if node and image_version and node_version and not profiles.is_same_release(image_version, node_version):

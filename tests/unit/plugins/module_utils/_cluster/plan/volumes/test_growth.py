@@ -194,7 +194,10 @@ def test_warning_says_why_a_full_volume_cannot_grow(objects, why, grow):
 
 
 def test_warning_says_that_local_volumes_do_not_grow(grow):
-    assert grow(options={"storage": "local"}, free=FULL)[:2] == ("10Gi", (f"kw: {LOCAL_VOLUME_ADVICE}",))
+    assert grow(options={"storage": "local"}, free=FULL)[:2] == (
+        "10Gi",
+        (f"kw: storage_limit has no effect: {LOCAL_VOLUME_ADVICE}",),
+    )
 
 
 def test_advice_to_grow_a_full_volume_names_its_actual_size():
