@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ..module_utils._cluster.plan.step_kinds import STEP_KINDS
+from ..module_utils._cluster.plan.step_kinds import STEP_KINDS, Kind, parse_step_id
 from ..module_utils._common.errors import Reason
 from ..module_utils._common.tables import format_table
 
@@ -121,14 +121,14 @@ def _summarize_cluster_drift(result: Result) -> dict[str, t.Any]:
         pass
     elif "plan" not in result or reason or result.get("failed"):
         unknown = str(result.get("msg") or "it was not reached")
-    elif any(step["id"] == "sql/declared" for step in result["plan"]["steps"]):
+    elif any(parse_step_id(step["id"]) == (Kind.SQL, "declared") for step in result["plan"]["steps"]):
         unknown = "its database does not answer, so users and other SQL objects are not known"
     else:
         rows = [{"kind": _find_drift_kind_of_difference(row), **row} for row in _list_drift(result)]
         subjects = {row["kind"] for row in rows} | {row["what"] for row in rows}
         plan = result["plan"]
         for step in (*plan["steps"], *plan["remaining"]):
-            kind, subject = _find_drift_kind_of_step(step["id"]), step["id"].partition("/")[2]
+            kind, subject = _find_drift_kind_of_step(step["id"]), parse_step_id(step["id"]).subject
             if kind and not step.get("update") and subjects.isdisjoint((kind, subject)):
                 rows.append(_convert_step_to_difference(step["id"], step["title"]))
         for row in plan.get("kept") or ():
@@ -151,8 +151,8 @@ def _list_updated_objects(result: Result) -> list[str]:
     """Return the objects that a run would change because another release of the collection has written them."""
     objects = {row["what"] for row in result.get("differences") or () if row.get("update")}
     for step in (result.get("plan") or {}).get("steps", ()):
-        kind, _slash, subject = step["id"].partition("/")
-        if kind == "schedule" and step.get("update"):
+        kind, subject = parse_step_id(step["id"])
+        if kind is Kind.SCHEDULE and step.get("update"):
             objects.add(f"CronJob/{subject}")
     return sorted(objects)
 
@@ -168,12 +168,12 @@ def _find_drift_kind_of_difference(row: Difference) -> str:
 
 def _find_drift_kind_of_step(step: str) -> str:
     """Return the category of drift that a planned step corrects; "" if the step corrects no drift."""
-    kind, _slash, subject = step.partition("/")
-    if kind == "repair" and subject.startswith("StatefulSet/"):  # it only stores the options in the StatefulSet
+    kind, subject = parse_step_id(step)
+    if kind is Kind.REPAIR and subject.startswith("StatefulSet/"):  # it only stores the options in the StatefulSet
         return ""
-    if kind in ("create", "repair", "delete", "sql"):
+    if kind in (Kind.CREATE, Kind.REPAIR, Kind.DELETE, Kind.SQL):
         return _find_drift_kind_of_difference({"what": subject, "field": ""})
-    return STEP_KINDS[kind].corrected_drift if kind in STEP_KINDS else ""
+    return STEP_KINDS[kind].corrected_drift if kind else ""
 
 
 def _convert_step_to_difference(step: str, title: str) -> Difference:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..module_utils._cluster.plan.step_kinds import Kind, parse_step_id
 from ..module_utils._common.tables import MAX_CELL_WIDTH, format_table
 from ..module_utils._common.wording import join_first_few, pluralize
 from . import awx, unsaved_extra_vars
@@ -94,7 +95,11 @@ def _name_unfinished_clusters(results: t.Mapping[str, Result]) -> list[str]:
 
 def _explain_how_to_connect(results: t.Mapping[str, Result]) -> list[str]:
     """Return how to connect to clusters that were created in this run."""
-    new = {host: result for host, result in results.items() if "initialize" in (result.get("steps") or ())}
+    new = {
+        host: result
+        for host, result in results.items()
+        if Kind.INITIALIZE in (parse_step_id(step).kind for step in result.get("steps") or ())
+    }
     shells = [f"    {result['sql_shell']}" for result in new.values() if result.get("sql_shell")]
     if not shells:
         return []

@@ -11,6 +11,7 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
+from ..module_utils._cluster.plan.step_kinds import parse_step_id
 from ..module_utils._cluster.spec.names import Names
 from ..module_utils._cluster.status.condition import State
 from ..module_utils._common.tables import format_table
@@ -85,7 +86,7 @@ def _format_detail_cells(cluster: ClusterData, result: Result, language: Transla
     """Return a cluster's cells for the columns version, nodes, data, under way, backup, certificates and drift."""
     summary, cluster_report, work = result["cluster"], cluster["report"] or {}, cluster["work"]
     days, step = summary["certificate_days"], health.find_current_step(work)
-    served, pod = health.classify_data_availability(cluster_report), step["id"].partition("/")[2] if step else ""
+    served, pod = health.classify_data_availability(cluster_report), parse_step_id(step["id"]).subject if step else ""
     live, stopped = summary["nodes_live"], summary.get("stopped")
     if live is None:
         live = 0 if stopped else "?"

@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.additions import with_additions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.backup_schedule import (
     build_backup_objects,
 )
@@ -68,12 +69,12 @@ def test_rollback_to_volume_snapshots_keeps_added_labels_and_a_volume_that_other
     for pod in ("kw-0", "kw-1"):
         server.objects["PersistentVolumeClaim", f"datadir-{pod}"]["spec"]["volumeName"] = f"db.{pod}"
         server.objects["PersistentVolume", f"db.{pod}"]["spec"]["persistentVolumeReclaimPolicy"] = "Delete"
-    ctx.current_steps = [Step("rollback/kw", "")]
+    ctx.current_steps = [Step(Kind.ROLLBACK, "kw", title="")]
     volume_snapshots.put_back(ctx, "rollback/kw")
     claim = server.objects["PersistentVolumeClaim", "datadir-kw-0"]
     assert (claim["spec"]["dataSource"]["name"], claim["metadata"]["labels"]["backup"]) == ("datadir-kw-0-1", "daily")
     server.objects["PersistentVolume", "db.kw-1"]["spec"]["claimRef"]["name"] = "audit"
-    ctx.current_steps = [Step("discard", "")]
+    ctx.current_steps = [Step(Kind.DISCARD, title="")]
     volume_snapshots.delete(ctx, "discard")
     assert server.list("VolumeSnapshot")[0] == []
     policies = [each["spec"]["persistentVolumeReclaimPolicy"] for each in server.list("PersistentVolume")[0]]

@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import backup_schedule as schedule_plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.objects import plan_objects
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ScheduleStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import allowed_values, diff
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.backup_schedule import (
     OPTIONS,
@@ -123,7 +124,9 @@ def test_pods_mount_every_piece_of_a_large_archive_and_no_piece_outlives_it(worl
 def test_first_backup_waits_until_the_job_of_an_earlier_one_is_deleted(scheduled_world, clock):
     server = Client(clock, scheduled_world["CronJob/kw-backups"], scheduled_world["Job/kw-backups-now"])
     server.deletes_slowly = True
-    backup_schedule.install_backup_program(context(server), ScheduleStep("schedule/kw-backups", "", starts_backup=True))
+    backup_schedule.install_backup_program(
+        context(server), ScheduleStep(Kind.SCHEDULE, "kw-backups", title="", starts_backup=True)
+    )
     assert server.writes[-3:] == ["delete Job/kw-backups-now", "create Job/kw-backups-now", "patch CronJob/kw-backups"]
 
 
@@ -132,7 +135,7 @@ def test_backup_program_is_not_installed_after_the_lock_is_lost(scheduled_world,
     ctx = context(server)
     lose_lock(ctx, lambda: "ben")
     with refused("lock_lost"):
-        backup_schedule.install_backup_program(ctx, ScheduleStep("schedule/kw-backups", ""))
+        backup_schedule.install_backup_program(ctx, ScheduleStep(Kind.SCHEDULE, "kw-backups", title=""))
     assert server.writes == []
 
 

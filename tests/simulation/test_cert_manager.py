@@ -16,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.c
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import cert_manager, manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.certificates import (
     CA,
@@ -183,7 +184,7 @@ def test_wait_for_certificates_ends_early_only_if_the_newest_request_has_failed(
     cluster.objects["Certificate"]["kw-node"]["status"] = status
     client = Client(clock, *existing_objects(cluster), certificate_request("09:00", reason="Pending"), newest)
     with refused(reason, f"request of {quoted}"):
-        wait_for_certificates(context(client, cluster, options), Step("issuance/kw", ""))
+        wait_for_certificates(context(client, cluster, options), Step(Kind.ISSUANCE, "kw", title=""))
 
 
 def test_cluster_switches_to_cert_manager_and_back(world):

@@ -12,6 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
     delete_object,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID, OPENS, Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ownership import (
     is_own,
@@ -77,7 +78,7 @@ def test_own_object_has_the_marks_and_a_name_of_the_cluster(obj, expected):
 
 def test_step_cannot_delete_what_it_has_not_named(world):
     ctx = context(world)
-    ctx.current_steps = [Step("full_stop/kw", "")]
+    ctx.current_steps = [Step(Kind.FULL_STOP, "kw", title="")]
     with refused("unplanned_deletion", untouched=world):
         delete_by_name(ctx, "Service", "kw")
 

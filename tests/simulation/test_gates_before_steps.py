@@ -22,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     SnapshotStep,
     Step,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import parse_step_id
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import gate_catalog
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_node import (
     PodDiagnosis,
@@ -96,27 +97,31 @@ def prepare_step(kind, world):
     if kind in ("upgrade", "reconfigure", "revert", "security", "full_stop", "stop", "amend", "trial", "rollback"):
         options = {"security": ("security",), "upgrade": (), "revert": (), "stop": ()}.get(kind, ("cache",))
         pre_pull = (node,) if kind in ("upgrade", "full_stop", "trial") else ()
-        return RestartStep(name, "", pod=pod, options=options, pre_pull=pre_pull)
+        return RestartStep(*parse_step_id(name), title="", pod=pod, options=options, pre_pull=pre_pull)
     if kind == "snapshot":
-        return SnapshotStep(name, "", pod=pod, options=("cache",), pre_pull=(node,), snapshot=SNAPSHOT)
+        return SnapshotStep(
+            *parse_step_id(name), title="", pod=pod, options=("cache",), pre_pull=(node,), snapshot=SNAPSHOT
+        )
     if kind == "finalize":
-        return ReleaseVersionStep(kind, "")
+        return ReleaseVersionStep(*parse_step_id(kind), title="")
     if kind == "decommission":
-        return NodeStep(name, "", pod=pod, node_id=4)
+        return NodeStep(*parse_step_id(name), title="", pod=pod, node_id=4)
     if kind in ("reuse", "drop"):
-        return OldStoreStep(name, "", pod=pod, policy="delete", decommissioned_id=4)
+        return OldStoreStep(*parse_step_id(name), title="", pod=pod, policy="delete", decommissioned_id=4)
     if kind in ("extend", "evict"):
-        return MaintenanceStep(name, "", pod=pod, kube_node=node, seconds=10800, pods=(pod,), uid=world.uids()[pod])
+        return MaintenanceStep(
+            *parse_step_id(name), title="", pod=pod, kube_node=node, seconds=10800, pods=(pod,), uid=world.uids()[pod]
+        )
     if kind in ("decommission_lost", "release_volume", "drained"):
         world.node_dies(node, gone=True)
         gone = Replacement(pod, (4,), (4,), claim["metadata"]["uid"], volume["metadata"]["uid"])
         loss = PodDiagnosis("node_gone", "it is gone", node)
-        return ReplaceStep(name, "", pod=pod, local=True, lost_node=gone, loss=loss, ids=(4,))
+        return ReplaceStep(*parse_step_id(name), title="", pod=pod, local=True, lost_node=gone, loss=loss, ids=(4,))
     if kind == "reclaim":
         claim["metadata"]["deletionTimestamp"] = "2026-11-23T10:00:00Z"
     if kind in ("rebind", "renew"):
         claim["spec"]["resources"] = {"requests": {"storage": "10Gi"}}
-    return Step(name, "", pod=pod)
+    return Step(*parse_step_id(name), title="", pod=pod)
 
 
 def prepare_run_before_step(kind, clock):
@@ -125,7 +130,7 @@ def prepare_run_before_step(kind, clock):
         world = LivingWorld(clock, empty=True)
         with killed(world, after="apply StatefulSet/kw"):
             run_once(world, options=NEW)
-        step = Step(kind, "")
+        step = Step(*parse_step_id(kind), title="")
     else:
         world = LivingWorld(clock, 4, 6)
         run_once(world)

@@ -10,6 +10,7 @@ import re
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.lost_volumes import (
     recreate_lost_volume,
@@ -33,7 +34,7 @@ def world(world):
 
 LOST_CLAIM = {**bound_claim(1, **store_annotation(1)), "status": {"phase": "Lost"}}
 WITHOUT_VOLUME = live(extra=[LOST_CLAIM], without=["PersistentVolume/db.kw-1"])
-RECOVER = Step("recover/kw-1", "", pod="kw-1")
+RECOVER = Step(Kind.RECOVER, "kw-1", title="", pod="kw-1")
 
 
 def test_plan_says_on_which_kubernetes_node_the_deleted_volume_is_recreated():

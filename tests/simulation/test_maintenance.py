@@ -11,7 +11,7 @@ from unittest.mock import Mock, call
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import maintenance
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import MaintenanceStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind, Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CORDONED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import maintenance as steps
@@ -343,7 +343,9 @@ def test_failed_run_keeps_the_longer_timeout_while_an_evicted_pod_must_stay_away
     ctx, _client = context_and_server(state_with_evicted_pod(), clock)
     ctx.engine = Settings({STORE_DEAD: "03:00:00"})
     error = TaskError("the wait takes too long", "timeout")
-    MaintenanceTask(KW, state=state, kubernetes_node=name, window=10800).on_failure(ctx, Step("whole/w4", ""), error)
+    MaintenanceTask(KW, state=state, kubernetes_node=name, window=10800).on_failure(
+        ctx, Step(Kind.WHOLE, "w4", title=""), error
+    )
     assert (ctx.observed.journal.window == {}) is restores and ("stays raised" not in error.msg) is restores
 
 
@@ -357,7 +359,7 @@ def test_journal_says_that_the_timeout_is_not_set_yet_if_the_statement_fails(clo
     ctx, _client = context_and_server(live(), clock)
     ctx.engine = Settings({STORE_DEAD: "00:30:00"}, past="broken")
     with pytest.raises(EngineError):
-        steps.extend_dead_node_timeout(ctx, MaintenanceStep("extend/w3", "", kube_node="w3", seconds=10800))
+        steps.extend_dead_node_timeout(ctx, MaintenanceStep(Kind.EXTEND, "w3", title="", kube_node="w3", seconds=10800))
     expected = {"node": "w3", "was": "00:30:00", "raised": "10800s", "told": "0s", "set": False}
     assert expected.items() <= ctx.observed.journal.window.items()
 
@@ -433,7 +435,7 @@ def test_maintenance_killed_at_any_write_can_be_finished(clock, state, before, b
 def test_unfinished_eviction_reports_why_the_pod_is_still_there(clock, third, status, sent, why):
     ctx, client = context_and_server(live(pods=[pod(0, ready=False), pod(1), pod(2, **third)]), clock)
     client.evict = Mock(side_effect=KubeError(status, "Refused", "no") if status else None)
-    step = MaintenanceStep("evict/kw-2", "", pod="kw-2", uid="pod-2")
+    step = MaintenanceStep(Kind.EVICT, "kw-2", title="", pod="kw-2", uid="pod-2")
     with pytest.raises(KubeError) if why is None else contextlib.nullcontext():
         found = steps._evict_and_check_pod_gone(ctx, step)
         assert (found.done, found.pod) == (False, "kw-2") and why in found.why
@@ -441,7 +443,7 @@ def test_unfinished_eviction_reports_why_the_pod_is_still_there(clock, third, st
     assert steps._evict_and_check_pod_gone(ctx, replace(step, uid="the one before")).done
 
 
-EVICT = MaintenanceStep("evict/kw-2", "", pod="kw-2", uid="evicted already")
+EVICT = MaintenanceStep(Kind.EVICT, "kw-2", title="", pod="kw-2", uid="evicted already")
 
 
 @pytest.mark.parametrize(
@@ -477,7 +479,7 @@ def test_end_of_maintenance_gives_up_waiting_for_an_unschedulable_pod_after_a_mi
     ctx, _client = context_and_server(live(pods=[pod(0), pod(1), stuck]), clock)
     began = clock.now
     with refused("unschedulable"):
-        steps.wait_until_pods_return(ctx, MaintenanceStep("return/w3", ""))
+        steps.wait_until_pods_return(ctx, MaintenanceStep(Kind.RETURN, "w3", title=""))
     assert 60 <= clock.now - began < 90
-    steps.wait_until_pods_return(ctx, MaintenanceStep("return/w3", "", ignored_pods=("kw-2",)))
+    steps.wait_until_pods_return(ctx, MaintenanceStep(Kind.RETURN, "w3", title="", ignored_pods=("kw-2",)))
     assert ctx.handover.lines[-1] == "2 pods serve"

@@ -7,6 +7,7 @@ from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReplaceStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_node import (
@@ -82,7 +83,9 @@ def check_replaced(world, new=4):
 
 def build_step(kind, lost, **fields):
     """Return a step of the replacement of kw-2, which was lost on w3."""
-    return ReplaceStep(f"{kind}/kw-2", "", pod="kw-2", lost_node=lost, loss=PodDiagnosis("store", "x", "w3"), **fields)
+    return ReplaceStep(
+        Kind(kind), "kw-2", title="", pod="kw-2", lost_node=lost, loss=PodDiagnosis("store", "x", "w3"), **fields
+    )
 
 
 def test_lost_node_is_replaced_on_another_kubernetes_node(clock):
@@ -472,7 +475,7 @@ def test_old_pod_is_deleted_by_force_only_if_no_kubelet_will_end_it(clock, loss,
     client.delete = lambda *_what, **options: graces.append(options["grace"])
     kind, _comma, lost = loss.partition(", ")
     diagnosis = PodDiagnosis(kind, "x", "w3", is_confirmed_lost=bool(lost))
-    step = ReplaceStep("release_volume/kw-2", "", pod="kw-2", lost_node=Replacement("kw-2"), loss=diagnosis)
+    step = ReplaceStep(Kind.RELEASE_VOLUME, "kw-2", title="", pod="kw-2", lost_node=Replacement("kw-2"), loss=diagnosis)
     verdict = replace._delete_pod_and_explain_wait(ctx, step, old, Verdict.not_yet("its claim stays"))
     assert (graces, verdict.done, verdict.never) == ([] if grace == "untouched" else [grace], False, reason)
     assert bool(ctx.handover.lines) is (grace == 0), "force is reported"

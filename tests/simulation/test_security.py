@@ -9,7 +9,9 @@ import re
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import OPTIONS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import security
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import full_restart
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import NoSession
@@ -178,7 +180,7 @@ def test_security_change_turns_the_write_ahead_log_on_while_the_pods_stop(world)
 
 
 UPGRADE = {"image": NEW, "pre_pull": False}
-FULL_STOP = RestartStep("full_stop/kw", "", "upgrade")
+FULL_STOP = RestartStep(Kind.FULL_STOP, "kw", title="", operation=OperationName.UPGRADE)
 
 
 def test_next_run_completes_a_killed_full_stop_of_a_single_replica_cluster(single):
@@ -255,7 +257,7 @@ def test_offline_upgrade_needs_live_nodes_unless_the_cluster_keeps_a_single_copy
 
 def test_security_change_checks_no_further_gates_if_the_database_does_not_answer():
     ctx = context_with_settings(without_engine(live()))
-    gates = security.gates_before_security_change(ctx, RestartStep("security/kw", ""))
+    gates = security.gates_before_security_change(ctx, RestartStep(Kind.SECURITY, "kw", title=""))
     assert gate_names(gates) == ["engine_answers", "claims_kept", "rollout_idle"]
 
 

@@ -16,7 +16,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     plan_cluster_stop,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import PAUSED, STOPPED
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.sleep import (
     describe_costs_of_stopped_cluster,
 )
@@ -317,7 +319,7 @@ def test_stop_and_start_are_refused_after_an_interrupted_restart_of_all_nodes():
         plan_cluster_start(spec(), snapshot, PROFILES["kwdb"])
 
 
-STOP, STOPPING = RestartStep("stop/kw", "", "stop"), journal_during("stop")
+STOP, STOPPING = RestartStep(Kind.STOP, "kw", title="", operation=OperationName.STOP), journal_during("stop")
 
 
 @pytest.mark.parametrize(
@@ -373,7 +375,7 @@ def test_start_waits_for_pods_then_checks_their_data_and_waits_for_replicas(cloc
 
     ctx.engine = SimpleNamespace(read_cluster_id=cluster_id)
     with refused(reason) if reason else contextlib.nullcontext():
-        start_cluster(ctx, Step("start/kw", ""))
+        start_cluster(ctx, Step(Kind.START, "kw", title=""))
     assert ctx.observed.stopped_since == ""
 
 

@@ -35,6 +35,7 @@ from .._cluster.run.run import run_task
 from .._cluster.run.task import Effect, Result, Task
 from .._cluster.spec import cron
 from .._cluster.spec.allowed_values import parse_requested_options
+from .._cluster.spec.operation_names import OperationName
 from .._cluster.spec.options import BY_NAME, Options, argument_spec
 from .._cluster.spec.spec import Spec
 from .._cluster.state.observed import Observed
@@ -63,7 +64,7 @@ class ClusterTask(Task):
         self.backup_options = backup_options
 
     def needs_existing_cluster(self) -> bool:
-        return "create" not in self.requested.get("operations", BY_NAME["operations"].default)
+        return OperationName.CREATE not in self.requested.get("operations", BY_NAME["operations"].default)
 
     def build_context(self, client: Client, spec: Spec, observed: Observed, call: ModuleCall) -> Context:
         if cause := rollback.find_rollback_to_continue(spec, observed, call.run_id):

@@ -16,6 +16,7 @@ from .._cluster.run import planning, reading
 from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Effect, Task
 from .._cluster.spec.allowed_values import parse_requested_options
+from .._cluster.spec.operation_names import OperationName
 from .._cluster.spec.options import VOLUME_OPTIONS, Options, argument_spec
 from .._cluster.spec.spec import Spec
 from .._cluster.state.observed import Observed
@@ -39,7 +40,7 @@ class VolumesTask(Task):
         self.required_options = ("image",) if requested.get("local_pv_prepare", "pod") == "pod" else ()
 
     def build_context(self, client: Client, spec: Spec, observed: Observed, call: ModuleCall) -> Context:
-        spec = defer_image_and_replicas(keep_spelling_of_image(spec, observed), observed, ("scale_out",))
+        spec = defer_image_and_replicas(keep_spelling_of_image(spec, observed), observed, (OperationName.SCALE_OUT,))
         spec = reading.fill_in_options_for_volumes(client, spec, observed)
         return super().build_context(client, spec, observed, call)
 

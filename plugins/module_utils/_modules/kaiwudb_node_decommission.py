@@ -13,10 +13,12 @@ from .._cluster.context.context import Context
 from .._cluster.plan import node_numbers, single_replica
 from .._cluster.plan.plan import Plan
 from .._cluster.plan.step import CloseOperationStep, NodeStep, Step
+from .._cluster.plan.step_kinds import Kind, parse_step_id
 from .._cluster.run import planning, reading
 from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_requested_options
+from .._cluster.spec.operation_names import OperationName
 from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state.engine_health import may_hold_replicas
 from .._cluster.state.journal import NODE_OPERATIONS
@@ -87,7 +89,15 @@ class DecommissionTask(Task):
             if not row.is_decommissioning:
                 return Plan(f"{name}: node {row.id} stays", self._plan_closing_earlier_operation(ctx, row, pod))
             title, changes = "accepts replicas again", {f"node/{row.id}": ("decommissioning", "active")}
-            recommission = NodeStep(f"recommission/{row.id}", title, "recommission", True, pod, node_id=row.id)
+            recommission = NodeStep(
+                Kind.RECOMMISSION,
+                str(row.id),
+                title=title,
+                operation=OperationName.RECOMMISSION,
+                requested=True,
+                pod=pod,
+                node_id=row.id,
+            )
             return Plan(f"{name}: node {row.id} stays", (recommission,), changes=changes)
         if ctx.observed.keeps_single_copy:
             raise single_replica.build_node_removal_refusal(ctx.observed, f"decommissioning node {row.id}")
@@ -95,7 +105,15 @@ class DecommissionTask(Task):
         if row.is_decommissioning and not row.gossiped_replicas and not may_hold_replicas(ctx.read_health(), row.id):
             return Plan(f"{name}: node {row.id} has no replicas", self._plan_closing_earlier_operation(ctx, row, pod))
         title = f"its replicas move to other nodes; pod {pod or 'none'}"
-        decommission = NodeStep(f"decommission/{row.id}", title, "decommission", True, pod, node_id=row.id)
+        decommission = NodeStep(
+            Kind.DECOMMISSION,
+            str(row.id),
+            title=title,
+            operation=OperationName.DECOMMISSION,
+            requested=True,
+            pod=pod,
+            node_id=row.id,
+        )
         changes = {f"node/{row.id}": ("active", "decommissioned")}
         return Plan(f"{name}: decommission node {row.id} ({row.address})", (decommission,), changes=changes)
 
@@ -105,13 +123,13 @@ class DecommissionTask(Task):
         That run was killed after its work was complete, or its removal of the node is now cancelled.
         """
         operation, stays = ctx.observed.journal.operation, self.state == "active"
-        if operation.name in NODE_OPERATIONS and operation.step.endswith(f"/{row.id}"):
+        if operation.name in NODE_OPERATIONS and parse_step_id(operation.step).subject == str(row.id):
             title = f"{operation.name} of an earlier run is complete"
         elif stays and pod in ctx.observed.journal.leaving_pods:
             title = f"{pod} was leaving and now stays"
         else:
             return ()
-        return (CloseOperationStep("close", title, pod=pod, pod_stays=stays),)
+        return (CloseOperationStep(Kind.CLOSE, title=title, pod=pod, pod_stays=stays),)
 
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         # Use the row from the planning: the run is complete, and must not fail if no node answers now.

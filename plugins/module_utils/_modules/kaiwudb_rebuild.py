@@ -12,6 +12,7 @@ from ansible.module_utils.basic import AnsibleModule
 from .._backup.options import RebuildOptions
 from .._cluster.spec.allowed_values import parse_requested_options
 from .._cluster.spec.names import Names
+from .._cluster.spec.operation_names import OperationName
 from .._cluster.spec.options import Options, argument_spec
 from .._common.call import ModuleCall
 from .._common.wording import user_option_name
@@ -30,7 +31,7 @@ ARGUMENTS: ArgumentSpec = {
     **{name: kaiwudb_restore.ARGUMENTS[name] for name in ("backup", "cluster", "accept_differences", "workers")},
     "parallel": backups.CLUSTER["parallel"],
 }
-_OPERATIONS = ("create", "initialize", "reconfigure")
+_OPERATIONS = (OperationName.CREATE, OperationName.INITIALIZE, OperationName.RECONFIGURE)
 
 
 def run_module(module: AnsibleModule, call: ModuleCall) -> Result:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from shlex import quote
 
+from .._cluster.spec.operation_names import OperationName
 from .._cluster.state.engine_health import MAX_FILL_PERCENT
 from .._cluster.state.journal import Operation
 from .._cluster.state.replica_check import format_restore_names
@@ -244,13 +245,13 @@ def _find_certificate_concerns(cluster: Data) -> t.Iterator[Concern]:
 def suggest_playbook_to_continue(operation: Operation, current_replicas: int | None) -> str:
     """Return playbook and options that continue an interrupted operation; "" if the journal does not tell enough."""
     playbook = _PLAYBOOKS.get(operation.name, "")
-    if operation.name == "upgrade" and operation.image:
+    if operation.name == OperationName.UPGRADE and operation.image:
         return f"{playbook} -e kaiwudb_image={quote(operation.image)}"
-    if operation.name in ("scale_out", "scale_in") and operation.replicas is not None:
+    if operation.name in (OperationName.SCALE_OUT, OperationName.SCALE_IN) and operation.replicas is not None:
         leaving = (current_replicas or 0) - operation.replicas
         confirm = f" -e kaiwudb_confirm={leaving}" if leaving > 0 else ""
         return f"{playbook} -e kaiwudb_replicas={operation.replicas}{confirm}"
-    if operation.name in ("decommission", "recommission", "replace_node"):
-        state = " -e kaiwudb_node_state=active" if operation.name == "recommission" else ""
+    if operation.name in (OperationName.DECOMMISSION, OperationName.RECOMMISSION, OperationName.REPLACE_NODE):
+        state = " -e kaiwudb_node_state=active" if operation.name == OperationName.RECOMMISSION else ""
         return f"{playbook} -e kaiwudb_node={quote(operation.pod)}{state}" if operation.pod else ""
     return playbook

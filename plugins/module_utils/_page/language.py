@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._cluster.plan.step_kinds import Kind, parse_step_id
 from .._common.times import format_utc, to_unix_time
 from .._common.wording import pluralize
 from .model import Sentence
@@ -44,11 +45,13 @@ class Translator:
 
     def describe_step(self, step_id: str, node_id: int | None = None) -> str:
         """Return in words what a step does: `upgrade orders-2 (node 3)` for the id `upgrade/orders-2`."""
-        kind, _slash, subject = step_id.partition("/")
-        if kind in ("decommission", "recommission") and subject.isdigit():
+        kind, subject = parse_step_id(step_id)
+        if kind in (Kind.DECOMMISSION, Kind.RECOMMISSION) and subject.isdigit():
             subject = self("node", id=subject)
-        target = subject.replace("/", " ") + (f" ({self('node', id=node_id)})" if node_id else "")
-        words = STEP_WORDS[kind][self._column] if kind in STEP_WORDS else f"{kind} {{on}}"
+        target = (subject if kind else step_id).replace("/", " ")
+        if node_id:
+            target += f" ({self('node', id=node_id)})"
+        words = STEP_WORDS[kind][self._column] if kind else "{on}"
         return words.format(on=target).strip()
 
     def format_rounded_duration(self, seconds: float) -> str:

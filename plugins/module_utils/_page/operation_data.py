@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._cluster.plan.step_kinds import parse_step_id
 from .._cluster.run.result import format_replicas_left_to_move
 from .._cluster.state.journal import Operation
 from .._cluster.state.run_progress import RunProgress
@@ -37,7 +38,7 @@ def build_current_operation(
         waits: str = "",
         gates: t.Iterable[t.Any] = (),
     ) -> None:
-        node = ids.get(step_id.rpartition("/")[2])
+        node = ids.get(parse_step_id(step_id).subject)
         steps.append(
             {"id": step_id, "node": node, "state": state, "seconds": seconds, "waits": waits, "gates": list(gates)}
         )

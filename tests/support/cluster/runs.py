@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RemovalStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind, parse_step_id
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.preflight import Draft
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.run import run_task
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.task import Task
@@ -43,11 +44,11 @@ def do_step(ctx: Context, step: Step) -> None:
 def removal_step(part: str, objects: Iterable[tuple[str, str]]) -> RemovalStep:
     """Return a step of a removal that names these objects, and the claims that a wipe may create."""
     claims = [("PersistentVolumeClaim", f"datadir-kw-{ordinal}") for ordinal in range(5)]
-    return RemovalStep(f"remove/{part}", "", objects=tuple(map("/".join, (*objects, *claims))))
+    return RemovalStep(Kind.REMOVE, part, title="", objects=tuple(map("/".join, (*objects, *claims))))
 
 
 def plan_of_steps(*ids: str) -> Plan:
-    return Plan("", tuple(Step(step_id, "") for step_id in ids))
+    return Plan("", tuple(Step(*parse_step_id(step_id), title="") for step_id in ids))
 
 
 class FixedPlanTask(Task):

@@ -19,6 +19,7 @@ from ..._engine import start_command
 from ..._engine.errors import EngineError
 from ..spec import certificates, diff, manifests
 from ..spec.names import ADOPTED, FORMER, NAMESPACE, OPTIONS, ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.adopt import ForeignCluster
 from ..state.look import index_volumes_by_generated_name
@@ -32,9 +33,10 @@ from .adopted_options import (
     find_user_annotations,
 )
 from .step import AdoptionPatch, AdoptStep, Changes, LabelStep, ObjectStep, Step
+from .step_kinds import Kind
 from .volumes import resize
 
-OPERATION = "adopt"
+OPERATION = OperationName.ADOPT
 
 
 def build_adopted_statefulset(spec: Spec, found_cluster: ForeignCluster) -> dict[str, t.Any]:
@@ -123,18 +125,20 @@ def plan_adoption(spec: Spec, found_cluster: ForeignCluster, changes: Changes) -
         kinds = [patch.kind for patch in patches]
         summary = ", ".join(f"{kind} \u00d7{kinds.count(kind)}" for kind in dict.fromkeys(kinds))
         title = f"the collection finds them by their labels: {summary}"
-        steps.append(LabelStep(f"label/{name}", title, OPERATION, patches=tuple(patches)))
+        steps.append(LabelStep(Kind.LABEL, name, title=title, operation=OPERATION, patches=tuple(patches)))
     for budget, item in found_cluster.find_objects_selecting_pods("PodDisruptionBudget").items():
         if budget != found_cluster.names.budget and not found_cluster.protects_other_pods(item):
             title = f"{found_cluster.names.budget} replaces it, because a pod with two budgets cannot be evicted"
             uid = item["metadata"]["uid"]
-            steps.append(ObjectStep(f"delete/PodDisruptionBudget/{budget}", title, OPERATION, uid=uid))
+            steps.append(
+                ObjectStep(Kind.DELETE, f"PodDisruptionBudget/{budget}", title=title, operation=OPERATION, uid=uid)
+            )
             changes[f"PodDisruptionBudget/{budget}"] = ("present", None)
     title = f"the StatefulSet is created again for {pods}, which keep running"
     statefulset = build_adopted_statefulset(spec, found_cluster)
     former_selector = found_cluster.statefulset["spec"]["selector"].get("matchLabels")
     changes[f"StatefulSet/{name} selector"] = (former_selector, found_cluster.names.pod_selector)
-    return [*steps, AdoptStep(f"adopt/{name}", title, OPERATION, statefulset=statefulset)]
+    return [*steps, AdoptStep(Kind.ADOPT, name, title=title, operation=OPERATION, statefulset=statefulset)]
 
 
 def warn_of_shared_budgets(found_cluster: ForeignCluster) -> list[str]:

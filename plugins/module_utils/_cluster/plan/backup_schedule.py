@@ -15,9 +15,11 @@ from ..._common.wording import user_option_name
 from ..._kube.secrets import encode_secret
 from ..spec import backup_schedule
 from ..spec.names import IDENTITY, PROGRAM, STOPPED, annotations_of
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from .step import Changes, ObjectStep, ScheduleStep, Step, plan_deletions
+from .step_kinds import Kind
 
 _KINDS = ("CronJob", "Secret", "ServiceAccount")  # in the order of their deletion
 
@@ -130,8 +132,10 @@ def plan_backup_program_update(
     if identity and not is_changed and (identity_steps or identity != _find_recorded_fingerprint(observed)):
         title = f"a backup begins, to save the new certificates and passwords{deletions}"
         # Playbook finalize may do nothing but its own operation, which replaces certificates.
-        operation = "finalize" if spec.operations == ("finalize",) else "reconfigure"
-        return [ScheduleStep(f"schedule/{name}", title, operation, starts_backup=True)]
+        operation = (
+            OperationName.FINALIZE if spec.operations == (OperationName.FINALIZE,) else OperationName.RECONFIGURE
+        )
+        return [ScheduleStep(Kind.SCHEDULE, name, title=title, operation=operation, starts_backup=True)]
     if not (is_changed or is_outdated):
         return []
     starts_backup = is_changed or not (cronjob.get("status") or {}).get("lastSuccessfulTime")
@@ -140,13 +144,14 @@ def plan_backup_program_update(
         if starts_backup
         else "its pods get the programs of this release"
     )
-    operation = "create" if observed.statefulset is None else "reconfigure"
-    return [ScheduleStep(f"schedule/{name}", title, operation, starts_backup=starts_backup)]
+    operation = OperationName.CREATE if observed.statefulset is None else OperationName.RECONFIGURE
+    return [ScheduleStep(Kind.SCHEDULE, name, title=title, operation=operation, starts_backup=starts_backup)]
 
 
 def _changes_identity(step: Step, observed: Observed) -> bool:
     removes_password = step.subject == f"{observed.names.namespace}/{observed.names.users}"
-    return removes_password or step.id.startswith(("certificates/", "issuance/", "account/", "sql/user/"))
+    changes_user = step.kind is Kind.SQL and step.subject.startswith("user/")
+    return removes_password or changes_user or step.kind in (Kind.CERTIFICATES, Kind.ISSUANCE, Kind.ACCOUNT)
 
 
 def _changes_backup_pods(step: ObjectStep, schedule_name: str) -> bool:
@@ -171,7 +176,7 @@ def list_schedule_objects_to_delete(observed: Observed) -> list[str]:
     return [f"{kind}/{name}" for kind in _KINDS if kind in existing or (existing and is_unreadable.get(kind))]
 
 
-def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
+def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: OperationName, changes: Changes) -> list[Step]:
     """Return the steps that delete the CronJob, Secret and ServiceAccount if the backup schedule is switched off."""
     if spec.backup_schedule:
         return []
@@ -179,7 +184,7 @@ def plan_schedule_cleanup(spec: Spec, observed: Observed, operation: str, change
     return plan_deletions(objects, "there is no schedule any more", operation, requested=requested, changes=changes)
 
 
-def plan_repair_of_kept_settings(spec: Spec, observed: Observed, operation: str) -> list[Step]:
+def plan_repair_of_kept_settings(spec: Spec, observed: Observed, operation: OperationName) -> list[Step]:
     """Return the step that tells backups of another `security`, if this run does not write their settings anyway."""
     name = observed.names.scheduled_backups
     settings = _read_stored_settings(observed)
@@ -187,7 +192,15 @@ def plan_repair_of_kept_settings(spec: Spec, observed: Observed, operation: str)
         return []
     text = json.dumps({**settings, "secure": spec.is_secure}, sort_keys=True)
     patch = {"data": encode_secret({backup_schedule.SETTINGS: text})}
-    return [ObjectStep(f"repair/Secret/{name}", "backups connect as the cluster now requires", operation, patch=patch)]
+    return [
+        ObjectStep(
+            Kind.REPAIR,
+            f"Secret/{name}",
+            title="backups connect as the cluster now requires",
+            operation=operation,
+            patch=patch,
+        )
+    ]
 
 
 def plan_schedule_suspension(observed: Observed) -> list[Step]:
@@ -198,13 +211,15 @@ def plan_schedule_suspension(observed: Observed) -> list[Step]:
         return []
     patch = {"metadata": {"annotations": {STOPPED: "true"}}, "spec": {"suspend": True}}
     title = "scheduled backups wait until the cluster is started"
-    return [ObjectStep(f"repair/CronJob/{name}", title, "stop", patch=patch)]
+    return [ObjectStep(Kind.REPAIR, f"CronJob/{name}", title=title, operation=OperationName.STOP, patch=patch)]
 
 
-def plan_schedule_resumption(spec: Spec, observed: Observed, operation: str) -> list[Step]:
+def plan_schedule_resumption(spec: Spec, observed: Observed, operation: OperationName) -> list[Step]:
     """Return the step that resumes the backup CronJob, if playbook stop has suspended it."""
     name = observed.names.scheduled_backups
     if not spec.backup_schedule or STOPPED not in annotations_of(observed.objects["CronJob"].get(name)):
         return []
     patch = {"metadata": {"annotations": {STOPPED: None}}, "spec": {"suspend": False}}
-    return [ObjectStep(f"repair/CronJob/{name}", "scheduled backups go on", operation, patch=patch)]
+    return [
+        ObjectStep(Kind.REPAIR, f"CronJob/{name}", title="scheduled backups go on", operation=operation, patch=patch)
+    ]

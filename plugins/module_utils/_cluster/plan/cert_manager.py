@@ -12,10 +12,12 @@ from ..._common.wording import user_option_name
 from ..._tls import checks
 from ..spec import cert_manager, diff
 from ..spec.certificates import FILES
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pods import find_condition
 from .step import Changes, ObjectStep, Step, plan_deletions
+from .step_kinds import Kind
 
 
 def refuse_missing_cert_manager(spec: Spec, observed: Observed) -> None:
@@ -108,19 +110,25 @@ def warn_of_failed_renewals(observed: Observed) -> tuple[str, ...]:
     )
 
 
-def plan_certificate_retries(observed: Observed, desired_objects: t.Sequence[Object], operation: str) -> list[Step]:
+def plan_certificate_retries(
+    observed: Observed, desired_objects: t.Sequence[Object], operation: OperationName
+) -> list[Step]:
     """Return steps that delete and recreate failed Certificates, so that cert-manager retries at once."""
     explanation = "could not be issued, and cert-manager would only try again after an hour"
     steps: list[Step] = []
     for item in desired_objects:
         name = item["metadata"]["name"]
         if item["kind"] == "Certificate" and has_issuance_failed(observed.objects["Certificate"].get(name, {})):
-            steps.append(ObjectStep(f"delete/Certificate/{name}", explanation, operation))
-            steps.append(ObjectStep(f"create/Certificate/{name}", "requested again", operation, desired=item))
+            steps.append(ObjectStep(Kind.DELETE, f"Certificate/{name}", title=explanation, operation=operation))
+            steps.append(
+                ObjectStep(
+                    Kind.CREATE, f"Certificate/{name}", title="requested again", operation=operation, desired=item
+                )
+            )
     return steps
 
 
-def plan_cert_manager_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
+def plan_cert_manager_cleanup(spec: Spec, observed: Observed, operation: OperationName, changes: Changes) -> list[Step]:
     """Return steps that delete the objects and Secrets of cert-manager that the present options do not need."""
     desired = cert_manager.build_cert_manager_objects(spec)
     kept = {f"{kind}/{name}" for kind, name, _body in desired}

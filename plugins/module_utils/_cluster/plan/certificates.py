@@ -18,11 +18,13 @@ from ..._tls.certificates import CertificateAndKey, CertificateError, issue_cert
 from ..spec import certificates, diff, manifests
 from ..spec.certificates import APP_USER, CA, DISTRUST, FILES, Files, Phase
 from ..spec.connection_secret import parse_password_from_uri
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from . import cert_manager
 from .additions import with_additions
 from .step import CertificateStep, Changes, ObjectStep, Step
+from .step_kinds import Kind
 
 
 def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
@@ -30,12 +32,15 @@ def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[
     is_new_cluster = observed.statefulset is None
     if not spec.is_secure or (observed.secret_denied and not is_new_cluster):
         return []
-    secret, operation = f"Secret/{observed.names.certificates}", "create" if is_new_cluster else "reconfigure"
+    secret, operation = (
+        f"Secret/{observed.names.certificates}",
+        OperationName.CREATE if is_new_cluster else OperationName.RECONFIGURE,
+    )
     current_files = observed.decoded_secret_data(observed.names.certificates)
     if spec.security == "cert_manager" and (explanation := cert_manager.describe_pending_certificate(spec, observed)):
         changes[secret] = ("(not shown)" if current_files else None, "as cert-manager issues it")
         title = f"wait for cert-manager, then give all pods the new certificates: {explanation}"
-        return [Step(f"issuance/{spec.name}", title, operation)]
+        return [Step(Kind.ISSUANCE, spec.name, title=title, operation=operation)]
     external_files = _validate_external_files(spec, observed)
     if current_files.keys() >= set(FILES):
         phases = _plan_certificate_change(spec, observed, current_files, external_files)
@@ -51,8 +56,12 @@ def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[
     steps: list[Step] = []
     has_clients = not is_new_cluster or observed.rebuild is not None
     for phase in phases:
-        phase_operation = "finalize" if phase.needs_finalize and has_clients else operation
-        steps.append(CertificateStep(f"certificates/{phase.name}", phase.title, phase_operation, files=external_files))
+        phase_operation = OperationName.FINALIZE if phase.needs_finalize and has_clients else operation
+        steps.append(
+            CertificateStep(
+                Kind.CERTIFICATES, phase.name, title=phase.title, operation=phase_operation, files=external_files
+            )
+        )
     return steps
 
 
@@ -247,18 +256,25 @@ def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> l
     if not password:
         changes[f"Secret/{name}"] = (None, "created")
         title = f"user {APP_USER} gets its own password, in Secret {name}; from now on SQL without TLS is refused"
-        return [Step(f"account/{name}", title, "reconfigure" if observed.initialized else "initialize")]
+        return [
+            Step(
+                Kind.ACCOUNT,
+                name,
+                title=title,
+                operation=OperationName.RECONFIGURE if observed.initialized else OperationName.INITIALIZE,
+            )
+        ]
     if parse_password_from_uri(texts.get("uri", "")) not in ("", password):
         if len(password.encode()) > (max_bytes := password_hashes.MAX_PASSWORD_BYTES):
             explanation = f"the password in Secret {name} is longer than the database's limit of {max_bytes} bytes"
             raise Refusal(explanation, Reason.INVALID_OPTION, "Write a shorter password.", resumable=False)
         changes[f"user/{APP_USER} password"] = ("(set)", "(another one)")
         title = f"user {APP_USER} gets the new password in Secret {name}, and the old one stops working"
-        return [Step(f"account/{name}", title, "reconfigure")]
+        return [Step(Kind.ACCOUNT, name, title=title, operation=OperationName.RECONFIGURE)]
     live, ca = observed.objects["Secret"][name], observed.decoded_secret_data(observed.names.certificates).get(CA, "")
     desired = with_additions(manifests.build_connection_secret(spec, password, ca), live)
     if not diff.find_differences({"data": desired["data"]}, live):
         return []
     changes[f"Secret/{name} data"] = ("(not shown)", "(hidden, changed)")
     title, patch = "the login data for applications", diff.build_merge_patch(desired, live)
-    return [ObjectStep(f"repair/Secret/{name}", title, "reconfigure", patch=patch)]
+    return [ObjectStep(Kind.REPAIR, f"Secret/{name}", title=title, operation=OperationName.RECONFIGURE, patch=patch)]

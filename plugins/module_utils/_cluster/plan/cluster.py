@@ -12,6 +12,7 @@ from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.profiles import Profile
 from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.engine_health import EngineHealth
 from ..state.journal import NODE_OPERATIONS
@@ -38,7 +39,7 @@ from .deferred import list_deferred_steps
 from .durability import plan_durability, plan_uncompared_change, warn_of_overriding_settings, warn_of_release
 from .headline import format_headline
 from .idle_options import warn_of_idle_options
-from .interrupted import find_interrupted_step_id, plan_interrupted_step
+from .interrupted import find_interrupted_step, plan_interrupted_step
 from .plan import Plan, add_resume_step, exclude_disallowed_steps, refuse_steps_during_pause
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
@@ -167,8 +168,11 @@ def _plan_sql_objects_and_logins(
         changes.update(change.diff)
     if not observed.is_silent:
         changes.update({f"Secret/{step.subject}": step.diff for step in login_steps})
-    operation = "reconfigure" if observed.initialized else "initialize"
-    return [*(Step(f"sql/{change.id}", change.title, operation) for change in sql_changes), *login_steps]
+    operation = OperationName.RECONFIGURE if observed.initialized else OperationName.INITIALIZE
+    return [
+        *(Step(Kind.SQL, change.id, title=change.title, operation=operation) for change in sql_changes),
+        *login_steps,
+    ]
 
 
 def _list_warnings(
@@ -201,8 +205,8 @@ def _refuse_or_warn_of_risks(
 ) -> Plan:
     """Raise Refusal if an allowed step is unsafe or not confirmed. Return the plan with further warnings."""
     warnings = scale.refuse_or_warn_of_unconfirmed_scale_in(spec, observed, plan.steps)
-    allowed_ids = {step.id for step in plan.steps}
-    allowed_changes = [change for change in sql_changes if f"sql/{change.id}" in allowed_ids]
+    allowed = {step.subject for step in plan.steps if step.kind is Kind.SQL}
+    allowed_changes = [change for change in sql_changes if change.id in allowed]
     refuse_unconfirmed_deletion(allowed_changes, spec.confirm, spec.name)
     security.refuse_unsafe_security_switch(spec, observed, switch, plan.steps)
     # Also for remaining steps: a restart records all options, and the next run would take the opening for confirmed.
@@ -242,7 +246,7 @@ def _plan_statefulset_creation(
     else:
         scale.refuse_too_few_nodes_for_anti_affinity(spec, observed, kube_nodes)
         return []
-    return [Step(f"create/StatefulSet/{spec.name}", title, "create", requested=True)]
+    return [Step(Kind.CREATE, f"StatefulSet/{spec.name}", title=title, operation=OperationName.CREATE, requested=True)]
 
 
 def _plan_initialization(spec: Spec, observed: Observed) -> list[Step]:
@@ -250,16 +254,19 @@ def _plan_initialization(spec: Spec, observed: Observed) -> list[Step]:
 
     If neither is needed, return a step that waits for the pods of a new StatefulSet.
     """
-    if (not observed.initialized and not spec.single_node) or find_interrupted_step_id(
-        spec, observed
-    ) == Kind.INITIALIZE:
-        return [Step("initialize", f"once, at {observed.names.pod_name(0)}", "initialize")]
+    interrupted = find_interrupted_step(spec, observed)
+    if (not observed.initialized and not spec.single_node) or (interrupted and interrupted.kind is Kind.INITIALIZE):
+        return [
+            Step(Kind.INITIALIZE, title=f"once, at {observed.names.pod_name(0)}", operation=OperationName.INITIALIZE)
+        ]
     if not observed.journal.initialized:
         existing = "a cluster that was initialised before"
         single = "the single node, which needs no init"
         title = f"wait until it serves, and record the id of {existing if observed.initialized else single}"
-        return [Step("remember", title, "initialize")]
-    return [] if observed.statefulset is not None else [Step("settle", "wait until every pod is ready and live")]
+        return [Step(Kind.REMEMBER, title=title, operation=OperationName.INITIALIZE)]
+    return (
+        [] if observed.statefulset is not None else [Step(Kind.SETTLE, title="wait until every pod is ready and live")]
+    )
 
 
 def _plan_scaling_and_rollout(
@@ -298,14 +305,16 @@ def _plan_final_wait_and_cleanup(
         kube_node = window.get("node")
         earlier_value = window.get("was")
         title = f"the setting that was raised for the maintenance of {kube_node} goes back to {earlier_value}"
-        final_steps.append(Step("restore/window", title))
+        final_steps.append(Step(Kind.RESTORE, "window", title=title))
     unfinished_operation = observed.journal.operation.name
     staying_pods = [pod for pod in observed.journal.leaving_pods if pod in observed.expected_pods()[: spec.replicas]]
     is_over = unfinished_operation and unfinished_operation not in NODE_OPERATIONS
     has_work = any(_may_continue_operation(spec, step, unfinished_operation) for step in (*earlier_steps, *final_steps))
     if (is_over or staying_pods) and not has_work:
         title = f"{', '.join(staying_pods)} will not leave: the scale in of an earlier run is called off"
-        final_steps.append(Step("close", f"{unfinished_operation} of an earlier run is over" if is_over else title))
+        final_steps.append(
+            Step(Kind.CLOSE, title=f"{unfinished_operation} of an earlier run is over" if is_over else title)
+        )
     return final_steps
 
 
@@ -335,7 +344,7 @@ def _postpone_steps_if_paused(
         if observed.paused_by:
             return [], steps
         changes[key] = (None, "paused")
-        return [Step("pause", "later runs change nothing")], steps
+        return [Step(Kind.PAUSE, title="later runs change nothing")], steps
     if observed.paused_by and desired is None and any(not step.has(Trait.ONLY_WAITS) for step in steps):
         if any(step.requested for step in steps):
             refuse_steps_during_pause(observed, steps)
@@ -371,7 +380,7 @@ def _plan_wait_for_pods(observed: Observed, steps: t.Sequence[Step]) -> list[Ste
     # A scale out also waits for every pod, but only after it has begun. So refuse it here.
     if not waits or any(step.has(Trait.ADDS_NODE) for step in steps):
         _refuse_during_replacement_or_maintenance(observed)
-    return [] if waits else [Step("settle", "wait until every pod is ready and live")]
+    return [] if waits else [Step(Kind.SETTLE, title="wait until every pod is ready and live")]
 
 
 def _refuse_impossible_changes(spec: Spec, observed: Observed) -> None:

@@ -9,6 +9,7 @@ import typing as t
 from dataclasses import asdict, dataclass, replace
 
 from ..._common.errors import Reason, Refusal
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from .plan import Plan, playbook_for_operation
@@ -18,12 +19,12 @@ from .volumes.resize import ordinals_with_too_small_claims
 
 ROLE_CALL = "KAIWUDB_ROLE_CALL"  # the environment variable in which the action plugin passes a RoleCall
 _ROLE_BY_OPERATION = {
-    "create": "statefulset",
-    "reconfigure": "statefulset",
-    "initialize": "init",
-    "scale_out": "scale",
-    "scale_in": "scale",
-    "upgrade": "upgrade",
+    OperationName.CREATE: "statefulset",
+    OperationName.RECONFIGURE: "statefulset",
+    OperationName.INITIALIZE: "init",
+    OperationName.SCALE_OUT: "scale",
+    OperationName.SCALE_IN: "scale",
+    OperationName.UPGRADE: "upgrade",
 }
 ROLES = frozenset({"local_pv", *_ROLE_BY_OPERATION.values()})
 # Steps for what the inventory declares, in contrast to upkeep such as the renewal of certificates.
@@ -55,10 +56,10 @@ def defer_image_and_replicas(spec: Spec, observed: Observed, operations: t.Colle
     in_force = observed.options_in_force
     if observed.statefulset is None or not in_force or not observed.initialized:
         return spec
-    scaling = "scale_out" if spec.replicas > in_force["replicas"] else "scale_in"
+    scaling = OperationName.SCALE_OUT if spec.replicas > in_force["replicas"] else OperationName.SCALE_IN
     deferred = {
         name: operation
-        for name, operation in (("replicas", scaling), ("image", "upgrade"))
+        for name, operation in (("replicas", scaling), ("image", OperationName.UPGRADE))
         if operation not in operations and spec.values[name] != in_force[name]
     }
     changes = {operation: f"{name} {in_force[name]} → {spec.values[name]}" for name, operation in deferred.items()}
@@ -75,7 +76,10 @@ def assume_namespace_of_earlier_role(spec: Spec, observed: Observed) -> Spec:
 
 def list_deferred_steps(spec: Spec) -> list[Step]:
     """Return a step for each deferred operation, to list it as remaining."""
-    return [Step(operation, change, operation, requested=True) for operation, change in spec.deferred.items()]
+    return [
+        Step(Kind(operation), title=change, operation=operation, requested=True)
+        for operation, change in spec.deferred.items()
+    ]
 
 
 def refuse_or_warn_of_undone_changes(call: RoleCall, spec: Spec, observed: Observed, plan: Plan) -> list[str]:
@@ -89,7 +93,11 @@ def refuse_or_warn_of_undone_changes(call: RoleCall, spec: Spec, observed: Obser
         others = _ROLE_BY_OPERATION.keys() - spec.operations
         steps = [step for step in plan.remaining if step.operation in others and not step.is_update]
     undone = [step for step in steps if not call.has_role_for(step)]
-    wanted = [step for step in undone if step.operation != "initialize" and (step.requested or step.kind in _DECLARED)]
+    wanted = [
+        step
+        for step in undone
+        if step.operation != OperationName.INITIALIZE and (step.requested or step.kind in _DECLARED)
+    ]
     if call.strict and wanted:
         problem = "; ".join(_explain_undone_steps(call, wanted))
         remedy = (
@@ -102,9 +110,16 @@ def refuse_or_warn_of_undone_changes(call: RoleCall, spec: Spec, observed: Obser
 
 def _list_undone_volume_changes(spec: Spec, observed: Observed) -> list[Step]:
     """Return steps for fewer or larger volumes. Role local_pv needs the image only for its own pods."""
-    steps = [step for step in list_deferred_steps(spec) if step.operation == "scale_in"]
+    steps = [step for step in list_deferred_steps(spec) if step.operation == OperationName.SCALE_IN]
     if "storage_size" in spec.requested and ordinals_with_too_small_claims(spec, observed):
-        steps.append(Step("rebind", f"storage_size {spec.storage_size}", "reconfigure", requested=True))
+        steps.append(
+            Step(
+                Kind.REBIND,
+                title=f"storage_size {spec.storage_size}",
+                operation=OperationName.RECONFIGURE,
+                requested=True,
+            )
+        )
     return steps
 
 

@@ -10,6 +10,7 @@ from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._engine import durability
 from ..._engine.durability import AUTO, DEFAULT_LEVEL, SAFE_AT_LEVEL_1, SETTINGS, SYNC_FILES, WAL_LEVEL, Mode
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state import power_failure
 from ..state.journal import Journal
@@ -35,7 +36,7 @@ def is_mode_compared(spec: Spec, observed: Observed) -> bool:
     if spec.engine != "kwdb" or not is_answering or may_be_read_only:
         return False
     # Role ui and playbook pause may only reconfigure, and are not told the user's settings.
-    return set(spec.operations) != {"reconfigure"} or "durability" in spec.requested
+    return set(spec.operations) != {OperationName.RECONFIGURE} or "durability" in spec.requested
 
 
 def list_setting_changes(spec: Spec, journal: Journal, settings: t.Mapping[str, str]) -> dict[str, tuple[str, str]]:
@@ -70,13 +71,15 @@ def plan_durability(spec: Spec, observed: Observed, syncing: Syncing | None, cha
     changes.update({f"setting/{name}": values for name, values in differences.items()})
     if unfit := describe_unfit_mounts(syncing.mounts):
         changes["durability"] = (unfit, "ext4 with data=journal")
-        return [Step("durability", f"journal does not hold, so the run will fail at its end: {unfit}")]
+        return [Step(Kind.DURABILITY, title=f"journal does not hold, so the run will fail at its end: {unfit}")]
     if not differences:
         return []
     if mode is Mode.FAST and WAL_LEVEL not in differences:
-        return [Step("durability", f"{SYNC_FILES} = true, so that a power failure cannot delete older time series")]
+        return [
+            Step(Kind.DURABILITY, title=f"{SYNC_FILES} = true, so that a power failure cannot delete older time series")
+        ]
     moment = "after" if mode is Mode.FAST else "before"
-    return [Step("durability", f"{mode}: rows of time series reach the disk {moment} they are acknowledged")]
+    return [Step(Kind.DURABILITY, title=f"{mode}: rows of time series reach the disk {moment} they are acknowledged")]
 
 
 def plan_uncompared_change(
@@ -89,7 +92,7 @@ def plan_uncompared_change(
     is_needed = mode is not former or (is_repair and SYNC_FILES not in observed.journal.settings)
     if syncing or spec.engine != "kwdb" or not observed.journal.initialized or not is_needed:
         return []
-    return [Step("durability", f"{mode}, as soon as the database answers")]
+    return [Step(Kind.DURABILITY, title=f"{mode}, as soon as the database answers")]
 
 
 def refuse_unfit_mounts(observed: Observed, mounts: t.Mapping[str, Mount]) -> None:

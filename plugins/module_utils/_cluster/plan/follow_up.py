@@ -9,12 +9,13 @@ from dataclasses import replace
 
 from ..._common.wording import pluralize
 from ..._engine.series_log import CHECKPOINT_INTERVAL
+from ..spec.operation_names import OperationName
 from ..state.observed import Observed
 from ..state.snapshot import Stage
 from ..state.streams import StreamState, can_streams_start
 from .plan import Plan, stays_paused
 from .step import Step
-from .step_kinds import Trait
+from .step_kinds import Kind, Trait
 
 
 def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[StreamState] | None) -> Plan:
@@ -25,7 +26,11 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
     if stays_paused(observed, plan.steps) or plan.paused:
         return plan
     snapshot = observed.snapshot
-    if snapshot and snapshot.is_rolling_back and not any(step.operation == "upgrade" for step in plan.steps):
+    if (
+        snapshot
+        and snapshot.is_rolling_back
+        and not any(step.operation == OperationName.UPGRADE for step in plan.steps)
+    ):
         return plan  # a stream would pass over the rows that are still missing
     if (
         snapshot
@@ -33,25 +38,27 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
         and (snapshot.stage is Stage.KEPT or snapshot.is_useless)
         and observed.nodes is not None
     ):
-        plan = _insert_steps(plan, observed, 0, [Step("open", "an interrupted run has left the database read-only")])
+        plan = _insert_steps(
+            plan, observed, 0, [Step(Kind.OPEN, title="an interrupted run has left the database read-only")]
+        )
     steps: list[Step] = []
     hardened = dict(observed.journal.hardened)
     if any(step.has(Trait.MOVES_DATA) for step in plan.steps):  # such a run restores it at its end
         hardened.pop(CHECKPOINT_INTERVAL, None)
     if hardened and observed.nodes is not None and not observed.journal.switching:
-        steps.append(Step("relax", ", ".join(f"{name} is {old} again" for name, old in hardened.items())))
+        steps.append(Step(Kind.RELAX, title=", ".join(f"{name} is {old} again" for name, old in hardened.items())))
     names = ", ".join(sorted({*observed.journal.streams, *(stream.name for stream in streams or ())}))
     stops_streams = any(step.has(Trait.STOPS_STREAMS) for step in plan.steps)
     if names and stops_streams:
-        steps.append(Step("streams", f"{names}: stopped while nodes change, then started again on all nodes"))
+        steps.append(Step(Kind.STREAMS, title=f"{names}: stopped while nodes change, then started again on all nodes"))
     elif names and (plan.steps or can_streams_start(observed)):
-        steps.append(Step("streams", f"{names}: started again on all nodes"))
+        steps.append(Step(Kind.STREAMS, title=f"{names}: started again on all nodes"))
     elif streams is None and any(step.has(Trait.STOPS_ALL_PODS) for step in plan.steps):
-        steps.append(Step("streams", "started again on all nodes, if there are any"))
+        steps.append(Step(Kind.STREAMS, title="started again on all nodes, if there are any"))
     if not steps:
         return plan
     # Streams and settings that the inventory declares come later, and so have the last word.
-    end = next((index for index, step in enumerate(plan.steps) if step.id.startswith("sql/")), len(plan.steps))
+    end = next((index for index, step in enumerate(plan.steps) if step.kind is Kind.SQL), len(plan.steps))
     return replace(_insert_steps(plan, observed, end, steps), warnings=(*plan.warnings, *_warn_of_gaps(streams or ())))
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.wording import pluralize
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from .step import Step
@@ -32,12 +33,12 @@ def format_headline(spec: Spec, observed: Observed, steps: t.Sequence[Step], hel
 def _describe_step_for_headline(step: Step, spec: Spec, observed: Observed) -> str:
     if step.has(Trait.KEEPS_NODE):
         return f"{step.pod} stays"
-    if step.operation == "upgrade":
+    if step.operation == OperationName.UPGRADE:
         is_new_image = observed.image != spec.image
         return f"upgrade {observed.image} → {spec.image}" if is_new_image else f"upgrade to {spec.image}"
     size = f"{observed.replicas}→{spec.replicas}"
-    if step.operation == "scale_in":
+    if step.operation == OperationName.SCALE_IN:
         return f"scale in {size}" if observed.replicas > spec.replicas else "complete a scale in"
-    if step.operation == "scale_out":
+    if step.operation == OperationName.SCALE_OUT:
         return f"scale out {size}" if observed.replicas < spec.replicas else "complete a scale out"
     return step.operation or step.id

@@ -9,6 +9,7 @@ from dataclasses import replace
 from ..._common.errors import Reason
 from ..._engine.profiles import is_same_release, parse_image_version
 from ..spec.images import is_same_image
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pods import find_start_failure
@@ -24,8 +25,8 @@ def keep_spelling_of_image(spec: Spec, observed: Observed) -> Spec:
         return spec
     failures = filter(None, map(find_start_failure, observed.pods.values()))
     cannot_pull = any(failure.never == Reason.IMAGE_PULL for failure in failures)
-    only_upgrades = set(spec.operations) == {"upgrade"} and not spec.defer
-    if cannot_pull or only_upgrades or observed.journal.operation.name == "upgrade":
+    only_upgrades = set(spec.operations) == {OperationName.UPGRADE} and not spec.defer
+    if cannot_pull or only_upgrades or observed.journal.operation.name == OperationName.UPGRADE:
         return spec
     return replace(spec, values={**spec.values, "image": observed.image})
 

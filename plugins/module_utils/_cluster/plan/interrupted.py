@@ -7,45 +7,49 @@ from __future__ import annotations
 import typing as t
 
 from ..spec.names import ordinal_in_name
+from ..spec.operation_names import OperationName, parse_operation_name
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from .step import Step, rebuild_interrupted_step
-from .step_kinds import STEP_KINDS, Resume
+from .step_kinds import STEP_KINDS, Resume, parse_step_id
 
 
 def plan_interrupted_step(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
     """Return the step that an earlier run did not complete, unless it is planned anyway."""
-    step_id = find_interrupted_step_id(spec, observed)
-    if observed.statefulset is None or not step_id or step_id in [step.id for step in steps]:
+    step = find_interrupted_step(spec, observed)
+    if observed.statefulset is None or step is None:
         return []
-    kind, _slash, subject = step_id.partition("/")
-    operation = observed.journal.operation.name or kind
-    pod = "" if STEP_KINDS[kind].resumes is Resume.FOR_CLUSTER else subject
-    return [rebuild_interrupted_step(step_id, "was interrupted, and is completed now", operation, pod)]
+    is_planned = any((other.kind, other.subject) == (step.kind, step.subject) for other in steps)
+    return [] if is_planned else [step]
 
 
-def find_interrupted_step_id(spec: Spec, observed: Observed) -> str:
-    """Return the id of the step in which the last run was interrupted, if it still has to be completed; otherwise "".
+def find_interrupted_step(spec: Spec, observed: Observed) -> Step | None:
+    """Return the step in which the last run was interrupted, if it still has to be completed.
 
     The step may have had its effect already, such as a new pod, but no run has waited until the pod was ready.
     """
-    step = observed.journal.operation.step
-    kind, _slash, subject = step.partition("/")
+    kind, subject = parse_step_id(observed.journal.operation.step)
+    if kind is None or not _is_still_needed(spec, observed, STEP_KINDS[kind].resumes, subject):
+        return None
+    operation = parse_operation_name(observed.journal.operation.name or kind, OperationName.RECONFIGURE)
+    pod = "" if STEP_KINDS[kind].resumes is Resume.FOR_CLUSTER else subject
+    title = "was interrupted, and is completed now"
+    return rebuild_interrupted_step(kind, subject, title=title, operation=operation, pod=pod)
+
+
+def _is_still_needed(spec: Spec, observed: Observed, resumes: Resume | None, subject: str) -> bool:
     ordinal = ordinal_in_name(subject)
-    kind_of_step = STEP_KINDS.get(kind)
-    if kind_of_step is None:  # another release of the collection may have other kinds of steps
-        return ""
-    if kind_of_step.resumes is Resume.FOR_CLUSTER:
+    if resumes is Resume.FOR_CLUSTER:
         created = f"StatefulSet/{spec.name}" if observed.statefulset is not None else ""
-        return step if subject in ("", spec.name, created) else ""
-    if ordinal is None or kind_of_step.resumes is None:
-        return ""
+        return subject in ("", spec.name, created)
+    if ordinal is None or resumes is None:
+        return False
     # No pod becomes ready before the initialisation, so the step would never end.
-    if kind_of_step.resumes is Resume.WHILE_POD_STAYS and not observed.initialized:
-        return ""
+    if resumes is Resume.WHILE_POD_STAYS and not observed.initialized:
+        return False
     still_needed = {
         Resume.WHILE_POD_STAYS: ordinal < min(spec.replicas, observed.replicas),
         Resume.ONCE_POD_IS_GONE: ordinal >= observed.replicas,
         Resume.WITH_SAME_IMAGE: ordinal < spec.replicas and observed.journal.operation.image == spec.image,
     }
-    return step if still_needed[kind_of_step.resumes] else ""
+    return still_needed[resumes]

@@ -15,6 +15,7 @@ from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.wording import user_option_name
 from ..._kube import masking
 from ..spec import caches
+from ..spec.operation_names import OperationName
 from ..spec.options import FORGETTABLE, default_options
 from ..spec.spec import Spec
 from ..state.observed import Observed
@@ -53,7 +54,7 @@ def find_options_kept_from_earlier_runs(spec: Spec, observed: Observed) -> tuple
 
 
 def _sets_only_ui_or_pause(spec: Spec) -> bool:
-    if spec.strict or set(spec.operations) != {"reconfigure"} or _SET_ALONE.isdisjoint(spec.requested):
+    if spec.strict or set(spec.operations) != {OperationName.RECONFIGURE} or _SET_ALONE.isdisjoint(spec.requested):
         return False
     return all(name in _SET_ALONE for name in FORGETTABLE if name in spec.requested)
 

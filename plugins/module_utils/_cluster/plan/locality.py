@@ -11,10 +11,12 @@ from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..spec import diff, manifests
 from ..spec.names import ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.kube_nodes import localities_by_kube_node
 from ..state.observed import Observed, ordinals_to_add
 from .step import Changes, ObjectStep, Step
+from .step_kinds import Kind
 
 
 class Place(t.NamedTuple):
@@ -69,20 +71,32 @@ def plan_topology_configmap(
     title = ", ".join(f"{pod} {zone}" for pod, zone in sorted(new_zones.items()))
     changes.update({f"ConfigMap/{name} {pod}": (recorded.get(pod), zone) for pod, zone in new_zones.items()})
     if existing is None:
-        return [ObjectStep(f"create/ConfigMap/{name}", title, operation, desired=desired)] if new_zones else []
+        return (
+            [ObjectStep(Kind.CREATE, f"ConfigMap/{name}", title=title, operation=operation, desired=desired)]
+            if new_zones
+            else []
+        )
     if not diff.find_differences(desired["data"], existing.get("data"), "data"):
         return []
     patch = diff.build_merge_patch(desired, existing)
-    return [ObjectStep(f"repair/ConfigMap/{name}", title or "pods that no longer exist", operation, patch=patch)]
+    return [
+        ObjectStep(
+            Kind.REPAIR,
+            f"ConfigMap/{name}",
+            title=title or "pods that no longer exist",
+            operation=operation,
+            patch=patch,
+        )
+    ]
 
 
-def _choose_operation(spec: Spec, observed: Observed) -> str:
+def _choose_operation(spec: Spec, observed: Observed) -> OperationName:
     """Return an operation that this run allows, because the pods that it creates or restarts read the ConfigMap."""
     if observed.statefulset is None:
-        return "create"
+        return OperationName.CREATE
     if ordinals_to_add(spec, observed):
-        return "scale_out"
-    return "upgrade" if observed.image != spec.image else "reconfigure"
+        return OperationName.SCALE_OUT
+    return OperationName.UPGRADE if observed.image != spec.image else OperationName.RECONFIGURE
 
 
 def _plan_places_of_running_pods(
@@ -108,6 +122,16 @@ def _plan_places_of_running_pods(
     if name not in observed.objects["ConfigMap"]:
         desired = spec.names.build_manifest("ConfigMap", name, data=data)
         return [
-            ObjectStep(f"create/ConfigMap/{name}", title or "it tells pods their zones", operation, desired=desired)
+            ObjectStep(
+                Kind.CREATE,
+                f"ConfigMap/{name}",
+                title=title or "it tells pods their zones",
+                operation=operation,
+                desired=desired,
+            )
         ]
-    return [ObjectStep(f"repair/ConfigMap/{name}", title, operation, patch={"data": data})] if moved else []
+    return (
+        [ObjectStep(Kind.REPAIR, f"ConfigMap/{name}", title=title, operation=operation, patch={"data": data})]
+        if moved
+        else []
+    )

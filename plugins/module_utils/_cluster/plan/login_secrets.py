@@ -18,11 +18,13 @@ from ..._sql.objects.users import User
 from ..spec import cert_manager, diff, manifests
 from ..spec.certificates import CA, REPLACE
 from ..spec.login_secrets import build_login_secret, split_address
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.login_secrets import LoginSecrets
 from ..state.observed import Observed
 from .additions import with_additions
 from .step import CertificateStep, LoginStep, Step
+from .step_kinds import Kind
 
 GRANT_RIGHTS = "An administrator can grant the right with playbook kaiwudb.kubernetes.account."
 
@@ -74,8 +76,8 @@ def _plan_removal_of_passwords(spec: Spec, observed: Observed, users: t.Sequence
 
 
 def _build_step(observed: Observed, address: str, title: str, live: Object | None, desired: Object | None) -> LoginStep:
-    operation = "reconfigure" if observed.initialized else "initialize"
-    return LoginStep(f"login/{address}", title, operation, live=live, desired=desired)
+    operation = OperationName.RECONFIGURE if observed.initialized else OperationName.INITIALIZE
+    return LoginStep(Kind.LOGIN, address, title=title, operation=operation, live=live, desired=desired)
 
 
 def _refuse_unusable_secret(spec: Spec, observed: Observed, found: LoginSecrets, address: str, user: User) -> None:
@@ -95,7 +97,7 @@ def _refuse_unusable_secret(spec: Spec, observed: Observed, found: LoginSecrets,
 def refuse_ca_switch_with_outdated_logins(observed: Observed, found: LoginSecrets, steps: t.Sequence[Step]) -> None:
     """Raise Refusal if the operation `finalize` would lock out programs whose Secret may lack the new CA."""
     phase = next((step for step in steps if isinstance(step, CertificateStep)), None)
-    if phase is None or (phase.subject, phase.operation) != (REPLACE.name, "finalize"):
+    if phase is None or (phase.subject, phase.operation) != (REPLACE.name, OperationName.FINALIZE):
         return
     if found.denied:
         cause = f"this account lacks rights for Secret {', '.join(found.denied)}, which must have the new CA by now"

@@ -16,15 +16,17 @@ from ..._common.times import parse_duration
 from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..spec.names import CORDONED, annotations_of
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed, are_all_pods_serving
 from ..state.scheduling import CORDON_TAINT, tolerates_cordon
 from ..state.volumes import kube_node_of
 from .plan import Plan
 from .step import Changes, MaintenanceStep, Step
+from .step_kinds import Kind
 from .volumes.claims import refuse_loss_of_terminating_volumes
 
-OPERATION = "maintain_node"
+OPERATION = OperationName.MAINTAIN_NODE
 STORE_DEAD_SETTING = "server.time_until_store_dead"
 MIN_STORE_DEAD_SECONDS = 75  # the database refuses smaller values
 
@@ -63,9 +65,10 @@ def _is_dead_node_timeout_extended(window: Object, kube_node: str, needed_second
 
 
 def _build_maintenance_step(
-    kube_node: str, kind: str, title: str, step_class: type[MaintenanceStep] = MaintenanceStep, **fields: t.Any
+    kube_node: str, kind: Kind, title: str, step_class: type[MaintenanceStep] = MaintenanceStep, **fields: t.Any
 ) -> Step:
-    return step_class(f"{kind}/{fields.get('pod') or kube_node}", title, OPERATION, kube_node=kube_node, **fields)
+    subject = fields.get("pod") or kube_node
+    return step_class(kind, subject, title=title, operation=OPERATION, kube_node=kube_node, **fields)
 
 
 def plan_kube_node_drain(
@@ -86,9 +89,9 @@ def plan_kube_node_drain(
     is_affected = pods or _pods_with_volume_on(observed, node_name)
     if is_affected and spec.is_replicated and not _is_dead_node_timeout_extended(window, node_name, dead_after_seconds):
         title = f"{STORE_DEAD_SETTING} is raised until the node is back"
-        steps.append(build_step("extend", title, seconds=dead_after_seconds, pods=tuple(pods)))
+        steps.append(build_step(Kind.EXTEND, title, seconds=dead_after_seconds, pods=tuple(pods)))
     if not kube_node["spec"].get("unschedulable"):
-        steps.append(build_step("cordon", "no new pods"))
+        steps.append(build_step(Kind.CORDON, "no new pods"))
         changes[f"Node/{node_name} spec.unschedulable"] = (None, True)
     effect = "stays Pending until it is uncordoned" if spec.storage == "local" else "moves to where its volume can go"
     if spec.single_replica:
@@ -100,14 +103,14 @@ def plan_kube_node_drain(
     for index, pod in enumerate(pods):
         if must_wait or index:
             title = "until every other pod serves"
-            steps.append(build_step("return", title, CordonedStep, ignored_pods=tuple(pods[index:])))
+            steps.append(build_step(Kind.RETURN, title, CordonedStep, ignored_pods=tuple(pods[index:])))
         uid = observed.pods[pod]["metadata"]["uid"]
-        steps.append(build_step("evict", f"within its disruption budget; {effect}", CordonedStep, pod=pod, uid=uid))
+        steps.append(build_step(Kind.EVICT, f"within its disruption budget; {effect}", CordonedStep, pod=pod, uid=uid))
     refuse_loss_of_terminating_volumes(observed, steps)
     # An earlier run may have been killed after the last eviction, before it checked the ranges.
     if not steps and observed.journal.operation.name == OPERATION:
-        last_check = build_step("kept", "every range has its majority", CordonedStep)
-        steps = [last_check if spec.is_replicated else Step("close", "completes an earlier run")]
+        last_check = build_step(Kind.KEPT, "every range has its majority", CordonedStep)
+        steps = [last_check if spec.is_replicated else Step(Kind.CLOSE, title="completes an earlier run")]
     summary = f"drain {node_name} of {', '.join(pods)}" if pods else f"drain {node_name}"
     return Plan(f"{spec.name}: {summary if steps else 'nothing to do'}", tuple(steps), changes=changes)
 
@@ -138,7 +141,7 @@ def plan_end_of_maintenance(spec: Spec, observed: Observed, node_name: str, kube
     is_cordoned = kube_node is not None and kube_node["spec"].get("unschedulable")
     # This step also removes the annotation, if somebody has uncordoned the node by hand.
     if kube_node is not None and is_cordoned_by_collection(kube_node):
-        steps.append(build_step("uncordon", "allow pods again", UndoStep))
+        steps.append(build_step(Kind.UNCORDON, "allow pods again", UndoStep))
         changes = {f"Node/{node_name} spec.unschedulable": (True, None)} if is_cordoned else {}
     elif is_cordoned:
         for pod in _pods_with_volume_on(observed, node_name):
@@ -148,10 +151,10 @@ def plan_end_of_maintenance(spec: Spec, observed: Observed, node_name: str, kube
                 raise Refusal(explanation, Reason.CORDONED_BY_OTHERS, remedy, node=pod)
     if not window or window.get("node") == node_name:  # pods on another node in maintenance do not come back now
         if not are_all_pods_serving(observed):
-            steps.append(build_step("return", "until every pod is ready and live"))
+            steps.append(build_step(Kind.RETURN, "until every pod is ready and live"))
         if window:
-            steps.append(build_step("restore", f"{STORE_DEAD_SETTING} back to {window.get('was')}", UndoStep))
+            steps.append(build_step(Kind.RESTORE, f"{STORE_DEAD_SETTING} back to {window.get('was')}", UndoStep))
         if steps or observed.journal.operation.name == OPERATION:
-            steps.append(build_step("whole", "until all ranges are whole"))
+            steps.append(build_step(Kind.WHOLE, "until all ranges are whole"))
     summary = f"take {node_name} back" if steps else "nothing to do"
     return Plan(f"{spec.name}: {summary}", tuple(steps), changes=changes)

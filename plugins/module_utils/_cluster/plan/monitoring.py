@@ -7,6 +7,7 @@ from __future__ import annotations
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
 from ..spec.monitoring import MONITORS
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from .step import Changes, Step, plan_deletions
@@ -33,7 +34,7 @@ def list_prometheus_objects_to_delete(observed: Observed) -> list[str]:
     return [f"{kind}/{name}" for kind in reversed(MONITORS) for name in sorted(observed.objects[kind])]
 
 
-def plan_monitoring_cleanup(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
+def plan_monitoring_cleanup(spec: Spec, observed: Observed, operation: OperationName, changes: Changes) -> list[Step]:
     """Return the steps that remove the monitoring objects that option `monitoring` no longer wants."""
     names, requested = observed.names, "monitoring" in spec.requested
     unused_objects = []

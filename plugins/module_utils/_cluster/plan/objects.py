@@ -20,6 +20,7 @@ from ..spec.backup_schedule import mount_identity
 from ..spec.cert_manager import KINDS as CERT_MANAGER_KINDS
 from ..spec.monitoring import MONITORS
 from ..spec.names import CLOSED, OPTIONS, annotations_of, ordinal_in_name, without_argo_annotations
+from ..spec.operation_names import OperationName
 from ..spec.options import BY_NAME, default_options
 from ..spec.spec import Spec
 from ..state.observed import Observed
@@ -27,12 +28,13 @@ from ..state.pods import claim_names_of, find_database_container
 from . import backup_schedule, cert_manager, monitoring, rollout
 from .additions import with_additions
 from .step import Changes, ObjectStep, Step, plan_deletions
+from .step_kinds import Kind
 from .volumes import migration, resize
 
 
 def plan_objects(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:
     """Return the steps that create, repair or delete the cluster's objects, except its StatefulSet and volumes."""
-    operation = "create" if observed.statefulset is None else "reconfigure"
+    operation = OperationName.CREATE if observed.statefulset is None else OperationName.RECONFIGURE
     monitoring.refuse_missing_prometheus_operator(spec, observed)
     cert_manager.refuse_missing_cert_manager(spec, observed)
     backup_schedule.refuse_schedule_without_location(spec, observed)
@@ -98,7 +100,7 @@ def warn_of_open_http_port(spec: Spec, profile: Profile) -> tuple[str, ...]:
 
 def warn_of_unreadable_app_secret(spec: Spec, observed: Observed) -> tuple[str, ...]:
     """Return a warning if the Secret for applications is skipped, because the account may not read Secrets."""
-    if not observed.secret_denied or spec.is_secure or "reconfigure" not in spec.operations:
+    if not observed.secret_denied or spec.is_secure or OperationName.RECONFIGURE not in spec.operations:
         return ()
     return (
         f"{spec.name}: this account may not read Secrets in namespace {spec.namespace}, so Secret "
@@ -131,11 +133,19 @@ def _plan_namespace_creation(spec: Spec, observed: Observed, changes: Changes) -
         remedy = f"Create it, or set {user_option_name('create_namespace')} to true."
         raise Refusal(f"namespace {spec.namespace} does not exist", Reason.NAMESPACE_MISSING, remedy, resumable=False)
     changes[f"Namespace/{spec.namespace}"] = (None, "created")
-    return [Step(f"create/Namespace/{spec.namespace}", "it does not exist", "create", requested=True)]
+    return [
+        Step(
+            Kind.CREATE,
+            f"Namespace/{spec.namespace}",
+            title="it does not exist",
+            operation=OperationName.CREATE,
+            requested=True,
+        )
+    ]
 
 
 def _plan_creation_or_repair(
-    desired: Object, earlier: Object | None, observed: Observed, operation: str, changes: Changes
+    desired: Object, earlier: Object | None, observed: Observed, operation: OperationName, changes: Changes
 ) -> list[Step]:
     """Return the step that creates a missing object or corrects a changed one; [] if there is nothing to do.
 
@@ -145,7 +155,9 @@ def _plan_creation_or_repair(
     existing = observed.objects[kind].get(name)
     if existing is None:
         changes[f"{kind}/{name}"] = (None, "created")
-        return [ObjectStep(f"create/{kind}/{name}", "it does not exist", operation, desired=desired)]
+        return [
+            ObjectStep(Kind.CREATE, f"{kind}/{name}", title="it does not exist", operation=operation, desired=desired)
+        ]
     if kind == "Service":
         desired = _keep_existing_port_names(desired, existing, observed)
         if observed.snapshot and observed.snapshot.sealed:  # only the step that lets clients write may open it
@@ -158,23 +170,33 @@ def _plan_creation_or_repair(
     for path, values in differences.items():
         changes[f"{kind}/{name} {path}"] = _hide_secret_values(kind, path, values)
     summary = ", ".join(sorted(differences))
-    return [ObjectStep(f"repair/{kind}/{name}", summary, operation, patch=diff.build_merge_patch(desired, existing))]
+    return [
+        ObjectStep(
+            Kind.REPAIR,
+            f"{kind}/{name}",
+            title=summary,
+            operation=operation,
+            patch=diff.build_merge_patch(desired, existing),
+        )
+    ]
 
 
-def _plan_recreation_of_edited_pods(observed: Observed, operation: str) -> list[Step]:
+def _plan_recreation_of_edited_pods(observed: Observed, operation: OperationName) -> list[Step]:
     """Return steps that delete pods which are down because somebody edited their image, and wait for the new pods."""
     pods = rollout.find_pods_down_after_image_edit(observed)
     if not pods:
         return []
     explanation = "down since its image was edited: its StatefulSet creates it again"
     pod_deletions = [
-        ObjectStep(f"delete/Pod/{pod}", explanation, operation, uid=observed.pods[pod]["metadata"]["uid"])
+        ObjectStep(
+            Kind.DELETE, f"Pod/{pod}", title=explanation, operation=operation, uid=observed.pods[pod]["metadata"]["uid"]
+        )
         for pod in pods
     ]
-    return [*pod_deletions, Step("settle", f"until {', '.join(pods)} serve{'' if pods[1:] else 's'} again")]
+    return [*pod_deletions, Step(Kind.SETTLE, title=f"until {', '.join(pods)} serve{'' if pods[1:] else 's'} again")]
 
 
-def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> list[Step]:
+def _plan_saving_of_options(spec: Spec, observed: Observed, operation: OperationName) -> list[Step]:
     """Return the step that saves the current options in the StatefulSet's annotation.
 
     Return [] if the annotation is up to date, or if pods restart, because the restart saves the options itself.
@@ -190,7 +212,16 @@ def _plan_saving_of_options(spec: Spec, observed: Observed, operation: str) -> l
     patch = {"metadata": {"annotations": {OPTIONS: desired}}}
     has_other_mode = "durability" in spec.requested and spec.durability != observed.stored_options.get("durability")
     title = f"record durability {spec.durability}" if has_other_mode else "record the present options"
-    return [ObjectStep(f"repair/StatefulSet/{spec.name}", title, operation, requested=has_other_mode, patch=patch)]
+    return [
+        ObjectStep(
+            Kind.REPAIR,
+            f"StatefulSet/{spec.name}",
+            title=title,
+            operation=operation,
+            requested=has_other_mode,
+            patch=patch,
+        )
+    ]
 
 
 def _has_same_options(recorded: str | None, desired: str) -> bool:
@@ -201,7 +232,9 @@ def _has_same_options(recorded: str | None, desired: str) -> bool:
     )
 
 
-def _plan_deletion_of_unused_objects(spec: Spec, observed: Observed, operation: str, changes: Changes) -> list[Step]:
+def _plan_deletion_of_unused_objects(
+    spec: Spec, observed: Observed, operation: OperationName, changes: Changes
+) -> list[Step]:
     """Return the steps that delete the Services and the NetworkPolicy that this run switches off."""
     names = observed.names
     objects = {
@@ -233,12 +266,13 @@ def warn_of_unusual_node_ports(spec: Spec, steps: t.Sequence[Step]) -> tuple[str
 
 def plan_wait_for_node_port(observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
     """Return a step that waits for the node port of the UI, if one of `steps` creates or changes its Service."""
-    name, ids = observed.names.ui, [step.id for step in steps]
-    is_port_new = f"create/Service/{name}" in ids or f"repair/Service/{name}" in ids
+    name = observed.names.ui
+    is_port_new = any(step.writes_object("Service") and step.subject == f"Service/{name}" for step in steps)
+    will_serve = observed.initialized or any(step.kind is Kind.INITIALIZE for step in steps)
     is_closed = observed.snapshot and observed.snapshot.sealed
-    if not is_port_new or is_closed or not (observed.initialized or "initialize" in ids):
+    if not is_port_new or is_closed or not will_serve:
         return []
-    return [Step(f"answer/{name}", "until the HTTP port answers on the Kubernetes nodes")]
+    return [Step(Kind.ANSWER, name, title="until the HTTP port answers on the Kubernetes nodes")]
 
 
 def _keep_existing_port_names(desired: Object, existing: Object, observed: Observed) -> Object:
@@ -270,7 +304,7 @@ def _hide_secret_values(kind: str, path: str, values: tuple[t.Any, t.Any]) -> tu
     return None if before is None else "(not shown)", None if after is None else "(hidden, changed)"
 
 
-def _plan_pod_relabeling(observed: Observed, pod_name: str, pod: Object, operation: str) -> Step:
+def _plan_pod_relabeling(observed: Observed, pod_name: str, pod: Object, operation: OperationName) -> Step:
     """Return the step that restores the labels of a pod, so that the StatefulSet controller adopts it again.
 
     Raise Refusal if the pod does not use a volume of this cluster.
@@ -284,4 +318,4 @@ def _plan_pod_relabeling(observed: Observed, pod_name: str, pod: Object, operati
         raise Refusal(explanation, Reason.FOREIGN_OBJECT, remedy, resumable=False)
     desired = {**observed.names.labels, **observed.names.pod_selector}
     title, patch = "the labels of a pod that uses a volume of this cluster", {"metadata": {"labels": desired}}
-    return ObjectStep(f"repair/Pod/{pod_name}", title, operation, pod=pod_name, patch=patch)
+    return ObjectStep(Kind.REPAIR, f"Pod/{pod_name}", title=title, operation=operation, pod=pod_name, patch=patch)

@@ -11,6 +11,7 @@ from ..._common.errors import Reason, Refusal
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
 from ..gates.gate import Gate, format_gate_lines
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pause import build_pause_refusal
@@ -132,7 +133,7 @@ def add_resume_step(spec: Spec, observed: Observed, plan: Plan) -> Plan:
     if not (observed.paused_by and "paused" in spec.requested and spec.paused is False):
         return plan
     changes = {**plan.changes, f"StatefulSet/{spec.name} paused": ("paused", None)}
-    return replace(plan, steps=(Step("resume", f"paused {observed.paused_by}"), *plan.steps), changes=changes)
+    return replace(plan, steps=(Step(Kind.RESUME, title=f"paused {observed.paused_by}"), *plan.steps), changes=changes)
 
 
 def stays_paused(observed: Observed, steps: t.Sequence[Step]) -> bool:
@@ -158,10 +159,15 @@ def add_warning_of_pause(spec: Spec, observed: Observed, plan: Plan) -> Plan:
 
 
 # The playbook that allows an operation. All other operations are allowed by playbook deploy.
-_PLAYBOOKS = {"scale_in": "scale", "upgrade": "upgrade", "finalize": "finalize", "remove": "remove"}
+_PLAYBOOKS = {
+    OperationName.SCALE_IN: "scale",
+    OperationName.UPGRADE: "upgrade",
+    OperationName.FINALIZE: "finalize",
+    OperationName.REMOVE: "remove",
+}
 
 
-def playbook_for_operation(operation: str) -> str:
+def playbook_for_operation(operation: OperationName) -> str:
     return _PLAYBOOKS.get(operation, "deploy")
 
 
@@ -183,7 +189,7 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
         if step.has(Trait.ADDS_NODE) and step not in disallowed_steps and prerequisite:
             raise _build_prerequisite_refusal(spec, step, prerequisite, node=step.pod)
     # All steps after the initialisation need it. Other steps do not depend on each other.
-    initialization = next((step for step in disallowed_steps if step.id == "initialize"), None)
+    initialization = next((step for step in disallowed_steps if step.kind is Kind.INITIALIZE), None)
     end = plan.steps.index(initialization) if initialization else len(plan.steps)
     if initialization and (
         requested_step := next((step for step in plan.steps[end:] if step in requested_steps), None)
@@ -207,7 +213,8 @@ def _name_changed_object(step: Step, spec: Spec) -> str:
 def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
     step_id = step.id
     playbook = playbook_for_operation(step.operation)
-    if "upgrade" in spec.operations and step.operation == "reconfigure":  # deploy would refuse the new image
+    if OperationName.UPGRADE in spec.operations and step.operation == OperationName.RECONFIGURE:
+        # Deploy would refuse the new image.
         playbook += f" first, with the old {user_option_name('image')}"
     explanation = f"{step_id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
     remedy = (
@@ -223,7 +230,7 @@ def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, **fa
     operations = ", ".join(spec.operations)
     condition = f"{prerequisite.id} of an earlier run must be completed first"
     playbook = "scale"
-    if prerequisite.id == "initialize":
+    if prerequisite.kind is Kind.INITIALIZE:
         condition = "the cluster must be initialised first"
         playbook = "deploy"
     explanation = f"{step_id} is needed, but {condition}, and this run is limited to the operations {operations}"

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, Refusal
 from ..gates import remove as removal
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pause import build_pause_refusal
@@ -19,6 +20,7 @@ from .deletions import name_storage
 from .plan import Plan, exclude_disallowed_steps
 from .snapshot import plan_deletion
 from .step import RemovalStep, Step, plan_deletions
+from .step_kinds import Kind
 
 _KEEPING_DATA = ("retain", "archive")  # values of option `volumes`
 
@@ -58,22 +60,18 @@ def plan_removal(
     if observed.snapshot and observed.statefulset:
         _refuse_to_keep_unfinished_stores(spec, observed.snapshot)
         if observed.snapshot.method is Method.VOLUME_SNAPSHOTS or spec.volumes in _KEEPING_DATA:
-            steps.append(replace(plan_deletion(observed.snapshot, "remove"), requested=True))
+            steps.append(replace(plan_deletion(observed.snapshot, OperationName.REMOVE), requested=True))
     # The StatefulSet goes first, because it would create the pods again.
     if observed.statefulset:
-        steps.append(_build_removal_step("remove/statefulset", spec.name, _name_all(observed, "StatefulSet")))
+        steps.append(_build_removal_step("statefulset", spec.name, _name_all(observed, "StatefulSet")))
     if observed.pods:
         claims = [] if are_claims_kept else _name_all(observed, "PersistentVolumeClaim")
-        steps.append(
-            _build_removal_step("remove/pods", ", ".join(sorted(observed.pods)), _name_all(observed, "Pod") + claims)
-        )
+        steps.append(_build_removal_step("pods", ", ".join(sorted(observed.pods)), _name_all(observed, "Pod") + claims))
     if observed.claims and not are_claims_kept:
         steps.append(_plan_claim_removal(spec, observed, erased_claims))
     if logins:
         secrets = [f"Secret/{address.removeprefix(spec.namespace + '/')}" for address in logins]
-        steps.append(
-            _build_removal_step("remove/logins", ", ".join(f"Secret/{address}" for address in logins), secrets)
-        )
+        steps.append(_build_removal_step("logins", ", ".join(f"Secret/{address}" for address in logins), secrets))
     # cert-manager would create a missing Secret again, so its objects go before the Secrets.
     steps += _plan_object_deletions(cert_manager.list_cert_manager_objects_to_delete(observed))
     others = [
@@ -83,29 +81,27 @@ def plan_removal(
         if f"{kind}/{name}" not in kept_passwords
     ]
     if others:
-        steps.append(_build_removal_step("remove/objects", ", ".join(others), others))
+        steps.append(_build_removal_step("objects", ", ".join(others), others))
     steps += _plan_object_deletions(monitoring.list_prometheus_objects_to_delete(observed))
     if observed.volumes and not is_kind_kept["PersistentVolume"]:
         title = f"{spec.volumes} {', '.join(sorted(observed.volumes))}"
         storage = name_storage(spec, observed, ordinals_of(observed.volumes), spec.volumes)
-        steps.append(
-            _build_removal_step("remove/volumes", title, storage, policy=spec.volumes, local=spec.storage == "local")
-        )
+        steps.append(_build_removal_step("volumes", title, storage, policy=spec.volumes, local=spec.storage == "local"))
     if observed.objects["ConfigMap"]:
         records = [
             f"Lease/{observed.names.backup}",
             f"ConfigMap/{observed.names.journal}",
             *_name_all(observed, "ConfigMap"),
         ]
-        steps.append(_build_removal_step("remove/journal", observed.names.journal, records))
+        steps.append(_build_removal_step("journal", observed.names.journal, records))
     if has_lock and not steps:
-        steps.append(_build_removal_step("remove/lock", observed.names.lock, ()))
+        steps.append(_build_removal_step("lock", observed.names.lock, ()))
     # Kept claims would be deleted with the namespace. Kept local volumes need it too: erasing them later takes pods.
     needs_namespace = are_claims_kept or kept_passwords or (observed.volumes and is_kind_kept["PersistentVolume"])
     if observed.namespace and observed.owns_namespace and not needs_namespace:
         steps.append(
             _build_removal_step(
-                "remove/namespace", f"{spec.namespace}, if nothing else is in it", [f"Namespace/{spec.namespace}"]
+                "namespace", f"{spec.namespace}, if nothing else is in it", [f"Namespace/{spec.namespace}"]
             )
         )
     changes = {
@@ -142,12 +138,12 @@ def _plan_claim_removal(spec: Spec, observed: Observed, erased_claims: t.Collect
     local = spec.storage == "local"
     storage = name_storage(spec, observed, ordinals_of(observed.claims), spec.volumes)
     if spec.volumes == "wipe" or (spec.volumes == "archive" and not local):  # this needs more rights
-        return _build_removal_step("remove/claims", title, storage, policy=spec.volumes, local=local)
-    return _build_removal_step("remove/claims", title, storage)
+        return _build_removal_step("claims", title, storage, policy=spec.volumes, local=local)
+    return _build_removal_step("claims", title, storage)
 
 
 def _plan_object_deletions(objects: t.Iterable[str]) -> list[Step]:
-    return plan_deletions(objects, "with the cluster", "remove", requested=True)
+    return plan_deletions(objects, "with the cluster", OperationName.REMOVE, requested=True)
 
 
 def _name_all(observed: Observed, kind: str) -> list[str]:
@@ -155,9 +151,18 @@ def _name_all(observed: Observed, kind: str) -> list[str]:
 
 
 def _build_removal_step(
-    step_id: str, title: str, objects: t.Iterable[str], *, policy: str = "", local: bool = False
+    part: str, title: str, objects: t.Iterable[str], *, policy: str = "", local: bool = False
 ) -> Step:
-    return RemovalStep(step_id, title, "remove", objects=tuple(objects), requested=True, policy=policy, local=local)
+    return RemovalStep(
+        Kind.REMOVE,
+        part,
+        title=title,
+        operation=OperationName.REMOVE,
+        objects=tuple(objects),
+        requested=True,
+        policy=policy,
+        local=local,
+    )
 
 
 def refuse_unconfirmed_removal(options: t.Mapping[str, t.Any]) -> None:

@@ -18,6 +18,7 @@ from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..spec import volume_manifests
 from ..spec.names import ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.engine_health import EngineHealth, may_hold_replicas
 from ..state.kube_nodes import zones_by_kube_node
@@ -39,11 +40,12 @@ from ..state.volumes import has_lost_volume, is_retired, kube_node_of
 from .locality import plan_topology_configmap
 from .plan import Plan
 from .step import Changes, KubeNodeChoice, ReplaceStep, Step
+from .step_kinds import Kind
 from .volumes import missing_directories, placement
 from .volumes.make import build_volume_step
 from .volumes.placement import build_volume_table
 
-OPERATION = "replace_node"
+OPERATION = OperationName.REPLACE_NODE
 
 
 def plan_replacement(
@@ -84,13 +86,14 @@ def plan_replacement(
     lost_rows = [rows_by_id[node_id] for node_id in lost_node.ids if node_id in rows_by_id]
     ids_to_decommission = tuple(row.id for row in lost_rows if not row.is_decommissioning)
 
-    def build_step(kind: str, title: str, **fields: t.Any) -> ReplaceStep:
-        step_id = f"{kind}/{pod}"
-        return ReplaceStep(step_id, title, OPERATION, pod=pod, local=local, lost_node=lost_node, loss=loss, **fields)
+    def build_step(kind: Kind, title: str, **fields: t.Any) -> ReplaceStep:
+        return ReplaceStep(
+            kind, pod, title=title, operation=OPERATION, pod=pod, local=local, lost_node=lost_node, loss=loss, **fields
+        )
 
     if loss.kind == Loss.NONE and target_kube_node not in ("", loss.kube_node) and continued is None:
         # The node is not lost, so this step's gate refuses the plan and says what to do first.
-        refused_step = build_step("decommission_lost", loss.explanation)
+        refused_step = build_step(Kind.DECOMMISSION_LOST, loss.explanation)
         return Plan(f"{spec.name}: replace {pod}", (refused_step,), lost_node=lost_node)
     is_repair = lost_node.kind == Loss.DAMAGED
     has_new_node = serves_with_new_store(observed, lost_node)
@@ -110,13 +113,13 @@ def plan_replacement(
     if ids_to_decommission:
         cause = "the other nodes copy its ranges" if is_repair else loss.explanation
         title = f"decommission node {', '.join(map(str, ids_to_decommission))}: {cause}"
-        giving_up.append(build_step("decommission_lost", title, ids=ids_to_decommission))
+        giving_up.append(build_step(Kind.DECOMMISSION_LOST, title, ids=ids_to_decommission))
     if releases_volume:
         title = f"delete claim {observed.names.claim_name(ordinal)} and pod {pod}"
         title += " by force" if loss.needs_forced_deletion else ""
         title += _describe_what_happens_to_old_volume(spec, observed, ordinal, keeps_volume=keeps_volume)
         policy = "archive" if not local and spec.volumes == "archive" else ""  # it needs the right to patch volumes
-        giving_up.insert(0 if is_repair else len(giving_up), build_step("release_volume", title, policy=policy))
+        giving_up.insert(0 if is_repair else len(giving_up), build_step(Kind.RELEASE_VOLUME, title, policy=policy))
     steps: list[Step] = []
     if giving_up:
         first, *others = giving_up
@@ -126,16 +129,16 @@ def plan_replacement(
         is_cleaned = continued and _was_new_directory_cleaned(spec, observed, ordinal, choice.node)
         if spec.volumes in ("archive", "wipe") and not is_cleaned:
             title = f"{spec.volumes} old data of this pod on {choice.node}"
-            steps.append(build_step("clean_directory", title, kube_node=choice.node))
+            steps.append(build_step(Kind.CLEAN_DIRECTORY, title, kube_node=choice.node))
         volume_steps, volume_table = _plan_new_volume(spec, observed, ordinal, choice, kube_nodes, changes)
         steps += volume_steps
     if not has_new_node:
-        steps.append(build_step("join", f"{pod} comes back empty, as a new node"))
+        steps.append(build_step(Kind.JOIN, f"{pod} comes back empty, as a new node"))
     lost_ids = ", ".join(map(str, lost_node.ids))
     # This step is also needed after an earlier run that came this far, to check and record the end.
     if steps or continued or any(may_hold_replicas(health, row.id) for row in lost_rows):
         is_empty = f"node {lost_ids} has no replicas and " if lost_ids else ""
-        steps.append(build_step("drained", f"wait until {is_empty}all ranges are whole"))
+        steps.append(build_step(Kind.DRAINED, f"wait until {is_empty}all ranges are whole"))
     waiting = tuple(missing_directories.list_possibly_missing_directories(spec, observed))
     if not steps:
         return Plan(f"{spec.name}: nothing to replace, {pod} serves: {loss.explanation}", (), waiting=waiting)

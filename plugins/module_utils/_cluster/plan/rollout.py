@@ -18,6 +18,7 @@ from ..._engine.profiles import (
 )
 from ..._kube import masking
 from ..spec.names import ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..spec.options import OPTIONS
 from ..spec.spec import Spec
 from ..state import releases, revisions
@@ -27,6 +28,7 @@ from ..state.observed import Observed
 from ..state.pods import is_being_deleted, is_pod_ready
 from . import restart_batches, single_replica
 from .step import Changes, PullImageStep, ReleaseVersionStep, RestartStep, SettingStep, Step
+from .step_kinds import Kind, parse_step_id
 
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 
@@ -61,7 +63,7 @@ def restart_id_to_continue(requested_options: t.Mapping[str, t.Any], observed: O
     journal = observed.journal
     former_id = str(observed.stored_options.get("restart_id") or "")
     are_times = all(map(_TIME.fullmatch, (former_id, str(requested_options.get("restart_id")))))
-    if journal.operation.name != "reconfigure" or not are_times:
+    if journal.operation.name != OperationName.RECONFIGURE or not are_times:
         return ""
     # A run that was killed right after it wrote the template has not recorded the option yet.
     is_recorded = journal.options.get("restart_id") == former_id
@@ -76,8 +78,14 @@ def _is_options_only_rollout_unfinished(spec: Spec, observed: Observed) -> bool:
     """
     journal = observed.journal
     last_operation = journal.operation or [Operation(), *journal.history][-1]
-    is_unfinished = last_operation.step.startswith("reconfigure/") or last_operation.outcome == Outcome.HELD
-    return last_operation.name == "reconfigure" and is_unfinished and last_operation.origin.get("image") == spec.image
+    is_unfinished = (
+        parse_step_id(last_operation.step).kind is Kind.RECONFIGURE or last_operation.outcome == Outcome.HELD
+    )
+    return (
+        last_operation.name == OperationName.RECONFIGURE
+        and is_unfinished
+        and last_operation.origin.get("image") == spec.image
+    )
 
 
 def list_outdated_pods(spec: Spec, observed: Observed) -> list[str]:
@@ -90,7 +98,10 @@ def list_outdated_pods(spec: Spec, observed: Observed) -> list[str]:
     is_status_current = revisions.is_processed_by_controller(observed.statefulset)
     # A run may have been killed right after it wrote the template. Then treat all pods as outdated: whether a pod is new already
     # is checked when its turn comes.
-    is_template_unseen = not is_status_current and observed.journal.operation.name in ("upgrade", "reconfigure")
+    is_template_unseen = not is_status_current and observed.journal.operation.name in (
+        OperationName.UPGRADE,
+        OperationName.RECONFIGURE,
+    )
     all_outdated = bool(changed_template_options(spec, observed)) or is_template_unseen
     has_wanted_image = observed.image == spec.image
     edited_pods = find_pods_down_after_image_edit(observed) if has_wanted_image and not all_outdated else []
@@ -169,7 +180,7 @@ def plan_rollout(
     edited = {pod for pod in image_by_pod if revisions.differs_from_statefulset_image(observed, observed.pods[pod])}
     needs_other_image = any(image != spec.image for pod, image in image_by_pod.items() if pod not in edited)
     upgrade = has_new_image or (needs_other_image and not _is_options_only_rollout_unfinished(spec, observed))
-    operation = "upgrade" if upgrade else "reconfigure"
+    operation = OperationName.UPGRADE if upgrade else OperationName.RECONFIGURE
     # Otherwise this run only continues a rollout that was held or interrupted.
     requested = bool(options) or (upgrade and "image" in spec.requested)
     if has_new_image:
@@ -185,6 +196,7 @@ def plan_rollout(
     }
     nodes_to_pull = tuple(sorted(nodes)) if upgrade and spec.pre_pull else ()
     new_image = spec.image if upgrade else f"{spec.image}, because somebody edited the image of the pod"
+    kind = Kind.UPGRADE if upgrade else Kind.RECONFIGURE
     steps: list[RestartStep] = []
     for pod in pods:
         node = observed.database_node_of(pod)
@@ -192,7 +204,7 @@ def plan_rollout(
         if upgrade or pod in edited:
             summary = f"{image_by_pod.get(pod, 'no pod')} → {new_image}" + "".join(f", {name}" for name in options)
         title = f"node {node.id if node else 'unknown'}: {summary}"
-        step = RestartStep(f"{operation}/{pod}", title, operation, requested, pod)
+        step = RestartStep(kind, pod, title=title, operation=operation, requested=requested, pod=pod)
         steps.append(replace(step, options=tuple(options), pre_pull=nodes_to_pull))
     is_stuck = upgrade and releases.is_upgrade_stuck(observed)
     if spec.single_replica or (upgrade and spec.upgrades_offline) or is_full_restart_interrupted or is_stuck:
@@ -208,10 +220,12 @@ def plan_rollout(
     if not set(nodes_to_pull) <= kube_nodes_that_pulled_image(observed, spec.image):
         title = f"run {spec.image} once on {', '.join(nodes_to_pull)}"
         kube_node_by_pod = {pod: node for node, pod in nodes.items()}
-        preparing_steps.append(PullImageStep("prepull", title, operation, kube_node_by_pod=kube_node_by_pod))
+        preparing_steps.append(
+            PullImageStep(Kind.PREPULL, title=title, operation=operation, kube_node_by_pod=kube_node_by_pod)
+        )
     if upgrade and not is_stuck and _must_hold_back_cluster_version(spec, observed, profile):
         title = "hold the cluster version, so that the upgrade can be undone"
-        preparing_steps.append(Step("preserve", title, operation))
+        preparing_steps.append(Step(Kind.PRESERVE, title=title, operation=operation))
     return [*preparing_steps, *restarts], [*held_steps]
 
 
@@ -225,7 +239,9 @@ def _plan_restarts_one_by_one(
     pods = [step.pod for step in steps]
     reverted_pods = _find_pods_to_revert(observed, pods)
     title = "down with the new template, goes back to the old one"
-    revert_steps = [replace(step, id=f"revert/{step.pod}", title=title) for step in steps if step.pod in reverted_pods]
+    revert_steps = [
+        replace(step, kind=Kind.REVERT, subject=step.pod, title=title) for step in steps if step.pod in reverted_pods
+    ]
     already_restarted = min(observed.replicas, spec.replicas) - len(steps)
     count = max(0, spec.pause_after - already_restarted) if spec.pause_after else len(steps)
     restarts = [replace(step, later_pods=tuple(pods[number:count])) for number, step in enumerate(steps[:count], 1)]
@@ -242,9 +258,10 @@ def _plan_settings_required_by_upgrade(spec: Spec, observed: Observed, profile: 
     needs = {need for build in builds for need in check_version_change(profile, build, target).needs}
     return [
         SettingStep(
-            f"setting/{need.setting}",
-            f"{need.value} for {need.seconds} s, because {spec.image} needs it",
-            "upgrade",
+            Kind.SETTING,
+            need.setting,
+            title=f"{need.value} for {need.seconds} s, because {spec.image} needs it",
+            operation=OperationName.UPGRADE,
             needs=need,
         )
         for need in sorted(needs)
@@ -278,7 +295,7 @@ def must_query_held_cluster_version(spec: Spec, observed: Observed, profile: Pro
     """Return whether planning must ask the database if its cluster version is held (preserve_downgrade_option)."""
     if observed.nodes is None or not observed.initialized or spec.single_node:
         return False
-    if observed.journal.unfinalized or "finalize" in spec.operations:
+    if observed.journal.unfinalized or OperationName.FINALIZE in spec.operations:
         return True
     has_rollout = observed.image != spec.image or bool(list_outdated_pods(spec, observed))
     return has_rollout and _may_raise_cluster_version(spec, observed, profile)
@@ -304,11 +321,11 @@ def plan_upgrade_finalization(
     The step raises the cluster version. If the image has the same version, it only releases the hold.
     """
     held = observed.journal.unfinalized
-    if not held and not any(step.id == "preserve" for step in earlier_steps):
+    if not held and not any(step.kind is Kind.PRESERVE for step in earlier_steps):
         return []
     image_version = find_newest_cluster_version(profile, parse_image_version(spec.image))
     if held and (held.get("image") == spec.image or image_version == held.get("version")):
         title = f"cluster version {held.get('version')} is no longer held, because {spec.image} has the same one"
-        return [ReleaseVersionStep("release", title, "upgrade", is_upgrade_undone=True)]
+        return [ReleaseVersionStep(Kind.RELEASE, title=title, operation=OperationName.UPGRADE, is_upgrade_undone=True)]
     title = "raise the cluster version; after this the upgrade cannot be undone"
-    return [ReleaseVersionStep("finalize", title, "finalize")]
+    return [ReleaseVersionStep(Kind.FINALIZE, title=title, operation=OperationName.FINALIZE)]

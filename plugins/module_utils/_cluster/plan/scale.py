@@ -11,6 +11,7 @@ from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.parse import NodeRow
 from ..spec.names import CLUSTER_ID, annotations_of, ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..spec.pod_template import build_database_pod_template
 from ..spec.spec import Spec
 from ..state import volumes
@@ -19,7 +20,7 @@ from ..state.observed import Observed, ordinals_to_add
 from ..state.store_identity import identity_from_annotations
 from .machines import may_get_more_machines
 from .step import Changes, NodeStep, ScaleOutStep, Step
-from .step_kinds import Trait
+from .step_kinds import Kind, Trait
 from .volumes import old_stores
 
 
@@ -95,9 +96,19 @@ def plan_recommissioning(spec: Spec, observed: Observed) -> list[Step]:
             stays = requested and pod not in journal.replacing and not journal.was_decommissioned(pod)
         if node is not None and node.is_decommissioning and stays and (was_scaled_in or _can_run(observed, pod, node)):
             title = f"node {node.id} was leaving and now stays"
-            operation = "create" if is_statefulset_missing else "scale_in"
+            operation = OperationName.CREATE if is_statefulset_missing else OperationName.SCALE_IN
             is_requested = requested and was_scaled_in
-            steps.append(NodeStep(f"recommission/{pod}", title, operation, is_requested, pod, node_id=node.id))
+            steps.append(
+                NodeStep(
+                    Kind.RECOMMISSION,
+                    pod,
+                    title=title,
+                    operation=operation,
+                    requested=is_requested,
+                    pod=pod,
+                    node_id=node.id,
+                )
+            )
     return steps
 
 
@@ -118,7 +129,18 @@ def plan_scale_in(spec: Spec, observed: Observed, changes: Changes) -> list[Step
         node = observed.database_node_of(pod)
         storage_name = f"volume {observed.names.volume_name(ordinal)}" if local else "claim"
         title = f"node {node.id if node else 'unknown'} leaves, {storage_name}: {spec.volumes}"
-        steps.append(Step(f"scale_in/{pod}", title, "scale_in", requested, pod, local=local, policy=spec.volumes))
+        steps.append(
+            Step(
+                Kind.SCALE_IN,
+                pod,
+                title=title,
+                operation=OperationName.SCALE_IN,
+                requested=requested,
+                pod=pod,
+                local=local,
+                policy=spec.volumes,
+            )
+        )
     if spec.replicas < observed.replicas:
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (observed.replicas, spec.replicas)
     return steps
@@ -171,7 +193,17 @@ def plan_scale_out(spec: Spec, observed: Observed, changes: Changes) -> list[Ste
         elif spec.single_replica:
             remark = ", for new tables only"
         title = f"replicas {ordinal} → {size}{remark}"
-        steps.append(ScaleOutStep(f"scale_out/{pod}", title, "scale_out", True, pod, replicas=size))
+        steps.append(
+            ScaleOutStep(
+                Kind.SCALE_OUT,
+                pod,
+                title=title,
+                operation=OperationName.SCALE_OUT,
+                requested=True,
+                pod=pod,
+                replicas=size,
+            )
+        )
     if steps:
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (observed.replicas, spec.replicas)
     return steps

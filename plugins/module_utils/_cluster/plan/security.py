@@ -11,11 +11,12 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import user_option_name
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from . import rollout, single_replica
 from .step import Changes, RestartStep, Step
-from .step_kinds import Trait
+from .step_kinds import Kind, Trait
 from .volumes import resize
 
 # Objects that other programs use to connect. They change after the database nodes.
@@ -35,7 +36,16 @@ def plan_security_switch(spec: Spec, observed: Observed, changes: Changes) -> li
     if is_interrupted:
         title = "was interrupted: all pods start with it"
     requested = "security" in spec.requested
-    return [RestartStep(f"security/{spec.name}", title, "reconfigure", requested, options=("security",))]
+    return [
+        RestartStep(
+            Kind.SECURITY,
+            spec.name,
+            title=title,
+            operation=OperationName.RECONFIGURE,
+            requested=requested,
+            options=("security",),
+        )
+    ]
 
 
 def split_steps_before_and_after_switch(
@@ -44,10 +54,10 @@ def split_steps_before_and_after_switch(
     """Divide steps into those that come before the switch between insecure and secure, and those that come after it."""
     if not switch_steps:
         return list(steps), []
-    kinds = {step.id: step.subject.partition("/")[0] for step in steps if step.kind_properties.object_verb == "patch"}
+    later_steps = [step for step in steps if any(map(step.writes_object, _KINDS_AFTER_SWITCH))]
     # Steps for the StatefulSet itself are left out, because the switch writes its annotations together with the template.
-    earlier_steps = [step for step in steps if kinds.get(step.id) not in (*_KINDS_AFTER_SWITCH, "StatefulSet")]
-    return earlier_steps, [step for step in steps if kinds.get(step.id) in _KINDS_AFTER_SWITCH]
+    earlier_steps = [step for step in steps if step not in later_steps and not step.writes_object("StatefulSet")]
+    return earlier_steps, later_steps
 
 
 def refuse_unsafe_security_switch(

@@ -13,24 +13,24 @@ import typing as t
 
 from ..._common.errors import Reason, Refusal
 from ..._common.wording import pluralize, user_option_name
+from ..spec.operation_names import OperationName, parse_operation_name
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.releases import is_upgrade_stuck
 from .step import RestartStep, Step
-from .step_kinds import Trait
+from .step_kinds import Kind, Trait
 
-KIND = "full_stop"
 LOST_DISK_WARNING = "a lost disk is lost data"
 OUTAGE_NOTICE = "THE WHOLE CLUSTER STOPS for about half a minute, then all pods start together"
 
 
 def is_full_restart_interrupted(observed: Observed) -> bool:
     """Return whether an earlier run has stopped all pods and was interrupted before they were back."""
-    return observed.journal.switching.get("kind") == KIND
+    return observed.journal.switching.get("kind") == Kind.FULL_STOP
 
 
 def plan_restart_of_all_pods_at_once(
-    spec: Spec, observed: Observed, steps: t.Sequence[RestartStep], operation: str
+    spec: Spec, observed: Observed, steps: t.Sequence[RestartStep], operation: OperationName
 ) -> list[RestartStep]:
     """Return the step that restarts all pods at once. Raise Refusal if `pause_after` is set.
 
@@ -41,18 +41,32 @@ def plan_restart_of_all_pods_at_once(
         explanation = f"{user_option_name('pause_after')}: {problem}"
         raise Refusal(explanation, Reason.INVALID_OPTION, "Leave it out.", option="pause_after", resumable=False)
     options, nodes_to_pull = (steps[0].options, steps[0].pre_pull) if steps else ((), ())
-    summary = f"{observed.image} → {spec.image}" if operation == "upgrade" else ", ".join(options) or "new template"
+    summary = (
+        f"{observed.image} → {spec.image}"
+        if operation == OperationName.UPGRADE
+        else ", ".join(options) or "new template"
+    )
     # After the template is written, only the journal knows that this is an upgrade.
-    operation = str(observed.journal.switching.get("operation") or operation)
+    operation = parse_operation_name(observed.journal.switching.get("operation", ""), operation)
     title = f"{summary}: {OUTAGE_NOTICE}"
     if is_full_restart_interrupted(observed):
         title = "was interrupted: all pods start with the new template"
     elif is_upgrade_stuck(observed):
         title = f"the old pods crash and the database is down: all of them start with {spec.image} at once"
-    elif operation == "upgrade" and observed.image == spec.image:
+    elif operation == OperationName.UPGRADE and observed.image == spec.image:
         title = f"the rest of the upgrade to {spec.image}: {OUTAGE_NOTICE}"
     requested = any(step.requested for step in steps)
-    return [RestartStep(f"{KIND}/{spec.name}", title, operation, requested, options=options, pre_pull=nodes_to_pull)]
+    return [
+        RestartStep(
+            Kind.FULL_STOP,
+            spec.name,
+            title=title,
+            operation=operation,
+            requested=requested,
+            options=options,
+            pre_pull=nodes_to_pull,
+        )
+    ]
 
 
 def refuse_node_removal_or_unconfirmed_outage(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> None:

@@ -12,6 +12,7 @@ from ..._engine.durability import Mode
 from ..._engine.profiles import Profile
 from ..._engine.release_pairs import parse_release_in_tag
 from ..._kube.masking import mask_diff
+from ..spec.operation_names import OperationName
 from ..spec.options import OPTIONS
 from ..spec.spec import Spec
 from ..state.observed import Observed, are_all_pods_serving
@@ -19,6 +20,7 @@ from ..state.sleep import build_stopped_refusal
 from . import backup_schedule, certificates, objects, rollout
 from .plan import Plan, add_resume_step, exclude_disallowed_steps
 from .step import Changes, RestartStep, Step
+from .step_kinds import Kind
 from .volumes import lost_volumes, make
 
 
@@ -29,7 +31,10 @@ def plan_cluster_stop(spec: Spec, observed: Observed) -> Plan:
     if observed.stopped_since and not observed.pods and not observed.journal.operation:
         return Plan(f"{spec.name}: stopped since {observed.stopped_since}", ())
     title = f"all {pluralize(observed.replicas, 'node')} end together; volumes, certificates and addresses stay"
-    steps = (*backup_schedule.plan_schedule_suspension(observed), RestartStep(f"stop/{spec.name}", title, "stop"))
+    steps = (
+        *backup_schedule.plan_schedule_suspension(observed),
+        RestartStep(Kind.STOP, spec.name, title=title, operation=OperationName.STOP),
+    )
     changes = {f"StatefulSet/{spec.name} spec.replicas": (observed.replicas, 0)}
     return Plan(f"{spec.name}: stop", steps, changes=changes)
 
@@ -49,7 +54,7 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
         repair_steps = [step for step in object_steps if step.subject == f"Service/{spec.names.name}"]
         certificate_steps = certificates.plan_certificates(spec, observed, changes)
         # A CA that is still trusted is only removed by playbook finalize.
-        repair_steps += [step for step in certificate_steps if step.operation != "finalize"]
+        repair_steps += [step for step in certificate_steps if step.operation != OperationName.FINALIZE]
         repair_steps += lost_volumes.plan_recreation_of_deleted_volumes(spec, observed)
         repair_steps += [
             make.plan_volume_reuse(spec, observed, ordinal, volume, can_check_directory=True)
@@ -57,13 +62,13 @@ def plan_cluster_start(spec: Spec, observed: Observed, profile: Profile) -> Plan
             if observed.claim(ordinal) is None and (volume := observed.volume(ordinal)) is not None
         ]
         changes[f"StatefulSet/{spec.name} spec.replicas"] = (0, observed.replicas)
-    was_interrupted = observed.journal.operation.name in ("start", "stop")
+    was_interrupted = observed.journal.operation.name in (OperationName.START, OperationName.STOP)
     needs_start = observed.stopped_since or was_interrupted or not are_all_pods_serving(observed)
     title = f"{pluralize(observed.replicas, 'node')} with the same data; then wait until all ranges are whole"
     steps = [
-        *(replace(step, operation="start") for step in repair_steps),
-        *([Step(f"start/{spec.name}", title, "start")] if needs_start else ()),
-        *backup_schedule.plan_schedule_resumption(spec, observed, "start"),
+        *(replace(step, operation=OperationName.START) for step in repair_steps),
+        *([Step(Kind.START, spec.name, title=title, operation=OperationName.START)] if needs_start else ()),
+        *backup_schedule.plan_schedule_resumption(spec, observed, OperationName.START),
     ]
     return Plan(f"{spec.name}: {'start' if steps else 'runs already'}", tuple(steps), changes=changes)
 
@@ -96,11 +101,15 @@ def plan_change_of_stopped_cluster(spec: Spec, observed: Observed, profile: Prof
     }
     # The pods of backups have the same placement.
     steps = [
-        step for step in objects.plan_objects(spec, observed, profile, {}) if step.id.startswith("repair/CronJob/")
+        step
+        for step in objects.plan_objects(spec, observed, profile, {})
+        if step.kind is Kind.REPAIR and step.writes_object("CronJob")
     ]
-    operation = "upgrade" if "image" in changed else "reconfigure"
+    operation = OperationName.UPGRADE if "image" in changed else OperationName.RECONFIGURE
     title = f"{', '.join(changed)}: for the next start"
-    steps.append(RestartStep(f"amend/{spec.name}", title, operation, requested=True, options=tuple(options)))
+    steps.append(
+        RestartStep(Kind.AMEND, spec.name, title=title, operation=operation, requested=True, options=tuple(options))
+    )
     warning = (
         f"{spec.name} stays stopped, and only the options of its pods change. Run playbook start, then this again."
     )
@@ -116,7 +125,8 @@ def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:
         raise Refusal(
             f"{operation} of {observed.names.name} was interrupted while it restarted all nodes",
             Reason.INTERRUPTED,
-            ways or f"Complete it first: run playbook {'upgrade' if operation == 'upgrade' else 'deploy'} again.",
+            ways
+            or f"Complete it first: run playbook {'upgrade' if operation == OperationName.UPGRADE else 'deploy'} again.",
         )
 
 

@@ -14,6 +14,7 @@ from ..._common.types import Object
 from ..._common.wording import pluralize
 from ..._engine.profiles import Profile
 from ..spec.names import annotations_of
+from ..spec.operation_names import OperationName
 from ..spec.snapshot import COPY_SPEED, FULLEST_DISK
 from ..spec.spec import Spec
 from ..state.observed import Observed
@@ -102,7 +103,7 @@ def explain_lack_of_room(stores: t.Sequence[StoreSpace], earlier: Snapshot | Non
 
 
 def find_offline_upgrade(plan: Plan) -> RestartStep | None:
-    steps = (step for step in plan.steps if step.kind is Kind.FULL_STOP and step.operation == "upgrade")
+    steps = (step for step in plan.steps if step.kind is Kind.FULL_STOP and step.operation == OperationName.UPGRADE)
     return t.cast("RestartStep | None", next(steps, None))
 
 
@@ -113,18 +114,18 @@ def add_snapshot_steps(
     steps, upgrade, earlier = list(plan.steps), find_offline_upgrade(plan), observed.snapshot
     if snapshot and upgrade:
         position = steps.index(upgrade)
-        replaced = [plan_deletion(earlier, "upgrade")] if earlier and earlier != snapshot else []
+        replaced = [plan_deletion(earlier, OperationName.UPGRADE)] if earlier and earlier != snapshot else []
         probe = [] if is_probed else _plan_probe(snapshot)
         steps[position : position + 1] = [*probe, *replaced, *_plan_snapshot_and_trial(spec, upgrade, snapshot)]
     last = snapshot or earlier
     if last and not (plan.paused or plan.held or stays_paused(observed, plan.steps)):
         is_over = not snapshot and (last.is_useless or spec.image != last.target)
-        if is_over and "upgrade" in spec.operations:
-            if observed.journal.operation.name == "upgrade":  # it ends with the deletion
+        if is_over and OperationName.UPGRADE in spec.operations:
+            if observed.journal.operation.name == OperationName.UPGRADE:  # it ends with the deletion
                 steps = [step for step in steps if step.kind is not Kind.CLOSE]
-            steps.append(plan_deletion(last, "upgrade"))
-        elif "finalize" in spec.operations and (snapshot or not last.is_upgrading):
-            steps.append(plan_deletion(last, "finalize"))
+            steps.append(plan_deletion(last, OperationName.UPGRADE))
+        elif OperationName.FINALIZE in spec.operations and (snapshot or not last.is_upgrading):
+            steps.append(plan_deletion(last, OperationName.FINALIZE))
     if steps == list(plan.steps):
         return plan
     changes = {**plan.changes, **_describe_change(spec, earlier, last if steps[-1].kind is not Kind.DISCARD else None)}
@@ -140,12 +141,12 @@ def _plan_probe(snapshot: Snapshot) -> list[Step]:
     if snapshot.method is not Method.VOLUME_SNAPSHOTS or snapshot.id:
         return []
     title = f"take and restore VolumeSnapshots of class {snapshot.snapshot_class} as a test, while clients write"
-    return [SnapshotStep("probe", title, "upgrade", snapshot=snapshot)]
+    return [SnapshotStep(Kind.PROBE, title=title, operation=OperationName.UPGRADE, snapshot=snapshot)]
 
 
 def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapshot) -> list[Step]:
     title = f"all pods start with {spec.image}, and clients write when all serve; otherwise the snapshot returns"
-    trial = replace(upgrade, id=f"trial/{spec.name}", title=title)
+    trial = replace(upgrade, kind=Kind.TRIAL, subject=spec.name, title=title)
     if snapshot.stage is not Stage.TAKING:
         return [trial]
     seconds, speed = float(_FIXED_SECONDS), ""
@@ -157,13 +158,23 @@ def _plan_snapshot_and_trial(spec: Spec, upgrade: RestartStep, snapshot: Snapsho
     downtime = f"adds about {format_rounded_duration(seconds)} of downtime{speed}"
     title = f"THE WHOLE CLUSTER STOPS; {snapshot.method}: {snapshot.describe_space()}; {downtime}"
     taking = SnapshotStep(
-        f"snapshot/{spec.name}", title, "upgrade", options=upgrade.options, pre_pull=upgrade.pre_pull, snapshot=snapshot
+        Kind.SNAPSHOT,
+        spec.name,
+        title=title,
+        operation=OperationName.UPGRADE,
+        options=upgrade.options,
+        pre_pull=upgrade.pre_pull,
+        snapshot=snapshot,
     )
     return [taking, trial]
 
 
-def plan_deletion(snapshot: Snapshot, operation: str) -> Step:
-    return Step("discard", f"the snapshot of {snapshot.since or 'this upgrade'}, and the way back with it", operation)
+def plan_deletion(snapshot: Snapshot, operation: OperationName) -> Step:
+    return Step(
+        Kind.DISCARD,
+        title=f"the snapshot of {snapshot.since or 'this upgrade'}, and the way back with it",
+        operation=operation,
+    )
 
 
 def plan_rollback(
@@ -185,19 +196,30 @@ def plan_rollback(
     if saves_first:
         title = "restore the volumes" if snapshot.method is Method.VOLUME_SNAPSHOTS else "check the snapshot"
         title += ", and back up while clients still write" if loads else ""
-        steps.append(Step("save", f"for the rollback to {snapshot.image}: {title}", "upgrade", requested=True))
+        steps.append(
+            Step(
+                Kind.SAVE,
+                title=f"for the rollback to {snapshot.image}: {title}",
+                operation=OperationName.UPGRADE,
+                requested=True,
+            )
+        )
     if snapshot.stage is not Stage.LOADING or observed.journal.switching or snapshot.failure:
         title = f"THE WHOLE CLUSTER STOPS, then {snapshot.image} starts with the stores of {snapshot.since}"
         if loads and not snapshot.is_rolling_back:
             title = f"shut out writers and back up the rest; {title}"
-        steps.append(RestartStep(f"rollback/{spec.name}", title, "upgrade", requested=True, options=options))
+        steps.append(
+            RestartStep(
+                Kind.ROLLBACK, spec.name, title=title, operation=OperationName.UPGRADE, requested=True, options=options
+            )
+        )
     if not snapshot.failure:
         title = "declared users and objects" + (", then the rows of time series since the upgrade" if loads else "")
-        steps.append(Step("reload", title, "upgrade", requested=True))
+        steps.append(Step(Kind.RELOAD, title=title, operation=OperationName.UPGRADE, requested=True))
         steps += [
-            step for step in rollout.plan_upgrade_finalization(spec, observed, profile, ()) if step.id == "release"
+            step for step in rollout.plan_upgrade_finalization(spec, observed, profile, ()) if step.kind is Kind.RELEASE
         ]
-        steps.append(replace(plan_deletion(snapshot, "upgrade"), title="what is left of the newer stores"))
+        steps.append(replace(plan_deletion(snapshot, OperationName.UPGRADE), title="what is left of the newer stores"))
     headline = f"{spec.name}: roll back to {snapshot.image} as of {snapshot.since}, {pluralize(len(steps), 'step')}"
     changes |= _describe_change(spec, snapshot, None)
     return exclude_disallowed_steps(Plan(headline, tuple(steps), changes=changes), spec)
@@ -205,7 +227,7 @@ def plan_rollback(
 
 def plan_giving_up(spec: Spec, snapshot: Snapshot) -> Plan:
     title = f"{spec.image} starts again with its own stores; no row is lost, and the snapshot stays"
-    step = Step(f"give_up/{spec.name}", title, "upgrade", requested=True)
+    step = Step(Kind.GIVE_UP, spec.name, title=title, operation=OperationName.UPGRADE, requested=True)
     changes = {f"StatefulSet/{spec.name} image": (snapshot.image, spec.image)}
     return Plan(f"{spec.name}: give up the rollback to {snapshot.image}", (step,), changes=changes)
 

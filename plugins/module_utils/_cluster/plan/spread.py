@@ -8,6 +8,7 @@ from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.stuck_ranges import SPLIT_INTERVAL, SPLITS_ALL
 from .step import Changes, Step
+from .step_kinds import Kind
 
 
 def plan_range_split_setting(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
@@ -23,4 +24,4 @@ def plan_range_split_setting(spec: Spec, observed: Observed, changes: Changes) -
         return []
     changes[f"setting/{SPLIT_INTERVAL}"] = (None, SPLITS_ALL)
     title = f"{SPLIT_INTERVAL} = {SPLITS_ALL}, so that ranges of small time series tables get all their copies"
-    return [Step("spread", title)]
+    return [Step(Kind.SPREAD, title=title)]

@@ -9,13 +9,14 @@ one looks at the cluster, plans again, and so finds the steps that are left.
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 
 from ..._common.types import Object
 from ..._engine.profiles import RequiredSetting
 from ..spec.names import ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..state.snapshot import Snapshot
-from .step_kinds import STEP_KINDS, Kind, StepKind, Trait, kind_of_step
+from .step_kinds import STEP_KINDS, Kind, StepKind, Trait
 
 if t.TYPE_CHECKING:
     from ..state.lost_node import PodDiagnosis, Replacement
@@ -28,23 +29,21 @@ Changes = dict[str, tuple[t.Any, t.Any]]
 class Step:
     """One step of a plan. `kind_properties` has the properties that all steps of its kind share."""
 
-    id: str
+    kind: Kind
+    subject: str = ""  # what it acts on, such as a pod, or an object as KIND/NAME
+    _: KW_ONLY
     title: str
-    operation: str = ""  # the entry of option `operations` that allows it; "": always allowed
+    operation: OperationName = OperationName.NONE  # the entry of option `operations` that allows it
     requested: bool = False  # whether the user asked for it in this run: if it is not allowed, the run is refused
     pod: str = ""  # the pod that it changes
-    policy: str = field(default="", kw_only=True)  # the value of option `volumes`, if it gives up a claim or volume
-    local: bool = field(default=False, kw_only=True)  # whether it touches a local volume
-    is_update: bool = field(default=False, kw_only=True)  # whether only another release of the collection causes it
+    policy: str = ""  # the value of option `volumes`, if it gives up a claim or volume
+    local: bool = False  # whether it touches a local volume
+    is_update: bool = False  # whether only another release of the collection causes it
 
     @property
-    def kind(self) -> Kind:
-        return Kind(kind_of_step(self.id))
-
-    @property
-    def subject(self) -> str:
-        """The part of the id after the slash: what the step acts on, such as `kw-3` in `scale_out/kw-3`."""
-        return self.id.partition("/")[2]
+    def id(self) -> str:
+        """The name of the step in the journal, in results and in messages."""
+        return f"{self.kind}/{self.subject}" if self.subject else str(self.kind)
 
     @property
     def ordinal(self) -> int:
@@ -63,10 +62,14 @@ class Step:
 
     def creates_object(self, object_kind: str) -> bool:
         """Return whether the step creates an object of this kind, such as `StatefulSet`."""
-        return self.id.startswith(f"create/{object_kind}/")
+        return self.kind is Kind.CREATE and self.writes_object(object_kind)
+
+    def writes_object(self, object_kind: str) -> bool:
+        """Return whether the step creates or repairs an object of this kind."""
+        return self.kind in (Kind.CREATE, Kind.REPAIR) and self.subject.startswith(f"{object_kind}/")
 
     def to_module_result(self) -> dict[str, t.Any]:
-        result = {"id": self.id, "title": self.title, "operation": self.operation, "pod": self.pod}
+        result = {"id": self.id, "title": self.title, "operation": str(self.operation), "pod": self.pod}
         return {**result, "update": True} if self.is_update else result
 
 
@@ -80,13 +83,20 @@ class ObjectStep(Step):
 
 
 def plan_deletions(
-    objects: t.Iterable[str], title: str, operation: str, *, requested: bool = False, changes: Changes | None = None
+    objects: t.Iterable[str],
+    title: str,
+    operation: OperationName,
+    *,
+    requested: bool = False,
+    changes: Changes | None = None,
 ) -> list[Step]:
     """Return steps that delete objects. Each object is given as kind and name, such as `Service/kw`.
 
     If `changes` is given, add the deletions to it.
     """
-    steps: list[Step] = [ObjectStep(f"delete/{name}", title, operation, requested=requested) for name in objects]
+    steps: list[Step] = [
+        ObjectStep(Kind.DELETE, name, title=title, operation=operation, requested=requested) for name in objects
+    ]
     if changes is not None:
         changes.update({step.subject: ("present", None) for step in steps})
     return steps
@@ -272,7 +282,7 @@ class MaintenanceStep(Step):
 
 
 # Classes of steps that the journal can show as interrupted, by kind. All others are of class Step.
-_CLASS_BY_KIND: t.Mapping[str, type[Step]] = {
+_CLASS_BY_KIND: t.Mapping[Kind, type[Step]] = {
     Kind.SCALE_OUT: ScaleOutStep,
     Kind.UPGRADE: RestartStep,
     Kind.RECONFIGURE: RestartStep,
@@ -280,6 +290,6 @@ _CLASS_BY_KIND: t.Mapping[str, type[Step]] = {
 }
 
 
-def rebuild_interrupted_step(step_id: str, title: str, operation: str, pod: str) -> Step:
+def rebuild_interrupted_step(kind: Kind, subject: str, *, title: str, operation: OperationName, pod: str) -> Step:
     """Rebuild a step that an earlier run did not complete, so that this run can complete it."""
-    return _CLASS_BY_KIND.get(kind_of_step(step_id), Step)(step_id, title, operation, pod=pod)
+    return _CLASS_BY_KIND.get(kind, Step)(kind, subject, title=title, operation=operation, pod=pod)

@@ -70,7 +70,7 @@ _REMOVE = (
 
 
 class Kind(StrEnum):
-    """The part of a step's id before the slash."""
+    """What a step does."""
 
     CREATE = "create"
     REPAIR = "repair"
@@ -201,8 +201,7 @@ class StepKind:
 _INTERRUPTS_NODES = {Trait.DISRUPTIVE, Trait.REFRESHES_STATE, Trait.WAITS, Trait.STOPS_STREAMS}
 _EMPTIES_NODE = {Trait.MOVES_DATA, Trait.EMPTIES_NODE, Trait.NEEDS_COPIES}
 
-# The keys are also looked up with texts from journals, in which another release may have written other kinds.
-STEP_KINDS: t.Mapping[str, StepKind] = {
+STEP_KINDS: t.Mapping[Kind, StepKind] = {
     # Objects, and steps that wait, or end or pause the work.
     Kind.CREATE: StepKind(traits={Trait.HARMLESS}, object_verb="patch", resumes=Resume.FOR_CLUSTER),
     Kind.REPAIR: StepKind(traits={Trait.HARMLESS}, object_verb="patch"),
@@ -425,14 +424,25 @@ STEP_KINDS: t.Mapping[str, StepKind] = {
 }
 
 
-def kind_of_step(step_id: str) -> str:
-    """Return the part of a step's id before the slash, such as `upgrade` for `upgrade/kw-2`."""
-    return step_id.partition("/")[0]
+class StepId(t.NamedTuple):
+    """The kind and the subject of a step, which the journal, the handover and results hold as `KIND/SUBJECT`."""
+
+    kind: Kind | None  # None: no step, or a kind that only another release of the collection has
+    subject: str
+
+    def has(self, trait: Trait) -> bool:
+        return self.kind is not None and trait in STEP_KINDS[self.kind].traits
+
+
+def parse_step_id(text: str) -> StepId:
+    """Parse the id of a step, such as `upgrade/kw-2`. No other code takes an id apart."""
+    kind, _slash, subject = text.partition("/")
+    return StepId(Kind(kind) if kind in STEP_KINDS else None, subject)
 
 
 def format_step_summary(step_ids: t.Sequence[str]) -> str:
     """Return step ids in one line, such as `create ×5, initialize, upgrade ×3`."""
-    kinds = [kind_of_step(step) for step in step_ids]
+    kinds = [str(parse_step_id(step).kind or step) for step in step_ids]
     return ", ".join(
         kind if kinds.count(kind) == 1 else f"{kind} ×{kinds.count(kind)}" for kind in dict.fromkeys(kinds)
     )

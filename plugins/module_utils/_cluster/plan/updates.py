@@ -62,7 +62,7 @@ def _is_update(spec: Spec, observed: Observed, step: Step, path: str, values: tu
     """Return whether another release explains a field's live and desired values."""
     if isinstance(step, LoginStep) and step.live and step.desired:
         return _only_adds_new_keys(step.live, diff.build_merge_patch({"data": step.desired["data"]}, step.live))
-    if step.id == f"create/Secret/{spec.names.app}":
+    if step.kind is Kind.CREATE and step.subject == f"Secret/{spec.names.app}":
         return _is_of_first_release(observed)
     if step.kind == Kind.DURABILITY:  # before 1.5.0, `fast` set nothing
         return not spec.has_sync_script and observed.journal.settings.keys().isdisjoint((SYNC_FILES, WAL_LEVEL))

@@ -19,7 +19,8 @@ from ..plan import kept_options
 from ..plan.plan import Plan
 from ..plan.rollout import list_outdated_pods
 from ..plan.step import PullImageStep, RestartStep, Step
-from ..plan.step_kinds import Kind, Trait, kind_of_step
+from ..plan.step_kinds import Kind, Trait, parse_step_id
+from ..spec.operation_names import OperationName
 from ..state.records import Rollback
 from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
@@ -74,7 +75,10 @@ def run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
             plan = plan_again(task, ctx)
             if has_restarted_pod and step.pod not in list_outdated_pods(ctx.spec, ctx.observed):
                 # The journal still names this step, so the plan has it once more.
-                plan = replace(plan, steps=tuple(item for item in plan.steps if item.id != step.id))
+                plan = replace(
+                    plan,
+                    steps=tuple(item for item in plan.steps if (item.kind, item.subject) != (step.kind, step.subject)),
+                )
             queue = list(plan.steps)
             rollback_cause = rollback.find_rollback_of_this_run(ctx)
         if has_restarted_pod:
@@ -94,7 +98,7 @@ def _add_advice(ctx: Context, plan: Plan, step: Step, error: TaskError) -> None:
     if stopped := ", ".join(ctx.observed.journal.streams):
         error.add_remedy(f"Streams stay stopped until a run succeeds, or playbook start: {stopped}.")
     kept_options.add_kept_options_to_crash_error(error, plan.kept)
-    if (snapshot := ctx.observed.snapshot) and step.operation == "upgrade":
+    if (snapshot := ctx.observed.snapshot) and step.operation == OperationName.UPGRADE:
         names_only_way = error.reason == Reason.SNAPSHOT and snapshot.is_rolling_back
         if not names_only_way:
             error.add_remedy(snapshot.describe_ways_on(ctx.spec.name))
@@ -127,7 +131,7 @@ def _is_outdated_pod_unplanned(ctx: Context, later_steps: t.Sequence[Step]) -> b
     observed = ctx.observed
     if ctx.spec.pause_after or any(step.has(Trait.RESTARTS_PODS) for step in later_steps):
         return False
-    restarted = {step_id.partition("/")[2] for step_id in ctx.handover.steps}
+    restarted = {parse_step_id(step_id).subject for step_id in ctx.handover.steps}
     return is_processed_by_controller(observed.statefulset_or_raise) and any(
         pod not in restarted and observed.is_serving(pod) for pod in list_outdated_pods(ctx.spec, observed)
     )
@@ -165,8 +169,10 @@ def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequen
         return
     completed = [*ctx.observed.journal.operation.steps, *ctx.handover.times]
     # A step without gates only waited for a pod that an interrupted run had restarted, so its time does not count.
-    seconds = [item["seconds"] for item in completed if kind_of_step(item["step"]) == step.kind and item.get("gates")]
-    if any(kind_of_step(item["step"]) == Kind.SETTING for item in completed):
+    seconds = [
+        item["seconds"] for item in completed if parse_step_id(item["step"]).kind is step.kind and item.get("gates")
+    ]
+    if any(parse_step_id(item["step"]).kind is Kind.SETTING for item in completed):
         # The first restart also waited until a new setting had been in force for long enough.
         seconds = seconds[1:]
     total = min(ctx.observed.replicas, ctx.spec.replicas)
@@ -217,7 +223,7 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
     if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
         raise_if_pods_are_down(ctx)
     if not task.is_removal:
-        durability.check_volumes_after_run(ctx, map(kind_of_step, ctx.handover.steps))
+        durability.check_volumes_after_run(ctx, [parse_step_id(done).kind for done in ctx.handover.steps])
     if task.effect is Effect.CHANGES_CLUSTER:
         moves.end_moves(ctx, ctx.handover.steps)
     return build_run_result(ctx, plan, range_state=range_state)

@@ -18,6 +18,7 @@ from ..context import stuck_pods
 from ..context.context import Context
 from ..plan.volumes import growth
 from ..plan.volumes.growth import VolumeUsage
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state import look, pods, volumes
 from ..state.engine_health import Store
@@ -34,7 +35,12 @@ def increase_storage_size_if_nearly_full(ctx: Context) -> Spec:
     """
     spec, observed = ctx.spec, ctx.observed
     size = volumes.claim_template_size(observed.statefulset)
-    if not spec.storage_limit or size is None or not observed.initialized or "reconfigure" not in spec.operations:
+    if (
+        not spec.storage_limit
+        or size is None
+        or not observed.initialized
+        or OperationName.RECONFIGURE not in spec.operations
+    ):
         return spec
     if spec.storage == "local":
         warning = f"{spec.name}: {user_option_name('storage_limit')} has no effect: {growth.LOCAL_VOLUME_ADVICE}"

@@ -12,6 +12,7 @@ from ..plan.plan import Plan
 from ..plan.snapshot import outdates_snapshot
 from ..plan.step import Step
 from ..plan.step_kinds import Trait
+from ..spec.operation_names import OperationName
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Journal, Operation, Outcome
 from ..state.records import OperationDetails, Rollback
 from ..steps.close import build_journal_without_stale_pods
@@ -31,7 +32,7 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
     if (snapshot := ctx.observed.snapshot) and not snapshot.outdated and outdates_snapshot(step):
         journal = replace(journal, snapshot=replace(snapshot, outdated=f"{step.id} has followed it").to_journal())
     details: OperationDetails = {"step": step.id, "image": ctx.spec.image, "replicas": ctx.spec.replicas}
-    if name in ("decommission", "recommission"):
+    if name in (OperationName.DECOMMISSION, OperationName.RECOMMISSION):
         details["pod"] = step.pod
     if plan.lost_node is not None:
         journal = journal.begin_pod_replacement(plan.lost_node.to_dict(), who, format_utc())
@@ -46,10 +47,10 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
     ctx.handover.notes.setdefault("begins", begins)  # whether this run began the operation, or an earlier one did
     if not begins and journal.operation.undoing:
         details["undoing"] = rollback.find_rollback_of_this_run(ctx)
-    if name in ("upgrade", "reconfigure"):
+    if name in (OperationName.UPGRADE, OperationName.RECONFIGURE):
         details["origin"] = rollback.find_image_and_options_for_rollback(ctx.observed, journal, name, ctx.spec)
     if (
-        name == "upgrade"
+        name == OperationName.UPGRADE
         and ctx.profile.has_time_series
         and (tables := release_gates.find_time_series(ctx)) is not None
     ):
@@ -68,12 +69,16 @@ def _suspends_current_operation(name: str, current: Operation) -> bool:
     outer = current.within
     while outer and outer.name != name:
         outer = outer.within
-    return name in INTERRUPTING_OPERATIONS and not outer and {name, current.name} != {"decommission", "recommission"}
+    return (
+        name in INTERRUPTING_OPERATIONS
+        and not outer
+        and {name, current.name} != {OperationName.DECOMMISSION, OperationName.RECOMMISSION}
+    )
 
 
 def _classify_completed_operation(plan: Plan, operation: Operation) -> Outcome:
     """Return UNDONE for a scale in whose nodes the plan keeps, otherwise DONE."""
-    is_undone = operation.name == "scale_in" and any(step.has(Trait.KEEPS_NODE) for step in plan.steps)
+    is_undone = operation.name == OperationName.SCALE_IN and any(step.has(Trait.KEEPS_NODE) for step in plan.steps)
     return Outcome.UNDONE if is_undone else Outcome.DONE
 
 
@@ -90,10 +95,10 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
         outcome = Outcome.HELD
     journal = ctx.observed.journal if operation in NODE_OPERATIONS else build_journal_without_stale_pods(ctx)
     journal = _move_completed_steps_into_journal(ctx, journal)
-    if operation == "replace_node":
+    if operation == OperationName.REPLACE_NODE:
         journal = journal.end_pod_replacement(journal.operation.pod)
     journal = journal.end_operation(format_utc(), outcome)
-    if recommissions and journal.operation.name == "scale_in" and not journal.leaving_pods:
+    if recommissions and journal.operation.name == OperationName.SCALE_IN and not journal.leaving_pods:
         journal = journal.end_operation(format_utc(), Outcome.UNDONE)  # no other pod was leaving
     ctx.write_journal(journal)
 
@@ -108,10 +113,10 @@ def remove_unstarted_operation_from_journal(ctx: Context) -> None:
         return
     if (snapshot := ctx.observed.snapshot) and snapshot.outdated.startswith(f"{operation.step} "):
         journal = replace(journal, snapshot=replace(snapshot, outdated="").to_journal())
-    if operation.name == "replace_node":
+    if operation.name == OperationName.REPLACE_NODE:
         journal = journal.end_pod_replacement(operation.pod)
     nodes = map(ctx.observed.database_node_of, journal.leaving_pods)
-    if operation.name == "scale_in" and not any(node is None or node.is_decommissioning for node in nodes):
+    if operation.name == OperationName.SCALE_IN and not any(node is None or node.is_decommissioning for node in nodes):
         journal = replace(journal, leaving={})
     ctx.write_journal(replace(journal, operation=operation.within or Operation()))
 

@@ -23,6 +23,7 @@ from ..plan.plan import Plan, refuse_steps_during_pause
 from ..plan.step import ObjectStep, VolumeStep
 from ..plan.step_kinds import Trait
 from ..plan.volumes import migration, released, suitability
+from ..spec.operation_names import OperationName
 from ..state.copied_namespace import warn_of_copied_claims
 from ..state.login_secrets import LoginSecrets
 from ..state.look import list_objects_if_allowed
@@ -166,11 +167,11 @@ def check_effects_on_database(ctx: Context, plan: Plan) -> Plan:
         return plan
     from ..steps.rollout import upgrade_warnings
 
-    if any(step.operation == "upgrade" for step in plan.steps):
+    if any(step.operation == OperationName.UPGRADE for step in plan.steps):
         plan = upgrade_warnings.add_upgrade_warnings(ctx, plan)
     if is_new_cluster(ctx.observed) and any(step.creates_object("StatefulSet") for step in plan.steps):
         plan = _add_notices_of_earlier_data(ctx, plan)
-    if any(step.operation in ("create", "upgrade") for step in plan.steps):
+    if any(step.operation in (OperationName.CREATE, OperationName.UPGRADE) for step in plan.steps):
         plan = plan.with_notices(*upgrade_warnings.describe_untested_release(ctx))
     return plan
 
@@ -234,7 +235,7 @@ def _refuse_missing_backup_claim(ctx: Context, plan: Plan) -> None:
     This does not apply to a new cluster, which may be created before its claim.
     """
     name = ctx.spec.backup_claim
-    writes_cronjob = any(step.id.startswith(("create/CronJob/", "repair/CronJob/")) for step in plan.steps)
+    writes_cronjob = any(step.writes_object("CronJob") for step in plan.steps)
     if not name or not writes_cronjob or ctx.observed.statefulset is None:
         return
     claims = list_objects_if_allowed(ctx.client, "PersistentVolumeClaim", ctx.names.namespace)
@@ -266,7 +267,7 @@ def check_removal_gates(ctx: Context, plan: Plan) -> Plan:
     refuse_removal_without_helper_image(ctx)
     # Pods that have lost their StatefulSet may still serve. But after an interrupted removal, the gates were checked
     # already.
-    if observed.statefulset is not None or (observed.pods and observed.journal.operation.name != "remove"):
+    if observed.statefulset is not None or (observed.pods and observed.journal.operation.name != OperationName.REMOVE):
         gates = (
             removal.check_removal_confirmed(spec.name, spec.confirm),
             check_deletion_protection(ctx),

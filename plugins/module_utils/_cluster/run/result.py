@@ -15,7 +15,7 @@ from ..plan.backup_schedule import warn_of_doubtful_age
 from ..plan.exposure import warn_of_open_insecure_cluster
 from ..plan.plan import Plan
 from ..plan.step import Step
-from ..plan.step_kinds import STEP_KINDS, Trait, format_step_summary, kind_of_step
+from ..plan.step_kinds import Trait, format_step_summary, parse_step_id
 from ..plan.volumes.resize import warn_of_small_file_systems
 from ..spec.manifests import find_service_port
 from ..state.copied_namespace import warn_of_copy
@@ -82,7 +82,7 @@ def build_run_result(
     return {
         **handover.first,
         "warnings": list(dict.fromkeys((*handover.first["warnings"], *plan.warnings))),  # some are known only later
-        "changed": any(Trait.ONLY_WAITS not in STEP_KINDS[kind_of_step(step)].traits for step in steps)
+        "changed": any(not parse_step_id(step).has(Trait.ONLY_WAITS) for step in steps)
         or (handover.changed and not is_check_mode),
         "steps": steps,
         "in_progress": current_step is not None,

@@ -20,8 +20,9 @@ from ..gates.gate import Gate
 from ..plan import snapshot as planned
 from ..plan.plan import Plan
 from ..plan.step import Step
-from ..plan.step_kinds import Kind
+from ..plan.step_kinds import Kind, parse_step_id
 from ..spec.images import is_same_image
+from ..spec.operation_names import OperationName
 from ..state import releases
 from ..state.observed import are_all_pods_serving
 from ..state.snapshot import Method, Snapshot, Stage
@@ -46,7 +47,7 @@ def add_snapshot_to_plan(ctx: Context, plan: Plan) -> Plan:
         plan = plan.with_notices(f"{direct_clients.describe_risk(ctx)} {advice}")
     elif step and ctx.spec.upgrade_snapshot and not earlier:
         plan = plan.with_early_warnings(["The interrupted upgrade has begun without a snapshot, so none is taken."])
-    return planned.add_snapshot_steps(ctx.spec, ctx.observed, plan, snapshot, is_probed="probe" in ctx.handover.steps)
+    return planned.add_snapshot_steps(ctx.spec, ctx.observed, plan, snapshot, is_probed=_has_done(ctx, Kind.PROBE))
 
 
 def _continues_with_third_image(ctx: Context, snapshot: Snapshot) -> bool:
@@ -103,7 +104,7 @@ def plan_rollback_if_due(ctx: Context) -> Draft | None:
     has_newer_rows = not snapshot.is_rolling_back and upgrade.may_clients_have_written(ctx)
     obstacle = rollback.explain_impossible_backup(ctx) if has_newer_rows else ""
     loads = not obstacle if has_newer_rows else bool(snapshot.backup)
-    saves_first = has_newer_rows and ctx.observed.nodes is not None and "save" not in ctx.handover.steps
+    saves_first = has_newer_rows and ctx.observed.nodes is not None and not _has_done(ctx, Kind.SAVE)
     plan = planned.plan_rollback(spec, ctx.observed, ctx.profile, snapshot, saves_first=saves_first, loads=loads)
     if not plan.steps:
         return Draft(plan)
@@ -115,7 +116,7 @@ def plan_rollback_if_due(ctx: Context) -> Draft | None:
 def _refuse_run_that_cannot_complete(ctx: Context, snapshot: Snapshot, work: str) -> None:
     """Raise Refusal if the run would leave this work unfinished. A role may leave it to the next, and a pause to later."""
     spec = ctx.spec
-    if not ("upgrade" in spec.operations or spec.defer or spec.paused or ctx.observed.paused_by):
+    if not (OperationName.UPGRADE in spec.operations or spec.defer or spec.paused or ctx.observed.paused_by):
         problem = f"the {work} of {spec.name} is unfinished: {snapshot.describe_effect()}"
         raise Refusal(problem, Reason.OPERATION_NOT_ALLOWED, snapshot.describe_ways_on(spec.name), resumable=False)
 
@@ -133,7 +134,7 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Draft:
     if snapshot.stage is Stage.RETURNED and _has_somebody_let_writers_in(ctx, snapshot):
         remedy = f"Somebody has let clients write, so complete it: {snapshot.format_rollback_command(spec.name)}"
         raise Refusal(problem, Reason.INTERRUPTED, remedy)
-    is_upgrade = "image" in spec.requested and "upgrade" in spec.operations
+    is_upgrade = "image" in spec.requested and OperationName.UPGRADE in spec.operations
     if not (snapshot.has_newer_stores and is_upgrade and is_same_image(spec.image, snapshot.target)):
         raise Refusal(problem, Reason.INTERRUPTED, snapshot.describe_ways_on(spec.name))
     if loss := volume_snapshots.explain_lost_newer_volume(ctx):
@@ -241,3 +242,7 @@ def _refuse_other_location(ctx: Context, _plan: Plan, snapshot: Snapshot) -> Non
     if snapshot.backup and rollback.open_newer_rows(ctx).location != snapshot.location:
         command = snapshot.format_rollback_command(ctx.spec.name, backup_location=snapshot.location)
         raise InputError("backup_location", f"the unfinished rollback needs its backup. Run: {command}")
+
+
+def _has_done(ctx: Context, kind: Kind) -> bool:
+    return any(parse_step_id(done).kind is kind for done in ctx.handover.steps)

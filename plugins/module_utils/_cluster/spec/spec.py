@@ -16,6 +16,7 @@ from ..._common.wording import user_option_name
 from . import caches
 from .allowed_values import escape_environment_variables, parse_option
 from .names import Names
+from .operation_names import OperationName
 from .option_types import OptionTypes
 from .options import BY_NAME, OPTIONS, Options, default_options
 
@@ -41,7 +42,7 @@ class Spec(OptionTypes):
     # Options of a new cluster that were derived from the Kubernetes cluster, with the reasons.
     decided: t.Mapping[str, str] = field(default_factory=dict, hash=False)
     # Operations that the option `defer` leaves to another run, each with the change that the user has asked for.
-    deferred: t.Mapping[str, str] = field(default_factory=dict, hash=False)
+    deferred: t.Mapping[OperationName, str] = field(default_factory=dict, hash=False)
     warnings: tuple[str, ...] = ()  # about the choice of these values, such as why full volumes cannot grow
     guards_namespace: bool = False  # whether the pod template refuses to start in another namespace
 

@@ -17,6 +17,7 @@ from ..._common.times import to_unix_time
 from ..._common.types import Object, StrEnum
 from ..._kube.masking import mask_env_secrets
 from ..spec.names import ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..spec.options import Options
 from . import records
 
@@ -126,7 +127,9 @@ class Operation:
 
     def to_history_entry(self, now: str, outcome: str) -> Operation:
         """Return the operation with its end time and outcome. An upgrade back to the original image counts as undone."""
-        is_undone = self.name == "upgrade" and self.image is not None and self.image == self.was.get("image")
+        is_undone = (
+            self.name == OperationName.UPGRADE and self.image is not None and self.image == self.was.get("image")
+        )
         began, ends = to_unix_time(self.since), to_unix_time(now)
         return replace(
             self,
@@ -145,9 +148,9 @@ class Operation:
 
 
 # Operations on a single database node. A later run of another operation does not end them.
-NODE_OPERATIONS = ("decommission", "recommission", "replace_node")
+NODE_OPERATIONS = (OperationName.DECOMMISSION, OperationName.RECOMMISSION, OperationName.REPLACE_NODE)
 # Operations that interrupt another one. When they end, that is the current one again.
-INTERRUPTING_OPERATIONS = (*NODE_OPERATIONS, "maintain_node")
+INTERRUPTING_OPERATIONS = (*NODE_OPERATIONS, OperationName.MAINTAIN_NODE)
 
 
 @dataclass(frozen=True)
@@ -256,7 +259,7 @@ class Journal:
         """Return whether the user has decommissioned this pod's node, and not recommissioned or replaced it since."""
         newest_first = (self.operation, *reversed(self.history))
         names = (item.name for item in newest_first if item.name in NODE_OPERATIONS and item.pod == pod)
-        return next(names, "") == "decommission"
+        return next(names, "") == OperationName.DECOMMISSION
 
     @property
     def leaving_pods(self) -> list[str]:
@@ -298,5 +301,7 @@ class Journal:
             self,
             operation=self.operation.within or Operation(),
             history=history[-MAX_HISTORY:],
-            pulled={} if self.operation.name == "upgrade" and outcome != Outcome.INTERRUPTED else self.pulled,
+            pulled={}
+            if self.operation.name == OperationName.UPGRADE and outcome != Outcome.INTERRUPTED
+            else self.pulled,
         )

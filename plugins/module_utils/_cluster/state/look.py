@@ -21,6 +21,7 @@ from ..._kube.secrets import decode_secret, explain_undecodable_values
 from ..spec import cert_manager
 from ..spec.monitoring import MONITORS
 from ..spec.names import Names, ordinal_in_name
+from ..spec.operation_names import OperationName
 from . import ranges, stuck_ranges, transfers, zones
 from .engine_health import EngineHealth, Job, Store
 from .journal import Journal
@@ -89,7 +90,7 @@ def read_cluster_objects(
     observed = Observed(names, namespace, objects, journal, requested.get("sql_port") or 26257)
     if namespace is not None:
         # An insecure cluster may have kept passwords. They only matter if users change, or for its removal.
-        needs_passwords = requested.get("users") or "remove" in requested.get("operations", ())
+        needs_passwords = requested.get("users") or OperationName.REMOVE in requested.get("operations", ())
         observed = _read_and_add_secrets(client, observed, names.app, *([names.users] if needs_passwords else ()))
     options = observed.options_in_force or observed.options_of_unfinished_removal
     if needs_volumes is not False:

@@ -21,6 +21,7 @@ from ..._kube.errors import KubeError
 from ..._kube.masking import restore_env_secrets
 from ..._kube.secrets import decode_secret
 from ..spec.names import MADE_FOR, OPTIONS, STOPPED, Names, annotations_of, ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from . import store_identity
 from .journal import Journal
@@ -236,7 +237,7 @@ class Observed:
     def options_of_unfinished_removal(self) -> dict[str, t.Any]:
         """The options of a cluster whose removal has begun; empty for other clusters."""
         operation = self.journal.operation
-        return dict(operation.options) if operation.name == "remove" else {}
+        return dict(operation.options) if operation.name == OperationName.REMOVE else {}
 
     @property
     def options_from_claims(self) -> dict[str, t.Any]:

@@ -19,6 +19,7 @@ from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_cert
 from ..plan.volumes import claims
 from ..run import connection_commands
 from ..run.result import classify_replication_state, list_standing_warnings, summarize_cluster, summarize_ranges
+from ..spec.operation_names import OperationName
 from ..state import backups, sleep, workers, zone_loss
 from ..state.damaged_stores import describe_cure
 from ..state.engine_health import EngineHealth
@@ -207,7 +208,7 @@ def _format_ca_replacement(ctx: Context) -> list[str]:
     except TaskError:  # the plan reports this error
         log_ignored_error()
         return []
-    waiting = {step.subject for step in steps if step.operation == "finalize"}
+    waiting = {step.subject for step in steps if step.operation == OperationName.FINALIZE}
     if "replace" in waiting:
         is_trusted = all(step.subject != "trust" for step in steps)
         day = f"{calculate_time_of_automatic_ca_switch(ctx.observed, is_new_ca_trusted=is_trusted):%Y-%m-%d}"

@@ -13,6 +13,7 @@ from ..context.gate_checks import wait_for_gates
 from ..gates.gate import Gate
 from ..plan.step import Step
 from ..plan.step_kinds import Trait
+from ..spec.operation_names import OperationName
 from . import (
     adopt,
     backup_schedule,
@@ -106,5 +107,5 @@ def run_step_parts(ctx: Context, batch: t.Sequence[Step]) -> None:
             raise
         finally:
             handover.changed = handover.changed or changes
-    if not step.has(Trait.ONLY_WAITS) and step.operation != "remove":
+    if not step.has(Trait.ONLY_WAITS) and step.operation != OperationName.REMOVE:
         restore_additions(ctx)

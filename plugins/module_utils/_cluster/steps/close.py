@@ -10,6 +10,7 @@ from ..._common.times import format_utc
 from ..context.context import Context
 from ..plan.step import CloseOperationStep, Step
 from ..plan.step_kinds import Kind
+from ..spec.operation_names import OperationName
 from ..state.journal import NODE_OPERATIONS, Journal, Outcome
 from .part import Part
 
@@ -25,7 +26,8 @@ def close_operation_left_open_in_journal(ctx: Context, step: Step) -> None:
     else:
         journal = build_journal_without_stale_pods(ctx).add_completed_steps(step_times)
         # An upgrade with nothing left to do was given up if its image is not the one in use.
-        given_up = journal.operation.name == "upgrade" and journal.operation.image not in (None, ctx.observed.image)
+        is_upgrade = journal.operation.name == OperationName.UPGRADE
+        given_up = is_upgrade and journal.operation.image not in (None, ctx.observed.image)
         journal = journal.end_operation(format_utc(), Outcome.UNDONE if given_up else Outcome.DONE).end_pod_replacement(
             step.pod
         )
@@ -42,7 +44,7 @@ def _end_node_operation(journal: Journal, step: CloseOperationStep) -> Journal:
     if not step.pod_stays or step.pod not in journal.leaving_pods:
         return journal
     journal = journal.cancel_pod_removal(step.pod)
-    is_scale_in_undone = journal.operation.name == "scale_in" and not journal.leaving_pods
+    is_scale_in_undone = journal.operation.name == OperationName.SCALE_IN and not journal.leaving_pods
     return journal.end_operation(format_utc(), Outcome.UNDONE) if is_scale_in_undone else journal
 
 

@@ -78,7 +78,7 @@ def _report_mode(ctx: Context, reason: str = "") -> None:
     ctx.report_progress(planned.describe_write_limit(ctx.spec, mode, disks.measure_sync_seconds(ctx)))
 
 
-def check_volumes_after_run(ctx: Context, done: t.Iterable[str]) -> None:
+def check_volumes_after_run(ctx: Context, done: t.Iterable[Kind | None]) -> None:
     """Warn if mode `journal` does not hold in a pod. Raise TaskError instead if the kinds of steps in `done` call for it.
 
     This comes last in a run, so that it never holds up a repair or the renewal of certificates.

@@ -14,7 +14,7 @@ from ..context.gate_checks import wait_for_gates
 from ..gates import replicas, scale
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import OldStoreStep, ReplaceStep, Step
-from ..plan.step_kinds import STEP_KINDS, Kind, Trait, kind_of_step
+from ..plan.step_kinds import Kind, Trait, parse_step_id
 from ..state import lost_node
 from ..state.lost_node import Loss
 from ..state.replica_check import describe_coverage, describe_repair
@@ -96,7 +96,7 @@ def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
 
     Raise TaskError if one is damaged or suspect.
     """
-    traits = {trait for step_id in step_ids for trait in STEP_KINDS[kind_of_step(step_id)].traits}
+    traits = {trait for step in map(parse_step_id, step_ids) for trait in Trait if step.has(trait)}
     has_restarted = Trait.RESTARTS_PODS in traits and ctx.spec.is_replicated
     if Trait.MOVES_DATA not in traits and not has_restarted:
         return

@@ -20,6 +20,7 @@ from ..plan.step import ObjectStep, Step
 from ..plan.step_kinds import Kind
 from ..spec import diff, manifests
 from ..spec.names import CLOSED, PAUSED, Manifest
+from ..spec.operation_names import OperationName
 from ..state import pods
 from ..state.verdict import DONE, Verdict
 from .health import wait_until_containers_run
@@ -112,12 +113,12 @@ def repair_object(ctx: Context, step: ObjectStep) -> None:
 def delete_planned_object(ctx: Context, step: ObjectStep) -> None:
     live = ctx.read_object(*step.subject.split("/"))
     if live is not None and step.uid in (None, live["metadata"]["uid"]):
-        delete_object(ctx, live, is_adopted=step.operation == "adopt" and step.uid is not None)
+        delete_object(ctx, live, is_adopted=step.operation == OperationName.ADOPT and step.uid is not None)
 
 
 def set_or_remove_pause_annotation(ctx: Context, step: Step) -> None:
     """Mark the cluster as paused, or remove that mark."""
-    mark = f"{format_utc()} by {ctx.call.who}" if step.id == "pause" else None
+    mark = f"{format_utc()} by {ctx.call.who}" if step.kind is Kind.PAUSE else None
     set_annotations(ctx, ctx.observed.statefulset_or_raise, {PAUSED: mark})
     ctx.report_progress("paused: later runs change nothing" if mark else "no longer paused")
 

@@ -24,6 +24,7 @@ from ..plan.remove import removal_keeps_claims, removal_keeps_passwords
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..spec.names import COMPONENT
+from ..spec.operation_names import OperationName
 from ..state import backups
 from ..state.not_serving import find_kube_node_and_problem
 from ..state.ownership import may_go_with_namespace
@@ -113,7 +114,7 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
     if ctx.spec.volumes == "retain":
         last_release.record_last_release(ctx)
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})
-    journal = ctx.observed.journal.begin_operation("remove", ctx.call.who, format_utc(), options=options)
+    journal = ctx.observed.journal.begin_operation(OperationName.REMOVE, ctx.call.who, format_utc(), options=options)
     ctx.write_journal(replace(journal, recreate={}))
     # With "Orphan" the pods stay at first. From now on, the controller creates no new ones.
     delete_by_name(ctx, "StatefulSet", ctx.names.name, propagation="Orphan")

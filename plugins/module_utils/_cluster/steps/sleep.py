@@ -27,6 +27,7 @@ from ..gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import RestartStep, Step
 from ..plan.step_kinds import Kind
 from ..spec.names import STOPPED
+from ..spec.operation_names import OperationName
 from ..state import pods, sleep, verdict
 from . import hardening, health
 from .objects import record_image_if_webhook_rewrote_it
@@ -51,7 +52,7 @@ def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:
     failed = {gate.name for gate in select_failed_gates(mark_waived_gates(gates, ctx.spec.waive))}
     if "engine_answers" in failed:
         return gates
-    if "nodes_live" in failed and ctx.observed.journal.operation.name == "stop":
+    if "nodes_live" in failed and ctx.observed.journal.operation.name == OperationName.STOP:
         # A run that was killed before it had set the number of replicas has restarted pods.
         cause = "An interrupted stop has restarted the pods, and not all of them serve yet. Wait until they do."
         return [Gate("engine_answers", UNKNOWN, "yes", False, cause)]

@@ -28,7 +28,7 @@ from ..context.objects import refuse_foreign_name
 from ..plan.maintenance import STORE_DEAD_SETTING
 from ..plan.rollout import list_outdated_pods
 from ..plan.step import Step
-from ..plan.step_kinds import STEP_KINDS, Kind, Trait, kind_of_step
+from ..plan.step_kinds import Kind, Trait, parse_step_id
 from ..spec import manifests
 from ..spec.certificates import APP_USER
 from ..state.login_secrets import LoginSecrets, read_login_secrets
@@ -112,8 +112,8 @@ def apply_sql_changes(ctx: Context, steps: t.Sequence[Step], omitted_options: t.
     from .streams import wait_until_tables_are_readable
 
     current_step = steps[0].id
-    has_changed_nodes = any(Trait.STOPS_STREAMS in STEP_KINDS[kind_of_step(done)].traits for done in ctx.handover.steps)
-    if has_changed_nodes and any(step.id.startswith("sql/stream/") for step in steps):
+    has_changed_nodes = any(parse_step_id(done).has(Trait.STOPS_STREAMS) for done in ctx.handover.steps)
+    if has_changed_nodes and any(step.subject.startswith("stream/") for step in steps):
         queries = [stream.query for stream in declared.parse_declared_objects(ctx.spec.values).streams]
         wait_until_tables_are_readable(
             ctx, {table for query in queries for table in list_table_names(query)}, current_step

@@ -9,12 +9,13 @@ import typing as t
 from ...._common.errors import Reason, Refusal
 from ...._common.types import Object
 from ...spec.names import ordinal_in_name
+from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state.observed import Observed
 from ...state.pods import is_being_deleted
 from ...state.volumes import is_retired, kube_node_of
 from ..step import Step
-from ..step_kinds import Trait
+from ..step_kinds import Kind, Trait
 
 
 def plan_replacement_of_deleted_claims(spec: Spec, observed: Observed) -> list[Step]:
@@ -34,7 +35,7 @@ def plan_replacement_of_deleted_claims(spec: Spec, observed: Observed) -> list[S
         if claim is None or is_being_deleted(claim) or claim["metadata"].get("uid") not in (None, claim_uid):
             fate = "is being deleted" if is_being_deleted(claim) else "was deleted"
             title = f"claim {observed.names.claim_name(ordinal)} {fate}: its volume gets a new one"
-            steps.append(Step(f"reclaim/{pod}", title, "reconfigure", pod=pod))
+            steps.append(Step(Kind.RECLAIM, pod, title=title, operation=OperationName.RECONFIGURE, pod=pod))
     return steps
 
 

@@ -7,11 +7,13 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.types import Object
+from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state import store_identity
 from ...state.observed import Observed
 from ...state.volumes import is_retired
 from ..step import Step
+from ..step_kinds import Kind
 
 
 def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step]:
@@ -53,4 +55,15 @@ def find_local_volume_or_claim(spec: Spec, observed: Observed, ordinal: int) -> 
 
 
 def _plan_record_step(spec: Spec, reasons: t.Sequence[str]) -> list[Step]:
-    return [Step("record", "; ".join(reasons), "reconfigure", local=spec.storage == "local")] if reasons else []
+    return (
+        [
+            Step(
+                Kind.RECORD,
+                title="; ".join(reasons),
+                operation=OperationName.RECONFIGURE,
+                local=spec.storage == "local",
+            )
+        ]
+        if reasons
+        else []
+    )

@@ -4,11 +4,13 @@
 
 from __future__ import annotations
 
+from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state.observed import Observed
 from ...state.pods import is_being_deleted
 from ...state.volumes import has_lost_volume
 from ..step import Step
+from ..step_kinds import Kind
 
 
 def plan_recreation_of_deleted_volumes(spec: Spec, observed: Observed) -> list[Step]:
@@ -26,5 +28,5 @@ def plan_recreation_of_deleted_volumes(spec: Spec, observed: Observed) -> list[S
         where = f"on {kube_node}" if kube_node else "which is searched for on the Kubernetes nodes"
         volume = claim["spec"].get("volumeName")
         title = f"PersistentVolume {volume} was deleted; it is created again, for the data {where}"
-        steps.append(Step(f"recover/{pod}", title, "reconfigure", pod=pod, local=True))
+        steps.append(Step(Kind.RECOVER, pod, title=title, operation=OperationName.RECONFIGURE, pod=pod, local=True))
     return steps

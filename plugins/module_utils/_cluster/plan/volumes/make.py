@@ -10,6 +10,7 @@ from ...._common.errors import InputError
 from ...._common.types import Object
 from ...spec import volume_manifests
 from ...spec.names import ordinal_in_name
+from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state import store_identity, volumes
 from ...state.kube_nodes import find_hostname_label
@@ -17,6 +18,7 @@ from ...state.observed import Observed, ordinals_to_add
 from ...state.scheduling import is_kube_node_ready
 from ...state.volumes import is_being_wiped, is_retired, kube_node_of
 from ..step import Changes, KubeNodeChoice, ReuseVolumeStep, Step, VolumeStep
+from ..step_kinds import Kind
 from . import claims, placement
 from .old_stores import (
     decommissioned_owners_by_ordinal,
@@ -79,9 +81,9 @@ def plan_volumes_for_new_pods(
     steps: list[Step] = []
     for ordinal, choice in placement.choose_kube_nodes(spec, missing, usable_volumes.values(), kube_nodes).items():
         previous_volume = existing_volumes.get(ordinal)
-        operation = "scale_out" if ordinal >= observed.replicas else "reconfigure"
+        operation = OperationName.SCALE_OUT if ordinal >= observed.replicas else OperationName.RECONFIGURE
         if observed.statefulset is None:
-            operation = "create"
+            operation = OperationName.CREATE
         if previous_volume is not None:
             is_foreign = ordinal in foreign_ordinals
             steps.append(plan_old_data_removal(spec, observed, ordinal, previous_volume, operation, is_foreign))
@@ -116,8 +118,8 @@ def plan_volume_reuse(
     claims.refuse_terminating_volume(volume, pod, remedy=remedy)
     title = f"kept, with {store_identity.identity_from_annotations(volume) or 'no data yet'}; gets a new claim"
     title += f", now with {spec.storage_size}" if _is_volume_too_small(spec, volume) else ""
-    operation = "create" if observed.statefulset is None else "scale_out"
-    return ReuseVolumeStep(f"free/{pod}", title, operation, can_check_directory=can_check_directory)
+    operation = OperationName.CREATE if observed.statefulset is None else OperationName.SCALE_OUT
+    return ReuseVolumeStep(Kind.FREE, pod, title=title, operation=operation, can_check_directory=can_check_directory)
 
 
 def build_volume_step(
@@ -126,14 +128,15 @@ def build_volume_step(
     choice: KubeNodeChoice,
     kube_nodes: t.Sequence[Object] | None,
     previous_volume: Object | None,
-    operation: str,
+    operation: OperationName,
 ) -> VolumeStep:
     """Return the step that creates a local volume. `previous_volume` is the one that it replaces, if any."""
     path = volume_manifests.default_volume_directory(spec, ordinal)
     return VolumeStep(
-        f"volume/{spec.names.pod_name(ordinal)}",
-        f"{spec.storage_size} on {choice.node}, {path}",
-        operation,
+        Kind.VOLUME,
+        spec.names.pod_name(ordinal),
+        title=f"{spec.storage_size} on {choice.node}, {path}",
+        operation=operation,
         node=choice.node,
         hostname=find_hostname_label(choice.node, kube_nodes),
         choice=choice,

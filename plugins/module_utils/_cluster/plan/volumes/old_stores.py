@@ -11,12 +11,14 @@ from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...._engine.parse import NodeRow
 from ...spec.names import RETIRED, annotations_of
+from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state import store_identity
 from ...state.observed import Observed, ordinals_to_add
 from ...state.pods import is_being_deleted
 from ...state.volumes import is_being_wiped, is_retired, kube_node_of
 from ..step import OldStoreStep, Step
+from ..step_kinds import Kind, parse_step_id
 from .identity import find_local_volume_or_claim
 
 
@@ -25,7 +27,7 @@ def plan_old_claim_removal(spec: Spec, observed: Observed, foreign_ordinals: t.C
 
     This is only for claims of a storage class. For local volumes see `make.plan_volumes_for_new_pods`.
     """
-    operation = "create" if observed.statefulset is None else "scale_out"
+    operation = OperationName.CREATE if observed.statefulset is None else OperationName.SCALE_OUT
     unusable_ordinals = {*foreign_ordinals, *decommissioned_owners_by_ordinal(spec, observed)}
     return [
         plan_old_data_removal(spec, observed, ordinal, claim, operation, ordinal in foreign_ordinals)
@@ -36,7 +38,7 @@ def plan_old_claim_removal(spec: Spec, observed: Observed, foreign_ordinals: t.C
 
 
 def plan_old_data_removal(
-    spec: Spec, observed: Observed, ordinal: int, volume_or_claim: Object, operation: str, is_foreign: bool
+    spec: Spec, observed: Observed, ordinal: int, volume_or_claim: Object, operation: OperationName, is_foreign: bool
 ) -> Step:
     """Return the step that removes old data, so that a new pod can have an empty volume.
 
@@ -51,13 +53,13 @@ def plan_old_data_removal(
         raise _build_old_data_refusal(volume_or_claim, pod, is_foreign, former_node)
     identity = store_identity.identity_from_annotations(volume_or_claim)
     if local:
-        kind, title = "reuse", f"{policy} {identity or 'the old store'} on {kube_node_of(volume_or_claim)}"
+        kind, title = Kind.REUSE, f"{policy} {identity or 'the old store'} on {kube_node_of(volume_or_claim)}"
         title += ", as was begun" if is_wipe_unfinished else ""
     else:
         claim_name = volume_or_claim["metadata"]["name"]
-        kind, title = "drop", f"{policy} claim {claim_name}, {identity or 'the data of a node that left'}"
+        kind, title = Kind.DROP, f"{policy} claim {claim_name}, {identity or 'the data of a node that left'}"
     node_id = former_node.id if former_node else None
-    return OldStoreStep(f"{kind}/{pod}", title, operation, policy=policy, decommissioned_id=node_id)
+    return OldStoreStep(kind, pod, title=title, operation=operation, policy=policy, decommissioned_id=node_id)
 
 
 def decommissioned_owners_by_ordinal(spec: Spec, observed: Observed) -> dict[int, NodeRow]:
@@ -76,7 +78,7 @@ def find_decommissioned_owner_of_data(spec: Spec, observed: Observed, ordinal: i
     provided that the pod has a claim. During an interrupted scale in of this pod, the result is None.
     """
     pod, store = observed.names.pod_name(ordinal), find_local_volume_or_claim(spec, observed, ordinal)
-    is_scale_in_unfinished = observed.journal.operation.step == f"scale_in/{pod}"
+    is_scale_in_unfinished = parse_step_id(observed.journal.operation.step) == (Kind.SCALE_IN, pod)
     # Without a StatefulSet, pods keep running and the new StatefulSet adopts them with their data.
     if store is None or observed.statefulset is None or is_scale_in_unfinished:
         return None

@@ -22,6 +22,7 @@ from ...._common import quantities
 from ...._common.errors import Reason
 from ...._common.types import Object
 from ...spec.names import OPTIONS, annotations_of, drop_empty_fields
+from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state.observed import Observed
 from ...state.pods import find_condition, is_being_deleted
@@ -29,6 +30,7 @@ from ...state.verdict import DONE, Verdict
 from ...state.volumes import actual_size, claim_template_size, is_smaller, requested_size, storage_class_of
 from ..additions import find_added_metadata
 from ..step import Changes, Step
+from ..step_kinds import Kind
 from . import migration
 
 _EMPTY_VOLUME = "an empty volume: the node leaves first and joins again"
@@ -65,7 +67,7 @@ def plan_claim_template(spec: Spec, observed: Observed, changes: Changes) -> lis
         f"claims of {desired} in its template, was {former}: the StatefulSet is created again, its pods keep running"
     )
     is_requested = has_other_class or "storage_size" in spec.requested
-    return [Step(f"template/{spec.name}", title, "reconfigure", requested=is_requested)]
+    return [Step(Kind.TEMPLATE, spec.name, title=title, operation=OperationName.RECONFIGURE, requested=is_requested)]
 
 
 def ordinals_with_too_small_claims(spec: Spec, observed: Observed) -> list[int]:
@@ -107,7 +109,9 @@ def plan_migration(spec: Spec, observed: Observed, changes: Changes) -> list[Ste
             desired = f"{spec.storage_size} in {spec.storage_class or 'the default class'}"
             changes[f"PersistentVolumeClaim/{observed.names.claim_name(ordinal)} storage"] = (former, desired)
             title = f"{former} → {desired}, with {_EMPTY_VOLUME}"
-            steps.append(Step(f"renew/{pod}", title, "reconfigure", is_requested, pod))
+            steps.append(
+                Step(Kind.RENEW, pod, title=title, operation=OperationName.RECONFIGURE, requested=is_requested, pod=pod)
+            )
     return sorted(steps, key=lambda step: _is_staying(observed, step.pod))
 
 
@@ -134,17 +138,35 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
         if can_expand_volumes and not local:
             small_sizes.append(former_size)
             continue
-        kind, summary = "renew", _EMPTY_VOLUME
+        kind, summary = Kind.RENEW, _EMPTY_VOLUME
         if local:
-            kind, summary = "rebind", "a new claim for the same volume and data"
+            kind, summary = Kind.REBIND, "a new claim for the same volume and data"
         title = f"{former_size} → {spec.storage_size}, with {summary}"
-        steps.append(Step(f"{kind}/{pod}", title, "reconfigure", is_requested, pod, local=local))
+        steps.append(
+            Step(
+                kind,
+                pod,
+                title=title,
+                operation=OperationName.RECONFIGURE,
+                requested=is_requested,
+                pod=pod,
+                local=local,
+            )
+        )
     # One step for all claims: they grow at the same time, and the plan stays the same when some of them are ready.
     if small_sizes or unfinished:
         former_sizes = ", ".join(sorted(set(small_sizes), key=quantities.parse_quantity))
         growth = f"{former_sizes} → {spec.storage_size}, " if small_sizes else ""
         title = f"{growth}{len(small_sizes) + unfinished} claims, expanded by their storage class"
-        steps.append(Step(f"expand/{spec.name}", title, "reconfigure", requested=is_requested and bool(small_sizes)))
+        steps.append(
+            Step(
+                Kind.EXPAND,
+                spec.name,
+                title=title,
+                operation=OperationName.RECONFIGURE,
+                requested=is_requested and bool(small_sizes),
+            )
+        )
     return steps
 
 

@@ -25,6 +25,7 @@ from ...plan.deletions import list_security_objects
 from ...plan.step import RestartStep
 from ...plan.step_kinds import Kind
 from ...spec.names import OPTIONS, STOPPED, Manifest, annotations_of
+from ...spec.operation_names import OperationName
 from ...state import pods, releases, verdict
 from ...state.journal import Outcome
 from ...state.pods import find_database_container
@@ -68,7 +69,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     if not ctx.observed.journal.switching:
         if step.kind is Kind.SECURITY:
             sql_objects.store_passwords_for_secure_cluster(ctx)
-        is_offline = step.operation == "upgrade" and ctx.spec.upgrades_offline
+        is_offline = step.operation == OperationName.UPGRADE and ctx.spec.upgrades_offline
         before = describe_present_template(ctx, step.kind, step.operation, is_offline=is_offline)
         ctx.write_journal(replace(ctx.observed.journal, switching=before))
     failed = ctx.observed.journal.switching.get("failed") or {}
@@ -80,8 +81,8 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
             if error.reason in NO_ROLLBACK_REASONS:
                 raise
             earlier_image = find_database_container(ctx.observed.journal.switching["template"])["image"]
-            if step.operation == "upgrade" and earlier_image == ctx.spec.image:  # an earlier run wrote this template
-                raise
+            if step.operation == OperationName.UPGRADE and earlier_image == ctx.spec.image:
+                raise  # an earlier run wrote this template
             if obstacle := release_gates.explain_impossible_rollback(ctx, earlier_image):
                 error.add_remedy(f"Correct the cause and run this again. It was not rolled back: {obstacle}")
                 raise
@@ -99,7 +100,7 @@ def restart_all_pods_or_roll_back(ctx: Context, step: RestartStep) -> None:
     _roll_back_and_raise(ctx, step, failed)
 
 
-def describe_present_template(ctx: Context, kind: Kind, operation: str, *, is_offline: bool) -> FullRestart:
+def describe_present_template(ctx: Context, kind: Kind, operation: OperationName, *, is_offline: bool) -> FullRestart:
     """Return the journal's field `switching` for a restart that begins now."""
     live = ctx.observed.statefulset_or_raise
     record: FullRestart = {

@@ -22,6 +22,7 @@ from ...plan.rollout import kube_nodes_that_pulled_image
 from ...plan.snapshot import explain_outdated_snapshot
 from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Trait
+from ...spec.operation_names import OperationName
 from ...state import backups, pods, releases
 from ...state.releases import format_version
 from ...state.snapshot import Stage
@@ -193,7 +194,7 @@ def check_way_back(ctx: Context, image: str) -> list[Gate]:
         return []
     pod, failure = worst
     newer_name = format_version(newer[pod]) or images[pod]
-    has_only_crashed = observed.journal.operation.name == "upgrade" and all(
+    has_only_crashed = observed.journal.operation.name == OperationName.UPGRADE and all(
         name in observed.pods and pods.is_crashing(observed.pods[name]) for name in newer
     )
     if failure:

@@ -15,6 +15,7 @@ from ...context.waiting import wait_until_done
 from ...plan import backup_schedule
 from ...plan.step import ObjectStep
 from ...spec.names import CLOSED, MANAGER, OPTIONS, STOPPED, Manifest, annotations_of
+from ...spec.operation_names import OperationName
 from ...state.ownership import is_own
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
@@ -90,7 +91,7 @@ def suspend_scheduled_backups(ctx: Context) -> None:
 
 
 def resume_scheduled_backups(ctx: Context) -> None:
-    for step in backup_schedule.plan_schedule_resumption(ctx.spec, ctx.observed, ""):
+    for step in backup_schedule.plan_schedule_resumption(ctx.spec, ctx.observed, OperationName.NONE):
         if isinstance(step, ObjectStep):
             objects.repair_object(ctx, step)
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 from ...._common.errors import Reason, TaskError
 from ...._common.log import LOGGER
 from ...context.context import Context
+from ...spec.operation_names import OperationName
 from ...state.snapshot import TRANSITIONS, Snapshot
 
 
@@ -22,7 +23,7 @@ def get_snapshot(ctx: Context) -> Snapshot:
 
 def write_snapshot(ctx: Context, snapshot: Snapshot | None, **journal_fields: t.Any) -> None:
     before, after = (each.stage if each else None for each in (ctx.observed.snapshot, snapshot))
-    is_removal = any(step.operation == "remove" for step in ctx.current_steps)
+    is_removal = any(step.operation == OperationName.REMOVE for step in ctx.current_steps)
     if after not in (before, *TRANSITIONS[before]) and not is_removal:
         raise ValueError(f"internal error: a snapshot cannot go from stage {before} to {after}")
     if after != before:

@@ -18,6 +18,7 @@ from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
 from ...plan.step import RestartStep, Step
 from ...plan.step_kinds import Kind
+from ...spec.operation_names import OperationName
 from ...state.snapshot import Stage
 from ...state.verdict import DONE, Verdict
 from .. import certificates, durability, hardening, sql_objects
@@ -138,7 +139,7 @@ def _begin(ctx: Context, step: Step) -> None:
                 hardening.restore_settings(ctx)
             outage.resume_scheduled_backups(ctx)
             raise
-    before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
+    before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, OperationName.UPGRADE, is_offline=True)
     write_snapshot(ctx, replace(get_snapshot(ctx), stage=Stage.CHECKING), switching=before)
 
 

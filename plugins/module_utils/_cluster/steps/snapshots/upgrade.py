@@ -16,6 +16,7 @@ from ...._kube.errors import KubeError
 from ...context.context import Context
 from ...plan.step import RestartStep, SnapshotStep, Step
 from ...plan.step_kinds import Kind
+from ...spec.operation_names import OperationName
 from ...state.records import Failure
 from ...state.snapshot import Stage
 from .. import hardening, streams
@@ -62,7 +63,7 @@ def _shut_out_writers_and_begin(ctx: Context, step: SnapshotStep) -> None:
     )
     write_snapshot(ctx, replace(snapshot, stage=Stage.SEALING))
     outage.shut_out_writers(ctx)
-    before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, "upgrade", is_offline=True)
+    before = full_restart.describe_present_template(ctx, Kind.FULL_STOP, OperationName.UPGRADE, is_offline=True)
     write_snapshot(ctx, replace(snapshot, since=format_utc()), switching=before)
 
 

@@ -13,6 +13,7 @@ from ...context.context import Context
 from ...plan.step import ReuseVolumeStep, VolumeStep
 from ...plan.step_kinds import Kind
 from ...spec import volume_manifests
+from ...spec.operation_names import OperationName
 from ...state import store_identity
 from ...state.pods import is_being_deleted
 from ..objects import wait_until_deleted
@@ -43,7 +44,7 @@ def create_volumes(ctx: Context, steps: t.Sequence[VolumeStep]) -> None:
         volumes = {**ctx.observed.volumes, manifest["metadata"]["name"]: ctx.client.apply(manifest)}
         ctx.observed = ctx.observed.with_replaced_objects(PersistentVolume=volumes)
     # Existing pods may be waiting for these volumes.
-    if ctx.observed.initialized and any(step.operation == "reconfigure" for step in steps):
+    if ctx.observed.initialized and any(step.operation == OperationName.RECONFIGURE for step in steps):
         wait_until_claims_bind_and_pods_serve(ctx, steps[0].id)
 
 
@@ -62,7 +63,7 @@ def _create_directories(ctx: Context, steps: t.Sequence[VolumeStep]) -> None:
             if error.reason != Reason.VOLUME_NOT_EMPTY:
                 raise
             step = pending_steps.pop(error.facts["node"])
-            if step.operation == "scale_out" or not _is_refused_store_of_this_pod(ctx, step.ordinal, error):
+            if step.operation == OperationName.SCALE_OUT or not _is_refused_store_of_this_pod(ctx, step.ordinal, error):
                 raise
             pod = ctx.names.pod_name(step.ordinal)
             ctx.report_progress(f"{step.directory} on {step.node} has the data of {pod}, which is used again")

@@ -14,7 +14,7 @@ from ...context.context import Context
 from ...context.deletion import delete_object
 from ...plan.new_cluster import NO_PROVISIONER
 from ...plan.step import Step
-from ...plan.step_kinds import Kind, kind_of_step
+from ...plan.step_kinds import Kind, parse_step_id
 from ...plan.volumes import migration
 from ...spec.names import INSTANCE, MANAGER, Manifest, annotations_of
 from ...spec.volume_manifests import build_claim_from_template
@@ -102,7 +102,7 @@ def delete_probes(ctx: Context, kind: str) -> None:
 
 def delete_abandoned_probes(ctx: Context, steps: t.Iterable[Step]) -> None:
     """Delete what a killed run has left of its attempt, unless these steps continue it."""
-    interrupted = kind_of_step(ctx.observed.journal.operation.step)
+    interrupted = parse_step_id(ctx.observed.journal.operation.step).kind
     if ctx.spec.storage != "dynamic" or interrupted not in (Kind.TEMPLATE, Kind.PROBE):
         return
     if any(step.kind is Kind.PROBE for step in steps) or _find_unproven_class(ctx):

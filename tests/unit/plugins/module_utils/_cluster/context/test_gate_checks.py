@@ -11,6 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.gate_catalog import GATE_RULES
 
 from tests.support.cluster.factories import live, spec, statefulset
@@ -18,7 +19,7 @@ from tests.support.cluster.runs import failure, lose_lock
 from tests.support.cluster.single_steps import context, context_and_server, in_turn
 from tests.support.failures import fails_with
 
-STEP = Step("upgrade/kw-2", "x", pod="kw-2")
+STEP = Step(Kind.UPGRADE, "kw-2", title="x", pod="kw-2")
 
 
 def _gate(name, holds=False):

@@ -20,7 +20,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
     ReleaseVersionStep,
     RestartStep,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Job
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     cluster_version,
@@ -54,7 +56,7 @@ from tests.support.cluster.factories import (
 from tests.support.cluster.runs import refused
 from tests.support.cluster.single_steps import THREE_ROWS, context_with_settings
 
-OFFLINE = RestartStep("full_stop/kw", "", "upgrade")
+OFFLINE = RestartStep(Kind.FULL_STOP, "kw", title="", operation=OperationName.UPGRADE)
 
 
 def version_change_gates(state, image=NEW, **how):
@@ -64,7 +66,7 @@ def version_change_gates(state, image=NEW, **how):
 
 OLDER, NEWER = ("V3.1.0",) * 3, ("V3.3.0",) * 3
 LATEST = "kwdb/kwdb:latest"
-PRESERVE = ReleaseVersionStep("preserve", "x", "upgrade")
+PRESERVE = ReleaseVersionStep(Kind.PRESERVE, title="x", operation=OperationName.UPGRADE)
 PERIOD = "ts.raft_log.sync_period"
 OPTION = "cluster.preserve_downgrade_option"
 HELD = {"version": "20.1-3", "image": NEW, "since": "09:00", "who": "bob", "set": True}
@@ -169,7 +171,9 @@ def test_finalize_waits_until_the_cluster_version_has_risen(clock, departed, is_
     ctx.client.clock, ctx.engine.run_query = clock, lambda _statement: [{"v": "20.2"}]
     ctx.client.on_watch = lambda: settings.update(version="20.2") if clock.now - 1000 >= rises_after else None
     with refused("timeout") if result == "timeout" else contextlib.nullcontext():
-        cluster_version.let_cluster_version_rise(ctx, ReleaseVersionStep("finalize", "", is_upgrade_undone=is_undone))
+        cluster_version.let_cluster_version_rise(
+            ctx, ReleaseVersionStep(Kind.FINALIZE, title="", is_upgrade_undone=is_undone)
+        )
         assert ctx.handover.lines[-1] == f"cluster version {result}" and ctx.observed.journal.unfinalized == {}
     assert clock.now - 1000 == waited
 
@@ -177,7 +181,9 @@ def test_finalize_waits_until_the_cluster_version_has_risen(clock, departed, is_
 def test_interrupted_finalize_is_completed_by_the_next_run():
     ctx = context_with_settings(upgraded_cluster(HELD), image=NEXT_MINOR, setting_age="broken")
     with pytest.raises(EngineError):
-        cluster_version.let_cluster_version_rise(ctx, ReleaseVersionStep("finalize", "", is_upgrade_undone=True))
+        cluster_version.let_cluster_version_rise(
+            ctx, ReleaseVersionStep(Kind.FINALIZE, title="", is_upgrade_undone=True)
+        )
     assert ctx.engine.asked == [f"RESET CLUSTER SETTING {OPTION}"]
     assert ctx.observed.journal.unfinalized == NOT_SET
     assert planned_step_ids(ctx.observed, "", operations=["finalize"]) == ["finalize"]

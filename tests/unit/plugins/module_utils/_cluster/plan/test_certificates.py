@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import certificates as planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan import sleep
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates, manifests, names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status_lines import format_status_lines
@@ -298,7 +299,7 @@ def test_status_names_the_day_from_which_the_new_ca_is_used(days, shown):
 def test_app_user_is_created_with_a_random_password_and_then_tls_is_required(clock):
     ctx, statements = context_of(secure_cluster(), clock), []
     ctx.sql_session = lambda *statement: statements.append(statement)
-    steps.create_app_user(ctx, Step("account/kw-app", ""))
+    steps.create_app_user(ctx, Step(Kind.ACCOUNT, "kw-app", title=""))
     password = ctx.observed.decoded_secret_data(NAMES.app)["password"]
     create, alter, grant, require_tls = statements
     assert (create, grant) == (("CREATE USER IF NOT EXISTS app",), ("GRANT ALL ON DATABASE defaultdb TO app",))

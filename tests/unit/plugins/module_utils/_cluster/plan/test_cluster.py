@@ -10,8 +10,10 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step, VolumeStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.placement import KubeNodeChoice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import CLUSTER_ID
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.objects.change import Change
@@ -143,7 +145,13 @@ def test_new_cluster_gets_objects_volumes_statefulset_and_initialize():
     path = "/var/lib/kaiwudb/db.kw-1"
     choice = KubeNodeChoice("w2", "", "fewest volumes so far: 0 on w2")
     assert step_of(found, "volume/kw-1") == VolumeStep(
-        "volume/kw-1", f"10Gi on w2, {path}", "create", node="w2", directory=path, choice=choice
+        Kind.VOLUME,
+        "kw-1",
+        title=f"10Gi on w2, {path}",
+        operation=OperationName.CREATE,
+        node="w2",
+        directory=path,
+        choice=choice,
     )
     assert found.changes == {
         **{name.removeprefix("create/"): (None, "created") for name in OBJECTS},
@@ -158,7 +166,9 @@ def test_first_step_creates_a_missing_namespace_if_allowed_and_else_the_plan_is_
     assert (error.reason, error.facts) == ("namespace_missing", {"resumable": False})
     assert "create_namespace" in error.msg
     made = plan(nowhere, create_namespace=True)
-    assert made.steps[0] == Step("create/Namespace/db", "it does not exist", "create", requested=True)
+    assert made.steps[0] == Step(
+        Kind.CREATE, "Namespace/db", title="it does not exist", operation=OperationName.CREATE, requested=True
+    )
     assert made.changes["Namespace/db"] == (None, "created")
 
 
@@ -202,7 +212,7 @@ def test_plan_has_only_the_step_close_if_an_interrupted_operation_has_nothing_le
     """Otherwise, the journal would keep its operation under way for ever. Another release may write unknown steps."""
     found = plan(live(journal=replace(JOURNAL, operation=Operation("x", **operation))))
     (step,) = found.steps
-    assert step == Step("close", step.title) and step.title.startswith("x ") and found.changes == {}
+    assert step == Step(Kind.CLOSE, title=step.title) and step.title.startswith("x ") and found.changes == {}
 
 
 def test_plan_of_a_run_that_may_not_upgrade_still_has_the_step_that_waits_for_a_pod_that_is_down():
@@ -317,7 +327,7 @@ def test_cluster_plan_ends_with_the_sql_steps_and_needs_a_confirmation_if_they_d
     change = Change("database/plant", "shorter retention", "ALTER …", deletes_in="plant")
     how = {"kube_nodes": WORKERS, "sql_changes": [change]}
     found = plan_cluster(spec_for(state, confirm="plant"), state, PROFILES["kwdb"], **how)
-    assert found.steps[-1] == Step("sql/database/plant", "shorter retention", operation)
+    assert found.steps[-1] == Step(Kind.SQL, "database/plant", title="shorter retention", operation=operation)
     with refused("invalid_option", option="confirm"):
         plan_cluster(spec_for(state), state, PROFILES["kwdb"], **how)
 

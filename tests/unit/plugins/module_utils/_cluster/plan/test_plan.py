@@ -11,6 +11,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.p
     exclude_disallowed_steps,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind, parse_step_id
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 
 from tests.support.cluster.factories import (
     JOURNAL,
@@ -102,8 +104,13 @@ def test_plan_limited_to_operation_create_or_initialize_does_not_do_the_other_on
 
 def plan_with_operations(*operations, asked="", remaining=""):
     """Return a plan with one step for each operation, which has the same name. An empty name needs no permission."""
-    steps = tuple(Step(name or "settle", "x", name, requested=name == asked != "") for name in operations)
-    return Plan("kw", steps, tuple(Step(name, "x") for name in remaining.split()), held=bool(remaining))
+    steps = tuple(
+        Step(*parse_step_id(name or "settle"), title="x", operation=name, requested=name == asked != "")
+        for name in operations
+    )
+    return Plan(
+        "kw", steps, tuple(Step(*parse_step_id(name), title="x") for name in remaining.split()), held=bool(remaining)
+    )
 
 
 @pytest.mark.parametrize(
@@ -137,8 +144,8 @@ def test_refusal_names_the_requested_step_and_its_playbook(operation, playbook):
 
 def test_plan_is_available_as_text_diff_and_data():
     gate = Gate("space", "1 B", "≤ 2 B", True)
-    step = Step("upgrade/kw-2", "node 3", "upgrade", True, "kw-2")
-    rest = Step("initialize", "once", "initialize")
+    step = Step(Kind.UPGRADE, "kw-2", title="node 3", operation=OperationName.UPGRADE, requested=True, pod="kw-2")
+    rest = Step(Kind.INITIALIZE, title="once", operation=OperationName.INITIALIZE)
     made = Plan("kw: upgrade", (step,), (rest,), {"b": (1, 2), "a": (None, 3), "c": (4, None)}, (gate,))
     assert made.format_plan_lines() == [
         "kw: upgrade",
@@ -158,39 +165,50 @@ def test_plan_is_available_as_text_diff_and_data():
 
 
 def test_columns_of_a_long_plan_are_aligned():
-    steps = tuple(Step(f"create/{'x' * number}", "it does not exist", "create") for number in range(1, 41, 4))
+    steps = tuple(
+        Step(Kind.CREATE, "x" * number, title="it does not exist", operation=OperationName.CREATE)
+        for number in range(1, 41, 4)
+    )
     lines = Plan("kw: create", steps).format_plan_lines()[1:]
     assert {line.index("it does not exist") for line in lines} == {len("  10  create/") + 37 + 2}
     assert (lines[0][:13], lines[-1][:13]) == ("   1  create/", "  10  create/")
 
 
 def test_step_has_the_kind_of_its_id_and_the_ordinal_of_its_pod():
-    steps = Step("upgrade/kw-2", "x"), Step("decommission/4", "x", pod="kw-3")
+    steps = Step(Kind.UPGRADE, "kw-2", title="x"), Step(Kind.DECOMMISSION, "4", title="x", pod="kw-3")
     assert [(step.kind, step.ordinal) for step in steps] == [("upgrade", 2), ("decommission", 3)]
 
 
 @pytest.mark.parametrize(("name", "kind"), [("initialize", "initialize"), ("create/StatefulSet/kw", "create")])
 def test_step_without_a_pod_has_a_kind_but_no_ordinal(name, kind):
-    assert Step(name, "x").kind == kind
+    assert Step(*parse_step_id(name), title="x").kind == kind
     with pytest.raises(ValueError, match=name):
-        Step(name, "x").ordinal  # noqa: B018
+        Step(*parse_step_id(name), title="x").ordinal  # noqa: B018
 
 
 @pytest.mark.parametrize("cause", ["held", "paused"])
 def test_plan_text_says_that_steps_are_left_for_later_after_a_canary_or_in_a_pause(cause):
-    found = Plan("kw", (), (Step("upgrade/kw-1", "node 2"), Step("upgrade/kw-0", "node 1")), **{cause: True})
+    found = Plan(
+        "kw",
+        (),
+        (Step(Kind.UPGRADE, "kw-1", title="node 2"), Step(Kind.UPGRADE, "kw-0", title="node 1")),
+        **{cause: True},
+    )
     assert found.format_plan_lines()[-1] == "  left for a later run: upgrade/kw-1, upgrade/kw-0"
     assert found.to_module_result()["held"] is found.held
 
 
 @pytest.mark.parametrize(("step", "writes"), [("settle", False), ("close", True), ("pause", True), ("resume", True)])
 def test_plan_counts_as_changing_the_cluster_unless_its_steps_only_wait(step, writes):
-    steps = (Step(step, "x"),)
+    steps = (Step(*parse_step_id(step), title="x"),)
     assert Plan("", steps).has_writing_steps is writes and not Plan("", (), steps).has_writing_steps
 
 
 def test_plan_names_the_playbook_for_each_step_that_it_leaves():
-    remaining = (Step("scale_in/kw-3", "", "scale_in"), Step("upgrade/kw-2", "", "upgrade"))
+    remaining = (
+        Step(Kind.SCALE_IN, "kw-3", title="", operation=OperationName.SCALE_IN),
+        Step(Kind.UPGRADE, "kw-2", title="", operation=OperationName.UPGRADE),
+    )
     assert Plan("kw: nothing to do", (), remaining).format_plan_lines()[1:] == [
         "  left for playbook scale: scale_in/kw-3",
         "  left for playbook upgrade: upgrade/kw-2",

@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.reconne
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.remove import check_deletion_protection
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import planning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
@@ -332,7 +333,7 @@ def test_removal_keeps_a_namespace_that_may_contain_other_objects(clock, without
     if other:
         client.put({"kind": other, "metadata": {"name": "reports", "namespace": "db"}, "spec": {}})
     client.fail = {("list", kind): KubeError(403, "Forbidden", "no") for kind in denied}
-    remove.delete_namespace_if_empty(ctx, Step("remove/namespace", ""))
+    remove.delete_namespace_if_empty(ctx, Step(Kind.REMOVE, "namespace", title=""))
     assert client.writes == [] and why in ctx.handover.lines[-1]
 
 
@@ -342,7 +343,7 @@ def test_removal_deletes_an_empty_namespace(clock):
     lose_lock(ctx, lambda: "nobody (it was deleted)")
     there = [client.put({"kind": "Namespace", **namespace_created_for("kw")})] * 2
     client.get = lambda *_what: there.pop() if there else None
-    remove.delete_namespace_if_empty(ctx, Step("remove/namespace", ""))
+    remove.delete_namespace_if_empty(ctx, Step(Kind.REMOVE, "namespace", title=""))
     assert client.writes == ["delete Namespace/db"] and there == []
 
 
@@ -355,7 +356,7 @@ def test_removal_step_waits_until_the_deleted_objects_are_gone(clock, part, kind
     }
     ctx, client = context_and_server(live(), clock, revision)
     client.deletes_slowly = True
-    remove.delete_cluster_part(ctx, Step(f"remove/{part}", ""))
+    remove.delete_cluster_part(ctx, Step(Kind.REMOVE, part, title=""))
     assert kind not in {kind for kind, _name in client.objects}
     assert (client.writes[-1] == "delete ControllerRevision/kw-r1") is (part == "statefulset")
 
@@ -450,7 +451,7 @@ def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_a
     """Without a StatefulSet, only the journal says what to remove. The pods get a short grace period at once."""
     state = live(journal=replace(JOURNAL, recreate={"metadata": {"name": "kw"}}))
     ctx, client = context_and_server(state, clock, volumes="archive")
-    remove.delete_cluster_part(ctx, Step("remove/statefulset", ""))
+    remove.delete_cluster_part(ctx, Step(Kind.REMOVE, "statefulset", title=""))
     assert client.writes[1:] == ["delete StatefulSet/kw", *(f"delete Pod/kw-{ordinal}" for ordinal in range(3))]
     noted = Journal.from_configmap(client.objects["ConfigMap", NAMES.journal])
     assert (noted.operation.name, noted.operation.options["image"], noted.recreate) == ("remove", OLD, {})
@@ -460,7 +461,7 @@ def test_cluster_removal_records_the_options_before_it_deletes_the_statefulset_a
 @pytest.mark.parametrize(("storage", "needing"), [("local", {"wipe"}), ("dynamic", {"retain", "archive", "wipe"})])
 def test_removal_deletes_claims_with_the_pods_unless_a_later_step_needs_them(clock, storage, needing, policy):
     ctx, client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)
-    remove.delete_cluster_part(ctx, Step("remove/pods", ""))
+    remove.delete_cluster_part(ctx, Step(Kind.REMOVE, "pods", title=""))
     pods = [f"delete Pod/kw-{ordinal}" for ordinal in range(3)]
     assert client.writes == [*pods, *(f"delete {name}" for name in CLAIM_NAMES if policy not in needing)]
 
@@ -471,14 +472,14 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock, 
     ctx, client = context_and_server(
         live(extra=more), clock, helper_pod("kw.volume-0"), named("Lease", NAMES.backup), volumes=policy
     )
-    remove.delete_cluster_part(ctx, Step("remove/objects", ""))
+    remove.delete_cluster_part(ctx, Step(Kind.REMOVE, "objects", title=""))
     kinds = ("PodDisruptionBudget", "Service", "ServiceAccount", "NetworkPolicy", "Secret")
     expected = [f"delete {kind}/{name}" for kind in kinds for name in ctx.observed.objects[kind]]
     assert "delete Secret/kw-app" in expected and len(expected) == 7
     assert client.writes == [item for item in expected if policy != "retain" or item != "delete Secret/kw-users"]
     assert ("kw-users" in str(ctx.handover.lines)) is (policy == "retain")
     client.writes.clear()
-    remove.delete_cluster_part(ctx, Step("remove/journal", ""))
+    remove.delete_cluster_part(ctx, Step(Kind.REMOVE, "journal", title=""))
     config_maps = [f"delete ConfigMap/{name}" for name in ctx.observed.objects["ConfigMap"]]
     assert client.writes == ["delete Pod/kw.volume-0 by force", f"delete Lease/{NAMES.backup}", *config_maps]
 
@@ -489,7 +490,7 @@ def test_removal_deletes_all_other_objects_except_passwords_of_kept_data(clock, 
 )
 def test_removal_reports_the_number_of_kept_claims(clock, storage, policy, says):
     ctx, _client = context_and_server(live(options=spec(storage=storage)), clock, volumes=policy)
-    remove.delete_cluster_part(ctx, Step("remove/journal", ""))
+    remove.delete_cluster_part(ctx, Step(Kind.REMOVE, "journal", title=""))
     assert ("3 claims kept" in str(ctx.handover.lines)) is says
 
 

@@ -16,7 +16,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.rollout import plan_rollout
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import execution
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.restart import restart_pods
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -184,7 +186,12 @@ def test_batch_shrinks_if_replicas_have_moved_since_the_plan(world):
     world.ranges[7] = {6, 3, 1}  # the nodes of kw-5 and kw-2
     ctx = context(world, options=spec(replicas=6, **TOGETHER))
     ctx.refresh_observed_state()
-    restart_pods(ctx, RestartStep("upgrade/kw-5", "", "upgrade", pod="kw-5", batch=("kw-5", "kw-2")))
+    restart_pods(
+        ctx,
+        RestartStep(
+            Kind.UPGRADE, "kw-5", title="", operation=OperationName.UPGRADE, pod="kw-5", batch=("kw-5", "kw-2")
+        ),
+    )
     assert deleted_together(world) == [["kw-5"]] and ctx.handover.lines[0].startswith("kw-2 ")
 
 
@@ -279,5 +286,7 @@ ONE_DOWN = {"kw-0": pod(0), "kw-1": pod(1), "kw-2": pod(2, ready=False)}
     ],
 )
 def test_next_batch_is_chosen_again_after_all_pods_of_a_batch_serve(snapshot, is_planned_again):
-    step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", batch=("kw-2", "kw-1"))
+    step = RestartStep(
+        Kind.UPGRADE, "kw-2", title="x", operation=OperationName.UPGRADE, pod="kw-2", batch=("kw-2", "kw-1")
+    )
     assert execution._needs_new_plan(context(Client(Clock()), snapshot, spec(image=NEW)), step, []) is is_planned_again

@@ -17,7 +17,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.r
     restart_id_to_continue,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import (
+    Kind,
+    Trait,
+    parse_step_id,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
 
@@ -145,7 +150,15 @@ def test_upgrade_restarts_pods_from_the_highest_ordinal_down():
     assert ids(found) == ["prepull", *DOWN] and found.headline == f"kw: upgrade {OLD} → {NEW}, 4 steps"
     assert found.changes == {"StatefulSet/kw image": (OLD, NEW)}
     title = f"node 3: {OLD} → {NEW}"
-    assert found.steps[1] == RestartStep("upgrade/kw-2", title, "upgrade", True, "kw-2", pre_pull=("w1", "w2", "w3"))
+    assert found.steps[1] == RestartStep(
+        Kind.UPGRADE,
+        "kw-2",
+        title=title,
+        operation=OperationName.UPGRADE,
+        requested=True,
+        pod="kw-2",
+        pre_pull=("w1", "w2", "w3"),
+    )
     assert all(
         step.has(Trait.DISRUPTIVE) and step.requested and step.operation == "upgrade" for step in found.steps[1:]
     )
@@ -156,7 +169,14 @@ def test_changed_options_restart_pods_one_by_one():
     found = plan(cache="1GiB", memory="2Gi")
     assert ids(found) == CHANGED
     title = "node 3: memory, cache"
-    assert found.steps[0] == RestartStep(CHANGED[0], title, "reconfigure", True, "kw-2", options=("memory", "cache"))
+    assert found.steps[0] == RestartStep(
+        *parse_step_id(CHANGED[0]),
+        title=title,
+        operation=OperationName.RECONFIGURE,
+        requested=True,
+        pod="kw-2",
+        options=("memory", "cache"),
+    )
     assert found.changes == {"StatefulSet/kw cache": (".25", "1GiB"), "StatefulSet/kw memory": (None, "2Gi")}
     both = plan(image=NEW, cache="1GiB")
     assert ids(both) == ["prepull", *DOWN] and step_of(both, "upgrade/kw-2").options == ("cache",)

@@ -8,6 +8,8 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.scale import plan_recommissioning
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, ScaleOutStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 
 from tests.support.cluster.factories import (
@@ -57,7 +59,9 @@ def test_interrupted_scale_out_is_completed_and_continued():
     found = plan(live(4, pods=pods, nodes=THREE_ROWS, extra=[volume(4, "w5")], journal=journal), replicas=5)
     assert ids(found) == ["scale_out/kw-3", "scale_out/kw-4"], "the step under way is seen through"
     title = "was interrupted, and is completed now"
-    assert found.steps[0] == ScaleOutStep("scale_out/kw-3", title, "scale_out", pod="kw-3")
+    assert found.steps[0] == ScaleOutStep(
+        Kind.SCALE_OUT, "kw-3", title=title, operation=OperationName.SCALE_OUT, pod="kw-3"
+    )
 
 
 @pytest.mark.parametrize(
@@ -151,7 +155,16 @@ def test_scale_in_removes_the_highest_ordinals_one_by_one():
     found = plan(live(5), replicas=3)
     assert ids(found) == ["scale_in/kw-4", "scale_in/kw-3"]
     title = "node 5 leaves, volume db.kw-4: retain"
-    wanted = Step("scale_in/kw-4", title, "scale_in", True, "kw-4", policy="retain", local=True)
+    wanted = Step(
+        Kind.SCALE_IN,
+        "kw-4",
+        title=title,
+        operation=OperationName.SCALE_IN,
+        requested=True,
+        pod="kw-4",
+        policy="retain",
+        local=True,
+    )
     assert found.steps[0] == wanted and found.changes == {"StatefulSet/kw spec.replicas": (5, 3)}
     claims = plan(live(4, options=spec(replicas=4, **DYNAMIC)), replicas=3, volumes="delete")
     assert claims.steps[0].title == "node 4 leaves, claim: delete"
@@ -160,7 +173,9 @@ def test_scale_in_removes_the_highest_ordinals_one_by_one():
 def test_plan_recommissions_the_leaving_node_if_the_old_replicas_are_requested():
     found = plan(live(4, nodes=LEAVING_FOUR, journal=SCALING_IN), replicas=4, image=NEW)
     title = "node 4 was leaving and now stays"
-    assert found.steps[0] == NodeStep("recommission/kw-3", title, "scale_in", True, "kw-3", node_id=4)
+    assert found.steps[0] == NodeStep(
+        Kind.RECOMMISSION, "kw-3", title=title, operation=OperationName.SCALE_IN, requested=True, pod="kw-3", node_id=4
+    )
 
 
 def test_plan_back_to_the_old_number_of_nodes_only_closes_a_scale_in_that_had_not_begun():

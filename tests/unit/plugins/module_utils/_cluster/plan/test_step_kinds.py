@@ -27,14 +27,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.
 
 CORE = Path(package.__file__ or "").parent
 # Source files that create steps. The page only shows them.
-PLANNING = [*CORE.rglob("plan/**/*.py"), *CORE.rglob("steps/**/*.py"), *(CORE.parent / "_modules").glob("*.py")]
+PLANNING = [*CORE.rglob("plan/**/*.py"), *(CORE.parent / "_modules").glob("*.py")]
 SOURCE = "\n".join(path.read_text(encoding="utf-8") for path in PLANNING if path.name != "step_kinds.py")
 
 
 def test_step_kind_table_has_exactly_the_kinds_that_plans_use():
-    """This search does not find kinds that come from a variable. For these, the plan itself raises an error."""
-    assert set(re.findall(r'tep\(\s*f?"([a-z_]+)[/"]', SOURCE)) <= set(STEP_KINDS)
-    assert [kind for kind in STEP_KINDS if not re.search(rf'"{kind}["/]', SOURCE)] == []
+    assert set(re.findall(r"\bKind\.([A-Z_]+)", SOURCE)) == {kind.name for kind in STEP_KINDS}
 
 
 def find_kind_comparisons(path):
@@ -56,7 +54,9 @@ def test_no_source_file_compares_the_kind_of_a_step_with_a_fixed_name():
 
 
 def test_table_of_delete_functions_has_an_entry_for_each_kind_of_removal_step():
-    assert {*re.findall(r'"remove/([a-z]+)"', SOURCE), "statefulset", "pods", "claims"} == set(DELETE_FUNCTIONS)
+    assert {*re.findall(r'_build_removal_step\(\s*"([a-z]+)"', SOURCE), "statefulset", "pods", "claims"} == set(
+        DELETE_FUNCTIONS
+    )
 
 
 def test_every_disruptive_step_kind_and_initialize_have_gates_in_their_first_writing_part():
@@ -73,7 +73,7 @@ def test_every_kind_has_a_meaning_and_parts():
 
 @pytest.mark.parametrize("kind", Kind)
 def test_properties_of_a_step_kind_are_consistent(kind):
-    step = Step(f"{kind}/kw-1", "")
+    step = Step(Kind(kind), "kw-1", title="")
     assert not (step.has(Trait.DISRUPTIVE) and step.has(Trait.HARMLESS))
     assert not step.has(Trait.RESTARTS_PODS) or step.kind_properties.resumes is Resume.WITH_SAME_IMAGE
 
@@ -114,7 +114,7 @@ def test_only_waiting_step_kinds_and_parts_count_as_no_change():
 def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind():
     classes = {"scale_out": ScaleOutStep, **dict.fromkeys(("upgrade", "reconfigure", "revert"), RestartStep)}
     resumed = [name for name, kind in STEP_KINDS.items() if kind.resumes]
-    made = {name: type(rebuild_interrupted_step(f"{name}/kw-1", "", "", "kw-1")) for name in resumed}
+    made = {name: type(rebuild_interrupted_step(name, "kw-1", title="", operation="", pod="kw-1")) for name in resumed}
     assert made == {name: classes.get(name, Step) for name in resumed}
 
 

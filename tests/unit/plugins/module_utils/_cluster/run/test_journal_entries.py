@@ -7,7 +7,9 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import journal_entries
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
     ClusterTask,
@@ -48,7 +50,7 @@ def test_refused_operation_is_removed_from_the_journal_with_its_pods(name, rows,
         assert replace(ctx.observed.journal, options={}) == expected
 
 
-STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
+STEP = RestartStep(Kind.UPGRADE, "kw-2", title="x", operation=OperationName.UPGRADE, requested=True, pod="kw-2")
 CLUSTER = ClusterTask(KW)
 
 
@@ -64,17 +66,17 @@ def record_step(ctx, step=STEP, planned=(), task=CLUSTER):
 
 def test_journal_keeps_image_and_replicas_from_before_an_operation():
     ctx = upgrade_context(live(5), replicas=3)
-    first = Step("scale_in/kw-4", "x", "scale_in", pod="kw-4")
+    first = Step(Kind.SCALE_IN, "kw-4", title="x", operation=OperationName.SCALE_IN, pod="kw-4")
     assert record_step(ctx, first).was == {"image": OLD, "replicas": 5}
     ctx.observed = live(4, journal=ctx.observed.journal)  # one has left since
-    assert record_step(ctx, replace(first, id="scale_in/kw-3", pod="kw-3")).was["replicas"] == 5
+    assert record_step(ctx, replace(first, kind=Kind.SCALE_IN, subject="kw-3", pod="kw-3")).was["replicas"] == 5
     done = ctx.observed.journal.end_operation("10:00", "done").history[-1]
     assert (done.was["replicas"], done.replicas) == (5, 3)
 
 
 @pytest.mark.parametrize(("name", "pod"), [("decommission", "kw-2"), ("recommission", "kw-2"), ("scale_out", "")])
 def test_only_an_operation_on_one_node_is_recorded_with_its_pod(name, pod):
-    assert record_step(upgrade_context(live()), Step(f"{name}/3", "", name, pod="kw-2")).pod == pod
+    assert record_step(upgrade_context(live()), Step(Kind(name), "3", title="", operation=name, pod="kw-2")).pod == pod
 
 
 def test_times_of_steps_are_written_to_the_journal_with_the_next_step():
@@ -82,27 +84,30 @@ def test_times_of_steps_are_written_to_the_journal_with_the_next_step():
     record_step(ctx)
     done = {"step": "upgrade/kw-2", "at": "10:00", "seconds": 4.0}
     ctx.handover.times = [done]
-    assert record_step(ctx, replace(STEP, id="upgrade/kw-1", pod="kw-1")).steps == (done,)
+    assert record_step(ctx, replace(STEP, kind=Kind.UPGRADE, subject="kw-1", pod="kw-1")).steps == (done,)
     assert ctx.handover.times == []
 
 
 def test_nodes_that_will_leave_are_recorded_before_a_scale_in():
     ctx = upgrade_context(live(5), replicas=3)
-    steps = tuple(Step(f"scale_in/kw-{number}", "x", "scale_in", pod=f"kw-{number}") for number in (4, 3))
+    steps = tuple(
+        Step(Kind.SCALE_IN, f"kw-{number}", title="x", operation=OperationName.SCALE_IN, pod=f"kw-{number}")
+        for number in (4, 3)
+    )
     record_step(ctx, steps[0], planned=steps)
     assert ctx.observed.journal.leaving == {"pods": ["kw-3", "kw-4"], "replicas": 3}
-    record_step(ctx, Step("recommission/kw-3", "x", "scale_in", pod="kw-3"))
+    record_step(ctx, Step(Kind.RECOMMISSION, "kw-3", title="x", operation=OperationName.SCALE_IN, pod="kw-3"))
     assert ctx.observed.journal.leaving_pods == ["kw-3", "kw-4"], "putting one back adds nobody"
 
 
 @pytest.mark.parametrize(
     ("step", "task"),
     [
-        (Step("settle", "x", "upgrade"), CLUSTER),
-        (Step("close", "x"), CLUSTER),
-        (Step("pause", "x"), CLUSTER),
-        (Step("remove/pods", "x", "remove"), RemovalTask(KW)),
-        (Step("volume/kw-3", "x", "create"), VolumesTask(KW)),
+        (Step(Kind.SETTLE, title="x", operation=OperationName.UPGRADE), CLUSTER),
+        (Step(Kind.CLOSE, title="x"), CLUSTER),
+        (Step(Kind.PAUSE, title="x"), CLUSTER),
+        (Step(Kind.REMOVE, "pods", title="x", operation=OperationName.REMOVE), RemovalTask(KW)),
+        (Step(Kind.VOLUME, "kw-3", title="x", operation=OperationName.CREATE), VolumesTask(KW)),
     ],
 )
 def test_step_without_an_operation_or_in_a_plan_that_only_waits_is_not_recorded(step, task):
@@ -129,7 +134,10 @@ def test_end_of_an_operation_records_its_outcome_and_forgets_pods_that_stay(oper
 
 def test_only_the_scale_in_is_undone_if_another_operation_follows_the_recommissioning():
     ctx = upgrade_context(live(4, journal=journal_during("scale_in")), replicas=5)
-    steps = (Step("recommission/kw-3", "", "scale_in"), Step("scale_out/kw-4", "", "scale_out"))
+    steps = (
+        Step(Kind.RECOMMISSION, "kw-3", title="", operation=OperationName.SCALE_IN),
+        Step(Kind.SCALE_OUT, "kw-4", title="", operation=OperationName.SCALE_OUT),
+    )
     record_step(ctx, steps[1], steps)
     journal_entries.write_operation_end(ctx, Plan("kw", steps), "scale_in", {})
     outcomes = [(item.name, item.outcome) for item in ctx.observed.journal.history]
@@ -141,6 +149,6 @@ def test_upgrade_resumed_after_a_killed_decommission_keeps_the_image_for_its_rol
     half = journal_during("upgrade", "upgrade/kw-1", since="09:00", origin={"image": "kwdb/kwdb:3.2.0"})
     journal = half.begin_operation("decommission", "bob", "10:00", step="decommission/5")
     ctx = context(Client(Clock()), live(journal=journal))
-    resumed = record_step(ctx, Step("upgrade/kw-0", "", "upgrade", pod="kw-0"))
+    resumed = record_step(ctx, Step(Kind.UPGRADE, "kw-0", title="", operation=OperationName.UPGRADE, pod="kw-0"))
     assert (resumed.origin, resumed.since) == (half.operation.origin, "09:00")
     assert [item.name for item in ctx.observed.journal.history] == ["decommission"]

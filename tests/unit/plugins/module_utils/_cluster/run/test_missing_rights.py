@@ -8,6 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import missing_rights
 
 from tests.support.cluster.factories import live, observed, plan, plan_of, spec
@@ -66,7 +67,7 @@ def test_scale_in_needs_rights_to_volumes_and_pods_only_for_local_volumes(storag
 
 def test_close_step_needs_the_right_to_patch_a_claim_only_if_that_is_retained():
     assert needed_rights(plan_of_steps("close")) == RIGHTS_OF_EVERY_RUN
-    retained = Plan("", (Step("close", "", policy="retain"),))
+    retained = Plan("", (Step(Kind.CLOSE, title="", policy="retain"),))
     assert needed_rights(retained) == [*RIGHTS_OF_EVERY_RUN, "patch persistentvolumeclaims"]
 
 

@@ -15,8 +15,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import format_step_summary
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import (
+    Kind,
+    format_step_summary,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.part import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
@@ -188,7 +192,11 @@ def test_run_sets_its_progress_to_the_current_step_its_pods_and_the_later_steps(
     shown = []
     for kind in ("revert", "settle", "close"):
         monkeypatch.setitem(PARTS, kind, [Part(lambda ctx, _step: shown.append(ctx.run_progress))])
-    steps = (RestartStep("revert/kw-2", "", batch=("kw-2", "kw-1")), Step("settle", ""), Step("close", ""))
+    steps = (
+        RestartStep(Kind.REVERT, "kw-2", title="", batch=("kw-2", "kw-1")),
+        Step(Kind.SETTLE, title=""),
+        Step(Kind.CLOSE, title=""),
+    )
     run_once(world, FixedPlanTask, make_plan=lambda: Plan("", steps))
     expected = [("revert/kw-2", "kw-2, kw-1", ("settle",)), ("settle", "", ()), ("close", "", ())]
     assert [(progress.step, progress.pods, progress.later) for progress in shown] == expected
@@ -312,7 +320,12 @@ def test_run_that_restarts_pods_fails_at_its_end_if_a_pod_is_still_down(world, m
 @pytest.mark.parametrize(("error", "operation"), [(Refusal, ""), (TaskError, "finalize")])
 def test_operation_stays_open_if_its_first_step_fails_but_not_if_it_is_refused(world, monkeypatch, error, operation):
     monkeypatch.setitem(PARTS, "finalize", [Part(Mock(side_effect=error("no", "timeout")), changes_cluster=False)])
-    failure(run_once, world, FixedPlanTask, make_plan=lambda: Plan("", (Step("finalize", "", "finalize"),)))
+    failure(
+        run_once,
+        world,
+        FixedPlanTask,
+        make_plan=lambda: Plan("", (Step(Kind.FINALIZE, title="", operation=OperationName.FINALIZE),)),
+    )
     assert world.journal.operation.name == operation
 
 

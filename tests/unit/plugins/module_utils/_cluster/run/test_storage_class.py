@@ -7,6 +7,7 @@ from contextlib import nullcontext
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import parse_step_id
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import storage_class
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -32,7 +33,10 @@ def check_storage_class(step, *there, name="fast", denied=False, storage="dynami
     ctx = context(client, live(options=of, extra=[kept] if kept else ()), of)
     if name is not None:
         ctx.observed.statefulset_or_raise["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = name
-    steps = (*(OldStoreStep(each, "x") for each in before), Step(step, "x", "x", pod=step.partition("/")[2]))
+    steps = (
+        *(OldStoreStep(*parse_step_id(each), title="x") for each in before),
+        Step(*parse_step_id(step), title="x", operation="x", pod=step.partition("/")[2]),
+    )
     storage_class.refuse_missing_storage_class(ctx, Plan("x", steps))
 
 
@@ -101,4 +105,4 @@ def test_storage_class_is_an_obstacle_to_expansion_unless_it_exists_and_allows_i
 def test_new_statefulset_needs_its_storage_class_only_if_a_claim_is_missing(step, claims, is_refused):
     ctx = context(Client(Clock()), observed(*map(claim, range(claims))), spec(storage="dynamic", storage_class="fast"))
     with refused("storage_class_missing") if is_refused else nullcontext():
-        storage_class.refuse_missing_storage_class(ctx, Plan("x", (Step(step, "x"),)))
+        storage_class.refuse_missing_storage_class(ctx, Plan("x", (Step(*parse_step_id(step), title="x"),)))

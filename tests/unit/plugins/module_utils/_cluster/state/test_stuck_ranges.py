@@ -8,6 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.countdown import Countdown
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption, scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import result
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
@@ -133,7 +134,9 @@ def test_wait_for_a_stuck_range_ends_with_the_cause(monkeypatch):
     assert not wait_for_replicas.check_missing_replicas(not_stuck, live(), Countdown("ranges", "r1")).never
     ctx = context(Client(Clock()), live())
     monkeypatch.setattr(ctx, "read_health", lambda: STUCK)
-    error = failure(decommission._fail_stalled_decommission, ctx, Step("decommission/1", "", pod="kw-0"), 1, 1, 300.0)
+    error = failure(
+        decommission._fail_stalled_decommission, ctx, Step(Kind.DECOMMISSION, "1", title="", pod="kw-0"), 1, 1, 300.0
+    )
     assert "5 min" in error.msg and "Range 75 (plant.states, shop.events)" in error.msg
 
 

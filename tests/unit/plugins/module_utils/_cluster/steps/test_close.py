@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import CloseOperationStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import close
 
@@ -21,7 +22,7 @@ STILL_LEAVING = [*THREE_ROWS, row(4, 3, is_decommissioning=True)]
 def journal_after_close(state, replicas):
     """Return the journal after the closing step of a run that asks for this number of nodes."""
     ctx = context(Client(Clock()), state, spec(replicas=replicas))
-    close.close_operation_left_open_in_journal(ctx, Step("close", ""))
+    close.close_operation_left_open_in_journal(ctx, Step(Kind.CLOSE, title=""))
     return ctx.observed.journal
 
 
@@ -68,5 +69,5 @@ def test_close_step_ends_a_completed_upgrade_or_any_other_operation_as_done(oper
 )
 def test_closing_a_recommission_ends_the_scale_in_only_if_no_pod_is_leaving(operation, pod, stays, leaving, current):
     ctx = context(Client(Clock()), live(5, journal=replace(FIVE_TO_THREE, operation=Operation(operation))))
-    close.close_operation_left_open_in_journal(ctx, CloseOperationStep("close", "", pod=pod, pod_stays=stays))
+    close.close_operation_left_open_in_journal(ctx, CloseOperationStep(Kind.CLOSE, title="", pod=pod, pod_stays=stays))
     assert (ctx.observed.journal.leaving_pods, ctx.observed.journal.operation.name) == (leaving, current)

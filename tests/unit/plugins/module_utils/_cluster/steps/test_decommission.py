@@ -8,7 +8,9 @@ from dataclasses import replace
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import execution
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
@@ -61,16 +63,27 @@ def test_recommission_removes_the_retired_annotation_from_claim_and_volume(clock
     kept = [claim(3, **RETIRED), volume(3, uid="claim-3", **RETIRED)]
     ctx, client = context_and_server(live(4, extra=kept, journal=journal), clock)
     ctx.engine = engine = Engine()
-    decommission.recommission_node(ctx, NodeStep("recommission/4", "", "recommission", True, "kw-3", node_id=4))
+    decommission.recommission_node(
+        ctx,
+        NodeStep(
+            Kind.RECOMMISSION,
+            "4",
+            title="",
+            operation=OperationName.RECOMMISSION,
+            requested=True,
+            pod="kw-3",
+            node_id=4,
+        ),
+    )
     for key in (("PersistentVolumeClaim", "datadir-kw-3"), ("PersistentVolume", "db.kw-3")):
         assert bool(client.objects[key]["metadata"]["annotations"]) is replaced
     (line,) = ctx.handover.lines
     assert engine.recommissioned == [4] and "node 4 (kw-3)" in line
-    decommission.recommission_node(ctx, NodeStep("recommission/4", "", node_id=4))  # a node without a pod
+    decommission.recommission_node(ctx, NodeStep(Kind.RECOMMISSION, "4", title="", node_id=4))  # a node without a pod
 
 
 FIVE = live(5, nodes=[*THREE_ROWS, row(4, 3), row(5, 4, is_decommissioning=True)], journal=FIVE_TO_THREE)
-LAST = Step("scale_in/kw-4", "", "scale_in", pod="kw-4")
+LAST = Step(Kind.SCALE_IN, "kw-4", title="", operation=OperationName.SCALE_IN, pod="kw-4")
 
 
 class DrainingEngine(Engine):
@@ -154,7 +167,7 @@ def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock):
 
 @pytest.mark.parametrize(("operation", "offered"), [("scale_in", True), ("decommission", False)])
 def test_only_a_stalled_scale_in_advises_to_set_replicas_back(clock, operation, offered):
-    step = Step(f"{operation}/kw-4", "", operation, pod="kw-4")
+    step = Step(Kind(operation), "kw-4", title="", operation=operation, pod="kw-4")
     error = failure(decommission.decommission_node, draining_context(clock, {0: 7}), step, 5)
     assert ("replicas" in error.remedy) is offered and error.reason == "stalled"
 

@@ -12,6 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
     check_before_initialization,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import initialize
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -31,7 +32,7 @@ from tests.support.cluster.factories import (
 from tests.support.cluster.runs import do_step, refused
 from tests.support.cluster.single_steps import STORE, THREE_ROWS, Engine, context, context_and_server
 
-STEP = Step("initialize", "")
+STEP = Step(Kind.INITIALIZE, title="")
 
 
 @pytest.mark.parametrize("ordered", [False, True])

@@ -6,6 +6,7 @@ import socket
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import node_port
 
 from tests.support.cluster.factories import spec
@@ -27,7 +28,7 @@ def wait_for_port(clock):
             client.put({**pod, "status": {**pod["status"], "hostIP": "127.0.0.1"}})
         client.put(ctx.observed.objects["Service"]["kw-ui"])
         client.on_watch = meanwhile
-        node_port.wait_until_node_port_answers(ctx, Step("answer/kw-ui", ""))
+        node_port.wait_until_node_port_answers(ctx, Step(Kind.ANSWER, "kw-ui", title=""))
         return ctx.handover.lines
 
     return run

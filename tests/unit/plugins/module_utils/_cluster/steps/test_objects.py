@@ -6,6 +6,7 @@ option paused; the warning about an open HTTP port.
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import objects
@@ -37,7 +38,7 @@ def test_repair_of_a_service_leaves_a_renamed_port_and_a_correct_target_name_alo
 
 def test_namespace_that_somebody_created_meanwhile_is_no_error(clock):
     server = Client(clock, *existing_objects(observed()))
-    objects.create_object(context(server), Step("create/Namespace/db", ""))
+    objects.create_object(context(server), Step(Kind.CREATE, "Namespace/db", title=""))
     assert server.writes == ["create Namespace/db"]
 
 
@@ -56,7 +57,7 @@ def create_statefulset(clock, cluster, **requested):
     new_pods = [with_metadata(pod(ordinal, image=ctx.spec.image), uid="new") for ordinal in range(3)]
     server.deletes_slowly, server.on_watch = True, lambda: list(map(server.put, new_pods))
     ctx.refresh_observed_state = ctx.refresh_objects
-    objects.create_object(ctx, Step("create/StatefulSet/kw", ""))
+    objects.create_object(ctx, Step(Kind.CREATE, "StatefulSet/kw", title=""))
     return ctx, server
 
 

@@ -12,6 +12,8 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import scale as gates_of_scale
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import select_failed_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import NodeStep, ScaleOutStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import EngineHealth
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Constraint
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, remove, scale
@@ -37,7 +39,7 @@ from tests.support.cluster.single_steps import STORE, THREE_ROWS, ContextWithFix
 from tests.support.cluster.world import World, csv_of
 
 OLD_STORE = {"kaiwudb.kubernetes/cluster-id": ID, "kaiwudb.kubernetes/store": "node 4"}  # as earlier versions wrote it
-LAST = Step("scale_in/kw-3", "", "scale_in", pod="kw-3")
+LAST = Step(Kind.SCALE_IN, "kw-3", title="", operation=OperationName.SCALE_IN, pod="kw-3")
 HEALTHY = engine_health(whole_for=20, apart=15, stores=[store(number) for number in range(1, 8)])
 
 
@@ -112,7 +114,7 @@ def test_scale_in_and_removal_name_the_kubernetes_node_of_a_pod_that_does_not_en
     said = [scale._check_pod_gone(ctx, "kw-3")]
     monkeypatch.setattr(remove, "_delete_database_pods", lambda _ctx: None)
     monkeypatch.setattr(remove, "wait_until_done", lambda _ctx, judge, *_rest, **_how: said.append(judge()))
-    remove.delete_pods_and_wait(ctx, Step("remove/pods", ""))
+    remove.delete_pods_and_wait(ctx, Step(Kind.REMOVE, "pods", title=""))
     assert [("Kubernetes node w4" in item.why, item.done) for item in said] == [(late, False)] * 2
 
 
@@ -183,13 +185,13 @@ def test_first_step_of_a_scale_in_of_two_nodes_is_refused_if_the_second_cannot_l
     """A zone needs kw-3, so a scale-in from five to three nodes keeps kw-4 too. A scale-in to four nodes is allowed."""
     ctx, client = context_and_server(REGIONS, clock, replicas=replicas)
     ctx.fixed_health, ctx.engine = ON_KW_3, Engine()
-    step = Step(f"scale_in/kw-{ordinal}", "", "scale_in", pod=f"kw-{ordinal}")
+    step = Step(Kind.SCALE_IN, f"kw-{ordinal}", title="", operation=OperationName.SCALE_IN, pod=f"kw-{ordinal}")
     gates = [gate.name for gate in select_failed_gates(scale.gates_before_scale_in(ctx, step))]
     assert gates == ([] if holds else ["zone_constraints"])
     if not holds and ordinal == 4:  # kw-3 leaves only after kw-4
         with refused("zone_constraints", untouched=client):
             runs.do_step(ctx, step)
-    other = NodeStep("decommission/5", "", "scale_in", pod="kw-4", node_id=5)
+    other = NodeStep(Kind.DECOMMISSION, "5", title="", operation=OperationName.SCALE_IN, pod="kw-4", node_id=5)
     assert select_failed_gates(decommission.gates_before_decommission(ctx, other)) == [], "it asks for one node alone"
 
 
@@ -263,14 +265,14 @@ def test_scale_out_step_sets_the_replicas_and_waits_until_the_pods_serve(clock, 
     ctx, client = context_and_server(live(), clock)
     ctx.engine, ctx.rows = Engine(), [*THREE_ROWS, row(4, 3), row(5, 4)]
     client.on_watch = lambda: [client.put(pod(number)) for number in range(3, replicas)]
-    scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", "", replicas=planned))
+    scale.add_pod(ctx, ScaleOutStep(Kind.SCALE_OUT, "kw-3", title="", replicas=planned))
     assert replicas_of(client) == replicas and ctx.observed.is_serving("kw-3")
 
 
 def test_step_that_adds_a_pod_fails_if_the_pod_has_the_store_of_a_decommissioned_node(clock):
     ctx, _client = context_and_server(live(4, nodes=[*THREE_ROWS, row(4, 3, is_decommissioning=True)]), clock)
     with pytest.raises(TaskError, match="node 4") as error:
-        scale.add_pod(ctx, ScaleOutStep("scale_out/kw-3", ""))
+        scale.add_pod(ctx, ScaleOutStep(Kind.SCALE_OUT, "kw-3", title=""))
     result = error.value.result()
     assert (result["reason"], result["node"], result["resumable"]) == ("store_retired", "kw-3", False)
 

@@ -6,6 +6,8 @@ deleted too.
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.volumes.claims import (
     give_volume_to_new_claim,
     release_volume_from_old_claim,
@@ -43,7 +45,7 @@ RECLAIMING = journal_during("reconfigure", "reclaim/kw-1")
 )
 def test_volume_of_a_deleted_claim_gets_a_new_claim(state, what):
     (step,) = plan(state).steps
-    assert step == Step("reclaim/kw-1", step.title, "reconfigure", pod="kw-1")
+    assert step == Step(Kind.RECLAIM, "kw-1", title=step.title, operation=OperationName.RECONFIGURE, pod="kw-1")
     assert "datadir-kw-1" in step.title and what in step.title
 
 
@@ -121,7 +123,7 @@ def test_pod_of_a_deleted_claim_is_restarted_and_its_volume_released_for_a_new_c
     ctx, client = context_and_server(uninitialized(extra=[being_deleted(bound_claim(1))]), clock)
     client.on_watch = lambda: client.put(with_metadata(claim(1), uid=new_uid))
     ctx.handover.timers.ranges_whole.count_seconds_true()
-    give_volume_to_new_claim(ctx, Step("reclaim/kw-1", "", pod="kw-1"))
+    give_volume_to_new_claim(ctx, Step(Kind.RECLAIM, "kw-1", title="", pod="kw-1"))
     assert client.writes == ["delete Pod/kw-1", *["patch PersistentVolume/db.kw-1"] * is_released]
     (line,) = ctx.handover.lines
     assert line.startswith("kw-1 starts") and "db.kw-1" in line

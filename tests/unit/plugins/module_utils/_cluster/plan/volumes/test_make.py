@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import ReuseVolumeStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.make import (
     refuse_switch_to_local_storage,
 )
@@ -13,6 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.v
     find_reusable_claim,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import (
     EMPTY,
     MISSING,
@@ -92,7 +94,7 @@ def context_with_kept_volume(pod_output, *others, **more):
     return context(client, live(extra=objects, **more), more.get("options")), client
 
 
-FREE = ReuseVolumeStep("free/kw-3", "", "scale_out", can_check_directory=True)
+FREE = ReuseVolumeStep(Kind.FREE, "kw-3", title="", operation=OperationName.SCALE_OUT, can_check_directory=True)
 
 
 def test_kept_volume_gets_a_new_claim_only_after_the_old_one_is_gone():
@@ -174,5 +176,5 @@ def test_creation_of_volumes_waits_for_pods_only_if_a_new_volume_belongs_to_an_e
     ctx, client = context_and_server(live(pods=[pod(0), pod(1), pod(2, ready=False)]), clock, local_pv_prepare="none")
     client.on_watch = lambda: client.put(pod(2))
     step = plan(replicas=4).steps[0]
-    make.create_volumes(ctx, [replace(step, id="volume/kw-2", operation=operation), step])
+    make.create_volumes(ctx, [replace(step, kind=Kind.VOLUME, subject="kw-2", operation=operation), step])
     assert ("kw-2" in ctx.observed.ready_pods) is waits

@@ -8,6 +8,7 @@ from unittest.mock import DEFAULT, Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import OldStoreStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import claim_names_of
@@ -153,7 +154,7 @@ def test_volumes_wipe_removes_the_directory_only_if_the_collection_created_it(pr
 @pytest.mark.parametrize("claims", [[], [PENDING]])
 def test_wipe_creates_a_claim_if_the_volume_has_none_that_is_bound(claims):
     server = Server(*claims, volume(3, uid="old", **RETIRED))
-    delete_old_volume(context_for(server), OldStoreStep("reuse/kw-3", "", policy="wipe"))
+    delete_old_volume(context_for(server), OldStoreStep(Kind.REUSE, "kw-3", title="", policy="wipe"))
     assert remaining_volumes(server) == [] and server.wiped == ["datadir-kw-3"]
 
 
@@ -197,7 +198,7 @@ def test_wipe_refuses_a_volume_that_a_pod_uses_or_that_does_not_belong_to_its_cl
 def test_archive_keeps_the_pending_claim_of_a_waiting_pod():
     """Somebody scaled out onto a retained store. The claim binds to the new volume, which is created next."""
     server = Server(PENDING, volume(3, uid="old", **RETIRED), pod(3, ready=False))
-    delete_old_volume(context_for(server), OldStoreStep("reuse/kw-3", "", policy="archive"))
+    delete_old_volume(context_for(server), OldStoreStep(Kind.REUSE, "kw-3", title="", policy="archive"))
     assert remaining_volumes(server) == ["datadir-kw-3"] and server.did == [("archive", "/var/lib/kaiwudb/db.kw-3")]
 
 
@@ -206,7 +207,7 @@ def test_old_store_of_a_manually_decommissioned_node_is_archived_or_dropped_only
     """Only the replicas of the ranges show whether the decommission was completed."""
     server = Server(*CLAIMED)
     ctx = context_for(server, storage=storage)
-    step = OldStoreStep(f"{kind}/kw-3", "", policy="archive", decommissioned_id=4)
+    step = OldStoreStep(Kind(kind), "kw-3", title="", policy="archive", decommissioned_id=4)
     ctx.refresh_database_nodes = lambda: ctx.observed
     ctx.read_health = lambda: engine_health(ranges((1, 2, 4)))
     with refused("emptied", f"{kind}/kw-3", untouched=server):

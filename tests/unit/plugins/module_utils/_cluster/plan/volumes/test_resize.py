@@ -18,9 +18,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.gate import Gate
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.cluster import plan_cluster
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import Step
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Trait
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind, Trait
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes import resize
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look, volumes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, scale
@@ -207,7 +208,7 @@ def context_and_server(*more, storage="local", volumes="retain", **server):
     return context(client, storage=storage, volumes=volumes), client
 
 
-TEMPLATE = Step("template/kw", "", "reconfigure")
+TEMPLATE = Step(Kind.TEMPLATE, "kw", title="", operation=OperationName.RECONFIGURE)
 
 
 def test_recreated_statefulset_has_the_new_size_and_touches_no_pod():
@@ -314,7 +315,7 @@ def test_expansion_does_not_wait_for_a_file_system_that_grows_when_its_pod_resta
     seconds_pending.assert_called_once_with(True)
 
 
-EXPAND = Step("expand/kw", "", "reconfigure")
+EXPAND = Step(Kind.EXPAND, "kw", title="", operation=OperationName.RECONFIGURE)
 
 
 def context_with_expanding_claims(**status):
@@ -383,7 +384,7 @@ def gates(monkeypatch):
     return made
 
 
-REBIND = Step("rebind/kw-1", "", "reconfigure", pod="kw-1")
+REBIND = Step(Kind.REBIND, "kw-1", title="", operation=OperationName.RECONFIGURE, pod="kw-1")
 
 
 def test_claim_replacement_enlarges_the_volume_before_it_deletes_the_claim():
@@ -440,7 +441,7 @@ def test_claim_replacement_needs_no_gates_if_the_pod_is_down_or_ends(there, live
     assert gates.call_count == given
 
 
-RENEW = Step("renew/kw-1", "", "reconfigure", pod="kw-1")
+RENEW = Step(Kind.RENEW, "kw-1", title="", operation=OperationName.RECONFIGURE, pod="kw-1")
 
 
 @pytest.mark.parametrize("policy", ["retain", "archive", "delete"])

@@ -8,6 +8,8 @@ import re
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import scheduling
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import pod_places, restart_gates
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -36,7 +38,9 @@ def place_gate(*nodes, seen=None, refuse="", **requested):
     client = Client(Clock(), *nodes)
     if refuse:
         client.forbid("get" if refuse == "Node" else "list", refuse)
-    step = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2", options=tuple(requested))
+    step = RestartStep(
+        Kind.UPGRADE, "kw-2", title="x", operation=OperationName.UPGRADE, pod="kw-2", options=tuple(requested)
+    )
     ctx = context(client, seen, spec_for(seen, **(requested or {"image": NEW})))
     return restart_gates.check_pods_could_start_again(ctx, step, ["kw-2", "kw-1", "kw-0"])
 

@@ -4,6 +4,8 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import PullImageStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout.pre_pull import pre_pull_image
 
 from tests.support.cluster.factories import NEW, live, spec
@@ -12,7 +14,9 @@ from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.runs import context, refused
 from tests.support.cluster.single_steps import context_and_server
 
-STEP = PullImageStep("prepull", "", "upgrade", kube_node_by_pod={"kw-0": "w1", "kw-2": "w3"})
+STEP = PullImageStep(
+    Kind.PREPULL, title="", operation=OperationName.UPGRADE, kube_node_by_pod={"kw-0": "w1", "kw-2": "w3"}
+)
 
 
 @pytest.mark.parametrize("build", ["V3.2.2", ""])

@@ -13,6 +13,8 @@ from datetime import datetime, timedelta, timezone
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver, Context
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     statefulset as statefulset_step,
@@ -48,7 +50,7 @@ from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.runs import context, do_step, refused
 from tests.support.cluster.single_steps import context_and_server
 
-STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
+STEP = RestartStep(Kind.UPGRADE, "kw-2", title="x", operation=OperationName.UPGRADE, pod="kw-2")
 
 
 class FakeCluster:
@@ -228,7 +230,7 @@ def test_restart_of_a_pod_skips_a_higher_one_that_was_down_before_on_the_new_tem
     stuck = restarted_pod(ready=False, waiting=STARTING)
     world.pods = lambda: [pod(0), pod(1, image=NEW, revision="r2") if "kw-1" in world.ended else pod(1), stuck]
     world.live, world.ranges = lambda: {1, 2}, ranges((1, 2), wanted=2)
-    step = RestartStep("upgrade/kw-1", "x", "upgrade", pod="kw-1")
+    step = RestartStep(Kind.UPGRADE, "kw-1", title="x", operation=OperationName.UPGRADE, pod="kw-1")
     _lines, took = run_step(world, step, waive=["nodes_live"])
     assert took < 60 and set(world.ended) == {"kw-1"} and world.journal.operation.down == ("kw-2",)
 
@@ -329,7 +331,9 @@ def test_restart_returns_a_crashing_pod_to_the_previous_template_and_ends_no_oth
     world = WorldWithCrashingSecondPod(clock)
     ctx, before = context(world, options=spec(image=image)), world.uids()
     ctx.refresh_observed_state()
-    return_pod_to_old_template(ctx, RestartStep("revert/kw-1", "x", "upgrade", pod="kw-1"))
+    return_pod_to_old_template(
+        ctx, RestartStep(Kind.REVERT, "kw-1", title="x", operation=OperationName.UPGRADE, pod="kw-1")
+    )
     assert [name for name, uid in world.uids().items() if uid != before[name]] == ["kw-1"]
     assert ctx.observed.is_serving("kw-1") and ctx.handover.lines[-1] == f"kw-1 runs {OLD} again"
     assert ctx.observed.image == image and revisions.rolling_update_partition(world["StatefulSet/kw"]) == 3

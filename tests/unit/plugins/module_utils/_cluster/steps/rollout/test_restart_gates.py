@@ -14,6 +14,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates.
     select_failed_gates,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import MaintenanceStep, RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import maintenance
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import restart_gates
@@ -42,7 +44,7 @@ from tests.support.cluster.single_steps import context_with_settings
 
 
 def upgrade_step(*pre_pull, pod="kw-2"):
-    return RestartStep(f"upgrade/{pod}", "x", "upgrade", pod=pod, pre_pull=pre_pull)
+    return RestartStep(Kind.UPGRADE, pod, title="x", operation=OperationName.UPGRADE, pod=pod, pre_pull=pre_pull)
 
 
 STEP = upgrade_step()
@@ -101,7 +103,7 @@ def test_restart_of_an_unready_pod_needs_health_gates_while_its_node_is_live():
     """kw-0 is dead, and the kubelet of kw-2 does not answer. The end of kw-2 would stop the second of three nodes."""
     state = live(pods=[pod(0), pod(1), pod(2, ready=False)], nodes=[row(1, 0, is_live=False), row(2, 1), row(3, 2)])
     assert "nodes_live" in failing_gates(state)
-    assert "nodes_live" in failing_gates(state, replace(STEP, id="revert/kw-2"))
+    assert "nodes_live" in failing_gates(state, replace(STEP, kind=Kind.REVERT, subject="kw-2"))
 
 
 def test_restart_gates_let_only_a_crashing_pod_restart_while_the_engine_does_not_answer():
@@ -144,7 +146,9 @@ def test_restart_gates_are_only_engine_answers_and_claims_kept_if_the_database_d
 def context_and_reconfigure_step(state, **requested):
     ctx = context_with_settings(state, **requested)
     options = tuple(name for name in requested if name != "image")
-    return ctx, RestartStep("reconfigure/kw-2", "x", "reconfigure", pod="kw-2", options=options)
+    return ctx, RestartStep(
+        Kind.RECONFIGURE, "kw-2", title="x", operation=OperationName.RECONFIGURE, pod="kw-2", options=options
+    )
 
 
 def cluster_with_edited_template(change, **options):
@@ -266,5 +270,5 @@ def test_gate_claims_kept_fails_for_a_single_node_that_could_move_without_its_vo
         ctx.client.put(node)
     ctx.client.get = lambda kind, *_how: {"spec": volume} if kind == "PersistentVolume" else None
     kind = RestartStep if gates_of is restart_gates.gates_before_restart else MaintenanceStep
-    gates = gates_of(ctx, kind("upgrade/kw-0", "", pod="kw-0"))
+    gates = gates_of(ctx, kind(Kind.UPGRADE, "kw-0", title="", pod="kw-0"))
     assert ("claims_kept" in gate_names(select_failed_gates(gates))) is fails

@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import CallTimeOver
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.plan import Plan
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep, Step
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind, parse_step_id
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import (
     execution,
     journal_entries,
@@ -21,6 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.actions import PARTS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.part import Part
@@ -123,7 +125,7 @@ def test_rollback_without_recorded_options_restores_only_the_image(origin):
     assert (back.values, back.requested) == ({**wanted.values, "image": origin.get("image", NEW)}, wanted.requested)
 
 
-STEP = RestartStep("upgrade/kw-2", "x", "upgrade", True, "kw-2")
+STEP = RestartStep(Kind.UPGRADE, "kw-2", title="x", operation=OperationName.UPGRADE, requested=True, pod="kw-2")
 FAILED = {"reason": "image_pull", "msg": "pod kw-2 cannot start.", "step": "upgrade/kw-2", "node": "kw-2"}
 WHY = {**FAILED, "run": "r1", "target": {"image": NEW, "cache": "2GiB"}}
 SAME = {"image": NEW, "cache": "2GiB", "on_failure": "rollback"}
@@ -162,8 +164,8 @@ def test_upgrade_is_rolled_back_if_a_pod_cannot_start(reason):
         ("gate failed", "rollback", STEP, "ranges_unavailable", {"origin": ORIGIN}),
         ("lock lost", "rollback", STEP, "lock_lost", {"origin": ORIGIN}),
         ("API server unreachable", "rollback", STEP, "api_connectionfailed", {"origin": ORIGIN}),
-        ("no pod restarted yet", "rollback", replace(STEP, id="prepull", pod=""), "image_pull", {"origin": ORIGIN}),
-        ("new node failed to join", "rollback", replace(STEP, id="scale_out/kw-3", pod="kw-3"), "timeout", {"origin": ORIGIN}),
+        ("no pod restarted yet", "rollback", replace(STEP, kind=Kind.PREPULL, subject="", pod=""), "image_pull", {"origin": ORIGIN}),
+        ("new node failed to join", "rollback", replace(STEP, kind=Kind.SCALE_OUT, subject="kw-3", pod="kw-3"), "timeout", {"origin": ORIGIN}),
     ],
 )  # fmt: skip
 def test_upgrade_is_not_rolled_back_after_other_failures(case, on_failure, step, reason, operation):
@@ -217,7 +219,7 @@ OPTIONS = journal_during("reconfigure", "reconfigure/kw-2", origin={"image": "x:
 def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(snapshot):
     for run_id in ("r1", "r2"):  # killed in the middle, and run again
         ctx = upgrade_context(snapshot, run_id=run_id, on_failure="rollback")
-        operation = operation_recorded_for(ctx, Step("prepull", "x", "upgrade"))
+        operation = operation_recorded_for(ctx, Step(Kind.PREPULL, title="x", operation=OperationName.UPGRADE))
         assert (operation.name, operation.step, operation.image) == ("upgrade", "prepull", NEW)
         assert operation.origin == ORIGIN
         assert operation_recorded_for(ctx).origin == ORIGIN
@@ -227,7 +229,7 @@ def test_upgrade_records_the_image_for_a_rollback_before_its_first_write(snapsho
 def test_upgrade_can_be_rolled_back_after_a_repair_in_between():
     """The creation of a deleted Service is a separate operation. The upgrade continues after it."""
     ctx = upgrade_context(mid_upgrade(origin=ORIGIN), run_id="r2")
-    repair = Step("create/Service/kw-public", "x", "reconfigure")
+    repair = Step(Kind.CREATE, "Service/kw-public", title="x", operation=OperationName.RECONFIGURE)
     assert operation_recorded_for(ctx, repair, [repair, STEP]).name == "reconfigure"
     assert ctx.observed.journal.history[-1].outcome == "interrupted"
     assert operation_recorded_for(ctx, STEP, [repair, STEP]).origin == ORIGIN
@@ -259,7 +261,7 @@ def do_steps(ctx, *steps):
 def test_rollback_is_marked_as_paused_if_its_run_reaches_the_time_limit(run_id, mark):
     ctx = upgrade_context(cluster_during_rollback(), run_id=run_id, **SAME)
     ctx.deadline = 0.0
-    assert do_steps(ctx, Step("settle", "x"))["in_progress"]
+    assert do_steps(ctx, Step(Kind.SETTLE, title="x"))["in_progress"]
     assert ctx.observed.journal.operation.undoing == {**WHY, **mark}
     assert "paused" not in operation_recorded_for(ctx).undoing, "one that is killed afterwards was not cut by its time"
 
@@ -320,7 +322,7 @@ def test_continued_rollback_fails_with_the_reason_of_the_first_run(monkeypatch, 
     ctx.read_health = lambda: None
     ctx.observed = ctx.observed.with_replaced_objects(Pod=index_by_name(pod(0), pod(1), pod(2, ready=ready)))
     monkeypatch.setattr(execution, "_run_step_batch", lambda *_what: None)
-    error = failure(do_steps, ctx, Step("record", "x"))
+    error = failure(do_steps, ctx, Step(Kind.RECORD, title="x"))
     assert error.msg.startswith("pod kw-2 cannot start.") and OLD in error.msg and outcome in error.msg
     assert error.reason == "image_pull" and error.facts["rolled_back"]
 
@@ -375,7 +377,9 @@ def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(at, p
     """Only the next call of the same run counts it."""
     ctx = upgrade_context(live(journal=journal_during("upgrade", "upgrade/kw-2")))
     ctx.handover.at = {"id": at, "since": time.time() - 9} if at else {}
-    found = Plan("kw", tuple(Step(name, "x", "upgrade") for name in planned))
+    found = Plan(
+        "kw", tuple(Step(*parse_step_id(name), title="x", operation=OperationName.UPGRADE) for name in planned)
+    )
     run._mark_interrupted_step_done_if_unplanned(ctx, found)
     run._mark_interrupted_step_done_if_unplanned(ctx, found)  # looked at again under the lock: counted once
     assert ctx.handover.steps == done and [item["step"] for item in ctx.handover.times] == done
@@ -383,14 +387,19 @@ def test_step_of_an_earlier_call_counts_as_done_if_it_is_no_longer_planned(at, p
 
 
 def restart_steps(*ordinals):
-    return [replace(STEP, id=f"upgrade/kw-{number}", pod=f"kw-{number}") for number in ordinals]
+    return [replace(STEP, kind=Kind.UPGRADE, subject=f"kw-{number}", pod=f"kw-{number}") for number in ordinals]
 
 
 def scale_out_step(ordinal):
-    return Step(f"scale_out/kw-{ordinal}", "x", "scale_out", pod=f"kw-{ordinal}")
+    return Step(Kind.SCALE_OUT, f"kw-{ordinal}", title="x", operation=OperationName.SCALE_OUT, pod=f"kw-{ordinal}")
 
 
-LATER = [*restart_steps(2, 1, 0), Step("finalize", "x", "finalize"), scale_out_step(5), Step("release", "x", "upgrade")]
+LATER = [
+    *restart_steps(2, 1, 0),
+    Step(Kind.FINALIZE, title="x", operation=OperationName.FINALIZE),
+    scale_out_step(5),
+    Step(Kind.RELEASE, title="x", operation=OperationName.UPGRADE),
+]
 TWO = {"upgrade/kw-4": 30.0, "upgrade/kw-3": 50.0, "prepull": 500.0}
 # The upgrade of kw-2 includes the minutes for which the setting had to last.
 WAITED = {"setting/ts.raft_log.sync_period": 0.2, "upgrade/kw-2": 320.0}
@@ -405,7 +414,7 @@ WAITED = {"setting/ts.raft_log.sync_period": 0.2, "upgrade/kw-2": 320.0}
         # An interrupted run had already restarted kw-2.
         (*restart_steps(2), restart_steps(1, 0), {"upgrade/kw-2": 0.0}, "1 of 3 pods done"),
         (*restart_steps(0), [], {"upgrade/kw-0": 4.0}, ""),  # it was the last pod
-        (Step("prepull", "x", "upgrade"), restart_steps(2), {"upgrade/kw-2": 4.0}, ""),
+        (Step(Kind.PREPULL, title="x", operation=OperationName.UPGRADE), restart_steps(2), {"upgrade/kw-2": 4.0}, ""),
         (scale_out_step(3), [scale_out_step(4)], {"scale_out/kw-3": 4.0}, ""),
     ],
 )

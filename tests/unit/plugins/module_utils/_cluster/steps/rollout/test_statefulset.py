@@ -4,6 +4,8 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step import RestartStep
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import revisions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import (
     statefulset as statefulset_step,
@@ -15,7 +17,7 @@ from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import context
 from tests.support.cluster.single_steps import context_and_server
 
-STEP = RestartStep("upgrade/kw-2", "x", "upgrade", pod="kw-2")
+STEP = RestartStep(Kind.UPGRADE, "kw-2", title="x", operation=OperationName.UPGRADE, pod="kw-2")
 
 
 def test_new_image_in_the_statefulset_restarts_no_pod(world, monkeypatch):
