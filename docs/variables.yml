@@ -1,20 +1,134 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Order and translations of the variable reference, which tests/tools/generate.py writes.
+# All variables, and the playbooks that read them. tests/tools/generate.py writes the reference and known_variables.py from this file.
 # A row takes its English text and default from the roles, from a module's `option`, or from its own `en` and `default`.
+# The lists before the rows name variables without their prefix, by pattern, or by a set in capitals.
 ---
+# CONNECTION, OPTIONS, DESCRIBING, VOLUMES and SCHEDULE come from the tables of options.
+sets:
+  PLAY: [hosts, python, strict]
+  BATCHES: [serial, max_fail_percentage]
+  CLUSTER: [PLAY, BATCHES, CONNECTION, name, namespace]
+  CHANGE: [CLUSTER, OPTIONS, SCHEDULE, s3_*]
+  WAITS: [max_runtime, wait_timeout]
+  BACKUPS: [backup_location, backup_key, backup_parallel, s3_*]
+  ONE_NODE: [node, nodes, kubernetes_node]
+
+# reads: tests/unit/test_declared_variables.py compares them with the playbook.
+# refuses: selectors without which the playbook would stop, remove or overwrite more than was meant. Others that it does not read get a warning.
+# state: the value of kaiwudb_state that says what the playbook does anyway.
+playbooks:
+  account: {reads: [PLAY, BATCHES, CONNECTION, namespace, account, account_*, users]}
+  adopt: {reads: [CLUSTER, WAITS, adopt_file, binary, certificates_secret, cluster_domain, engine]}
+  backup:
+    reads: [CLUSTER, BACKUPS, source, backup_databases, backup_tables, backup_as_of, backup_passwords, backup_reread, backup_keep, backup_keep_for,
+            backup_max_age, backup_workers]
+  backups: {reads: [CLUSTER, s3_*, backup_location, backup_max_age, backup_max_verified_age]}
+  decommission:
+    reads: [CLUSTER, WAITS, node, node_state, on_failure, stall_timeout, waive]
+    refuses: [state, maintenance_state]
+    state: decommissioned
+  deploy: {reads: [CHANGE, operations]}
+  drift: {reads: [PLAY, CONNECTION, OPTIONS, SCHEDULE, s3_*, fail_on_drift, report_file]}
+  finalize: {reads: [CHANGE]}
+  maintain_node:
+    reads: [CLUSTER, WAITS, kubernetes_node, maintenance_state, window, waive]
+    refuses: [node, nodes, state, node_state]
+  migrate: {reads: [CLUSTER, migrations, migrations_*, sql_single_transaction, sql_statement_timeout]}
+  pause: {reads: [CLUSTER, pause, paused]}
+  prepare_nodes:
+    reads: [CLUSTER, VOLUMES, local_*, nodes, nodes_*, kubernetes_node]
+    refuses: [node]
+  rebuild:
+    reads: [CHANGE, operations, source, restore_backup, restore_cluster, restore_accept_differences, restore_workers]
+    refuses: [as_of, backup_as_of]
+  recover_table: {reads: [CLUSTER, table, as_of, new_name, backup_parallel]}
+  remove:
+    reads: [CLUSTER, WAITS, confirm, deletion_protection, image, volumes]
+    refuses: [ONE_NODE, table, database, state]
+    state: absent
+  replace_node:
+    reads: [CLUSTER, WAITS, node, kubernetes_node, lost, volumes, stall_timeout, waive]
+  report: {reads: [CLUSTER, s3_*, report_dest, max_runtime]}
+  restart:
+    reads: [CHANGE, restart]
+    refuses: [ONE_NODE]
+  restore:
+    reads: [CLUSTER, BACKUPS, restore_*]
+    refuses: [as_of, backup_as_of, table, backup_tables, database, backup_databases]
+  rollout:
+    reads: [PLAY, CONNECTION, OPTIONS, SCHEDULE, s3_*, max_fail_percentage, operations, waves, wave_*, prometheus_url, freeze]
+    refuses: [ONE_NODE]
+  scale:
+    reads: [CHANGE]
+    refuses: [ONE_NODE]
+  size: {reads: [python, strict, size_*, durability]}
+  sql:
+    reads: [CLUSTER, query, database, sql_file, sql_csv_file, sql_unless, sql_transport, sql_single_transaction, sql_statement_timeout]
+  start:
+    reads: [CLUSTER, WAITS, waive]
+    state: started
+  status: {reads: [CLUSTER, DESCRIBING, SCHEDULE, s3_*, alert, details, max_silence]}
+  stop:
+    reads: [CLUSTER, WAITS, waive]
+    refuses: [ONE_NODE, table, database, state]
+    state: stopped
+  support_bundle: {reads: [CLUSTER, s3_*, support_bundle_*, max_runtime]}
+  ui: {reads: [CLUSTER, DESCRIBING, SCHEDULE, s3_*, ui_*, max_silence, report_dest, wait_timeout]}
+  upgrade:
+    reads: [CHANGE]
+    refuses: [ONE_NODE]
+  verify_backup:
+    reads: [CLUSTER, BACKUPS, verify_*, restore_backup, restore_cluster, restore_workers, backup_image, image, image_pull_*, run_as, storage, storage_class,
+            storage_size, local_path, node_selector, tolerations]
+
+# Variables that narrow a run, by what they select.
+selectors:
+  node: [ONE_NODE]
+  table: [table, backup_tables, restore_tables]
+  database: [database, databases, backup_databases, restore_databases, migrations_database]
+  time: [as_of, backup_as_of, restore_backup]
+  state: [state, node_state, maintenance_state, account_state, local_pv_state]
+  pause: [pause, paused]
+# Selectors that can be lasting settings. A file (-e @FILE) may hold them for all playbooks, so they are only refused if they are typed.
+lasting: [nodes, kubernetes_node, database, backup_databases, backup_tables]
+# Variables that are easily taken for each other, by their purpose.
+similar:
+  batches: [serial, waves]
+  report: [report_file, report_dest]
+  time_limit: [max_runtime, verify_time_limit]
+# People give these to every playbook, as they do with an inventory. Any other variable gets a warning if it is typed and not read.
+for_all: [PLAY, CONNECTION, OPTIONS, SCHEDULE, s3_*, max_fail_percentage, result, job, live]
+
+# An empty extra variable means the inventory's value for these. All others get a warning if they hide one.
+falls_back: [OPTIONS, operations, waves, wave_soak]
+# The inventory's value would choose another cluster, allow a loss, or undo what an empty value means; or a playbook has used the variable before its task.
+never_falls_back: [name, namespace, confirm, volumes, deletion_protection, waive, forget, paused, pause_after, backup_schedule, ui, ui_node_port,
+                   local_pv_prepare]
+
+# Playbooks set these for themselves.
+internal: [answer, asked, asked_directories, directly_below, health, new_volumes, new_volumes_here, page, waiting, waiting_here]
+
 introduction:
   en: |
     # Variable reference
 
     All variables of the [playbooks and roles](playbooks.md#variables). Defaults of cluster options apply to new clusters: an existing cluster keeps the value
     of a variable that you leave out. For the options of a module, run `ansible-doc kaiwudb.kubernetes.MODULE`.
+
+    `deploy`+ stands for `deploy`, `drift`, `finalize`, `rebuild`, `restart`, `rollout`, `scale` and `upgrade`.
   zh: |
     # 变量参考
 
     本页列出 [playbook 和 role](playbooks.md#变量) 的全部变量。集群选项的默认值只用于新建集群；对已有的集群，没有写的变量保持现状。模块的选项见 `ansible-doc kaiwudb.kubernetes.MODULE`。
+
+    `deploy`+ 表示 `deploy`、`drift`、`finalize`、`rebuild`、`restart`、`rollout`、`scale` 和 `upgrade`。
 columns:
-  en: "| variable | meaning | default |"
-  zh: "| 变量 | 说明 | 默认值 |"
+  en: "| variable | meaning | playbooks | default |"
+  zh: "| 变量 | 说明 | playbook | 默认值 |"
+# Words for the column of playbooks.
+readers:
+  en: {all: all, except: "all but {}", cluster: "`deploy`+"}
+  zh: {all: 全部, except: "除 {} 外的全部", cluster: "`deploy`+"}
 sections:
   - en: Cluster
     zh: 集群
@@ -661,6 +775,7 @@ sections:
         zh: '`vm.max_map_count` 的下限，立即生效并写入 `/etc/sysctl.d/90-kaiwudb.conf`。默认不修改。'
   - en: AWX setup
     zh: AWX 配置
+    of_example: true # no playbook or role of the collection knows them
     rows:
       kaiwudb_awx_project_url:
         en: Git repository of the project, for [`configure.yml`](awx.md).

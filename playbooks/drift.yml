@@ -8,6 +8,7 @@
   strategy: linear
   vars_files: [vars/controller.yml]
   vars:
+    __kaiwudb_playbook: drift
     __kaiwudb_drift: "{{ __kaiwudb_results | kaiwudb.kubernetes.drift }}"
     __kaiwudb_wishes: "{{ ansible_play_hosts | map('extract', hostvars, '__kaiwudb_wish') }}"
   tasks:

@@ -11,6 +11,7 @@
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
   vars:
+    __kaiwudb_playbook: pause
     kaiwudb_paused: "" # hides the inventory's value, so that only -e can set it
   tasks:
     - name: Pause

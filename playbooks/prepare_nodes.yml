@@ -11,6 +11,8 @@
   strategy: linear
   any_errors_fatal: true # half of the directories would look like all of them
   vars_files: [vars/controller.yml]
+  vars:
+    __kaiwudb_playbook: prepare_nodes
   tasks:
     - name: Plan the volumes
       ansible.builtin.include_role:
@@ -31,6 +33,7 @@
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/batches.yml]
   vars:
+    __kaiwudb_playbook: prepare_nodes
     # Never the local connection that clusters of the same inventory have: it would prepare the disks of the machine that runs Ansible.
     ansible_connection: "{{ kaiwudb_nodes_connection | default('ssh', true) }}"
     ansible_python_interpreter: "{{ kaiwudb_nodes_python | default('auto_silent', true) }}"

@@ -9,6 +9,8 @@
   serial: "{{ kaiwudb_serial | default('100%', true) }}"
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
+  vars:
+    __kaiwudb_playbook: recover_table
   tasks:
     - name: Recover
       block:
@@ -59,6 +61,8 @@
   gather_facts: false
   strategy: linear
   vars_files: [vars/controller.yml]
+  vars:
+    __kaiwudb_playbook: recover_table
   tasks:
     - name: Report a failure
       ansible.builtin.import_tasks: tasks/turn/fail.yml

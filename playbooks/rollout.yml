@@ -11,12 +11,19 @@
   max_fail_percentage: "{{ kaiwudb_max_fail_percentage | default(0, true) }}"
   vars_files: [vars/controller.yml]
   vars:
+    __kaiwudb_playbook: rollout
     __kaiwudb_looks: >-
       {{ dict(ansible_play_hosts_all | zip(ansible_play_hosts_all | map('extract', hostvars) | map(attribute='kaiwudb_health', default={}))) }}
     __kaiwudb_obstacles: "{{ __kaiwudb_looks | kaiwudb.kubernetes.obstacles(ansible_limit | default('')) }}"
   tasks:
     - name: Check the cluster
       ansible.builtin.import_tasks: tasks/look.yml
+
+    - name: Note the inventory's waves for the table, if an empty answer hides them
+      ansible.builtin.set_fact:
+        __kaiwudb_waves: "{{ query('kaiwudb.kubernetes.waves', ignore_check_mode=true) }}"
+      run_once: true
+      when: kaiwudb_waves is defined and kaiwudb_waves | default('', true) | trim == ''
 
     - name: Leave out clusters with problems
       ansible.builtin.include_tasks: tasks/left_out.yml
@@ -43,8 +50,9 @@
   max_fail_percentage: 0
   vars_files: [vars/controller.yml]
   vars:
+    __kaiwudb_playbook: rollout
     __kaiwudb_failures: "{{ ansible_play_hosts_all | map('extract', hostvars) | map(attribute='__kaiwudb_failure', default='') }}"
-    __kaiwudb_rollout: "{{ __kaiwudb_results | kaiwudb.kubernetes.rollout(__kaiwudb_failures, kaiwudb_waves | default('')) }}"
+    __kaiwudb_rollout: "{{ __kaiwudb_results | kaiwudb.kubernetes.rollout(__kaiwudb_failures, __kaiwudb_waves | default(kaiwudb_waves | default(''))) }}"
     __kaiwudb_frozen: "{{ kaiwudb_freeze | default('') | kaiwudb.kubernetes.frozen }}"
   tasks:
     - name: Wave

@@ -7,6 +7,8 @@
   gather_facts: false
   strategy: linear
   vars_files: [vars/controller.yml]
+  vars:
+    __kaiwudb_playbook: size
   tasks:
     - name: Show the proposal
       kaiwudb.kubernetes.kaiwudb_show:

@@ -10,6 +10,8 @@
   throttle: "{{ __kaiwudb_throttle }}"
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
+  vars:
+    __kaiwudb_playbook: start
   tasks:
     - name: Start
       block:

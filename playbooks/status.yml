@@ -11,6 +11,8 @@
   throttle: "{{ __kaiwudb_throttle }}"
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
+  vars:
+    __kaiwudb_playbook: status
   tasks:
     - name: Status
       block:

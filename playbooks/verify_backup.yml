@@ -9,6 +9,8 @@
   serial: "{{ kaiwudb_serial | default('100%', true) }}"
   max_fail_percentage: "{{ __kaiwudb_max_fail_percentage }}"
   vars_files: [vars/controller.yml, vars/batches.yml]
+  vars:
+    __kaiwudb_playbook: verify_backup
   tasks:
     - name: Take a turn
       block:
@@ -31,6 +33,8 @@
   gather_facts: false
   strategy: linear
   vars_files: [vars/controller.yml]
+  vars:
+    __kaiwudb_playbook: verify_backup
   tasks:
     - name: Report a failure
       ansible.builtin.import_tasks: tasks/turn/fail.yml

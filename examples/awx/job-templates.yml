@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The job templates, their schedules and their workflows, as data for configure.yml.
 #
-# Answers override the inventory, and so do default answers. So questions about values of the inventory have no default, and are choices, because a blank
-# text may arrive as "". Every job that changes something asks for its clusters, because a blank limit would mean all of them.
+# Answers override the inventory, and so do default answers. So questions about values of the inventory have no default. A blank answer may arrive as "".
+# It then means the inventory's value, but for dangerous ones such as kaiwudb_volumes and kaiwudb_confirm: there the job warns that it uses none.
+# Every job that changes something asks for its clusters, because a blank limit would mean all of them.
 # A required text needs min: 1, because for AWX's API an empty one is an answer. for_approvers: only that team may launch the template.
 ---
 # One cluster after the other. The job ends at the first failure.

@@ -8,9 +8,10 @@ from __future__ import annotations
 import typing as t
 
 from ansible.plugins.action import ActionBase
+from ansible.utils.vars import load_extra_vars
 
 from ..module_utils._common.errors import Refusal
-from ..plugin_utils import option_variables, screen, short_failures, variable_checks
+from ..plugin_utils import foreign_variables, option_variables, screen, short_failures, variable_checks
 
 OPTIONS = {
     "lines": {"type": "list", "elements": "str", "default": []},
@@ -50,5 +51,8 @@ class ActionModule(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         """Check the variables as other tasks do, if the playbook names some because it runs no other task."""
         if patterns := self._task.vars.get(option_variables.READS):
             reader = option_variables.VariableReader(variables, self._templar)
-            for line in variable_checks.check_variables(variables, option_variables.select_variables(patterns), reader):
+            warnings = variable_checks.check_variables(variables, option_variables.select_variables(patterns), reader)
+            command = foreign_variables.read_command(load_extra_vars(self._loader))
+            is_strict = variable_checks.read_strict(reader)
+            for line in warnings + foreign_variables.check_extra_vars(variables, command, is_strict=is_strict):
                 self._display.warning(line)

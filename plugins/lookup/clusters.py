@@ -56,7 +56,7 @@ from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 from ansible.vars.manager import VariableManager
 
-from ..plugin_utils import awx, inventory_files, screen
+from ..plugin_utils import awx, empty_variables, inventory_files, screen, unsaved_extra_vars
 
 GROUP = "kaiwudb"
 NODES = "kaiwudb_kubernetes_nodes"
@@ -143,7 +143,11 @@ def read_inventory_hosts(loader: DataLoader) -> t.Iterator[tuple[str, t.Mapping[
 
     This reads the inventory again, because Ansible has no hostvars yet when it determines the hosts of the first play.
     """
-    inventory = InventoryManager(loader, sources=context.CLIARGS.get("inventory"))
+    sources = context.CLIARGS.get("inventory")
+    inventory = InventoryManager(loader, sources=sources)
     manager = VariableManager(loader, inventory, version_info=None)
+    empty = empty_variables.list_empty_variables(manager.extra_vars)
     for host in inventory.get_hosts():
-        yield host.name, manager.get_vars(host=host, include_hostvars=False)
+        hidden = unsaved_extra_vars.collect_host_variables(loader, sources or (), host) if empty else {}
+        fallbacks = empty_variables.select_fallbacks(empty, hidden)
+        yield host.name, {**manager.get_vars(host=host, include_hostvars=False), **fallbacks}

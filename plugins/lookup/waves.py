@@ -21,6 +21,11 @@ description:
 options:
   _terms:
     description: Not used.
+  ignore_check_mode:
+    description: Return the waves of a real run in check mode, too.
+    type: bool
+    default: false
+    version_added: 1.6.0
 """
 
 EXAMPLES = r"""
@@ -54,7 +59,7 @@ NAME = "kaiwudb_waves"
 
 
 class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
-    def run(self, terms: list[t.Any], variables: dict[str, t.Any] | None = None, **_options: t.Any) -> list[t.Any]:
+    def run(self, terms: list[t.Any], variables: dict[str, t.Any] | None = None, **options: t.Any) -> list[t.Any]:
         if context.CLIARGS.get("syntax"):  # nothing runs, and there may be no inventory
             return ["100%"]
         sizes: list[list[waves.Wave]] = []
@@ -70,7 +75,7 @@ class LookupModule(LookupBase):  # type: ignore[misc]  # Ansible ships no types
                 raise ValueError(f"{NAME}: {problem}; give all hosts the same list")
         except ValueError as error:
             raise AnsibleError(Refusal(str(error), "invalid_option").msg) from None
-        if context.CLIARGS.get("check"):
+        if context.CLIARGS.get("check") and not options.get("ignore_check_mode"):
             return ["100%"]
         return sizes[0] if sizes else list(waves.WAVES)
 

@@ -11,12 +11,16 @@ import typing as t
 
 from ansible.parsing.splitter import split_args
 
-from .known_variables import KNOWN
+from .known_variables import INTERNAL, KNOWN
 
 PREFIX = "kaiwudb_"
 OUTPUT_FILES = (f"{PREFIX}adopt_file", f"{PREFIX}report_file")  # paths that a playbook writes at its end
 # kaiwudb_pause is for the playbook pause, kaiwudb_paused for inventories.
 _OTHER_PAUSE_VARIABLE = {"kaiwudb_pause": "kaiwudb_paused", "kaiwudb_paused": "kaiwudb_pause"}
+# What people guess, although it does not resemble the variable.
+_MEANT = {
+    f"{PREFIX}{guess}": f"{PREFIX}image" for guess in ("version", "release", "tag", "image_tag", "upgrade_version")
+}
 
 
 def explain_wrong_pause_variable(extra_vars: t.Mapping[str, t.Any], expected: str) -> list[str]:
@@ -48,10 +52,12 @@ def explain_values_cut_at_a_space(extra_var_arguments: t.Iterable[t.Any]) -> lis
 
 def explain_unknown_variables(variables: t.Iterable[str]) -> list[str]:
     """Return a message for each variable that has the collection's prefix, but is unknown to it."""
-    messages, names = [], {name.removeprefix(PREFIX): name for name in KNOWN}
+    messages = []
+    names = {name.removeprefix(PREFIX): name for name in KNOWN - INTERNAL}
     for name in sorted(name for name in variables if name.startswith(PREFIX) and name not in KNOWN):
         near = difflib.get_close_matches(name.removeprefix(PREFIX), names, 1, 0.7)
-        hint = f"; did you mean {names[near[0]]}?" if near else ""
+        meant = _MEANT.get(name) or (near and names[near[0]])
+        hint = f"; did you mean {meant}?" if meant else ""
         messages.append(f"this collection has no variable {name}{hint}")
     return messages
 

@@ -37,15 +37,19 @@ from ..module_utils._modules.module import Module
 from ..module_utils._page.files import load_page_files
 from . import (
     awx,
+    empty_variables,
+    foreign_variables,
     in_process,
     mistyped_variables,
     option_variables,
     screen,
     short_failures,
+    twins,
     typed_arguments,
     unsaved_extra_vars,
     variable_checks,
 )
+from .known_variables import READ_BY
 
 Result = dict[str, t.Any]
 # Durations in seconds of the calls of one run over a remote connection. The first ones are short, because progress only
@@ -128,10 +132,42 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
         read = option_variables.find_variables_to_read(self.MODULE.arguments, reads, written)
         self._variable_names = option_variables.map_options_to_variables(written, read)
         self._used_variables = option_variables.list_used_variables(written, reads)
-        self._reader = option_variables.VariableReader(self._variables, self._templar)
         # These options ignore module_defaults, which are for the tasks of users.
         given = {name: value for name, value in self._task.args.items() if name not in read}
+        self._reader = option_variables.VariableReader(self._variables, self._templar)
+        if self._is_task_of_collection() and (fallbacks := self._look_behind_empty_extra_vars(read)):
+            self._variables = {**self._variables, **fallbacks}
+            self._templar.available_variables = self._variables
+            # Ansible has rendered the arguments with the empty values.
+            given = {name: value for name, value in given.items() if name not in written}
+            given |= option_variables.VariableReader(written, self._templar).read_options({key: key for key in written})
+            self._reader = option_variables.VariableReader(self._variables, self._templar)
         return given | option_variables.read_options_from_variables(read, self._reader)
+
+    def _is_task_of_collection(self) -> bool:
+        role = str(self._variables.get("ansible_role_name", ""))
+        is_in_playbook = foreign_variables.PLAYBOOK in self._variables
+        return option_variables.READS in self._task.vars or role.startswith(_COLLECTION) or is_in_playbook
+
+    def _look_behind_empty_extra_vars(self, read: t.Mapping[str, str]) -> Result:
+        """Return the inventory's values that replace empty extra variables, and warn of those that stay hidden."""
+        playbook = str(self._variables.get(foreign_variables.PLAYBOOK))
+        relevant = READ_BY.get(playbook) or {*read.values(), *self._used_variables}
+        given = {name: value for name, value in load_extra_vars(self._loader).items() if name in relevant}
+        needed = self._used_variables | {name for option, name in read.items() if option != "backup_options"}
+        for name in needed.intersection(given):
+            given |= self._reader.read(name)  # a template may be empty, such as that of an environment variable
+        empty = empty_variables.list_empty_variables(given)
+        if not empty:
+            return {}
+        inventory: option_variables.Values = {}
+        is_complete = False
+        with suppress(Exception):  # a script may fail this time
+            inventory = unsaved_extra_vars.read_inventory_variables(self._loader, self._variables)
+            is_complete = unsaved_extra_vars.can_read_whole_inventory(self._loader, self._variables)
+        for line in empty_variables.explain_hidden_values(empty, inventory, is_complete=is_complete):
+            self._display.warning(line)
+        return empty_variables.select_fallbacks(empty, inventory)
 
     def _find_extra_vars_to_save(self) -> Result:
         """Return the variables given by `-e` that have another value in the inventory; {} if it is not known."""
@@ -181,6 +217,18 @@ class ModuleAction(ActionBase):  # type: ignore[misc]  # Ansible ships no types
                     problems.append(error.msg)
         if problems:
             raise Refusal("; ".join(problems), Reason.INVALID_OPTION, resumable=False)
+        if foreign_variables.PLAYBOOK in self._variables:
+            self._check_what_the_playbook_was_given()
+
+    def _check_what_the_playbook_was_given(self) -> None:
+        """Warn of variables that are for other playbooks, or refuse them. Warn of two hosts for one cluster."""
+        command = foreign_variables.read_command(load_extra_vars(self._loader))
+        is_strict = variable_checks.read_strict(self._reader)
+        warnings = foreign_variables.check_extra_vars(self._variables, command, is_strict=is_strict)
+        if "operations" in self.MODULE.arguments:
+            warnings += twins.explain_twins(self._variables, self._reader)
+        for line in warnings:
+            self._display.warning(line)
 
     def _warn_of_empty_context(self) -> None:
         """Name the context that is used. An unset environment variable may have emptied the inventory's."""

@@ -13,6 +13,7 @@ import typing as t
 
 import yaml
 from ansible.inventory.helpers import get_group_vars, sort_groups
+from ansible.inventory.host import Host
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 from ansible.vars.plugins import get_vars_from_inventory_sources
@@ -64,8 +65,16 @@ def read_inventory_variables(loader: DataLoader, task_vars: Variables) -> Variab
     """
     sources = [source for source in task_vars["ansible_inventory_sources"] if not _configures_plugin(loader, source)]
     host = InventoryManager(loader, sources).hosts.get(task_vars["inventory_hostname"]) if sources else None
-    if host is None:
-        return {}
+    return collect_host_variables(loader, sources, host) if host else {}
+
+
+def can_read_whole_inventory(loader: DataLoader, task_vars: Variables) -> bool:
+    """Return whether `read_inventory_variables` leaves out no source."""
+    return not any(_configures_plugin(loader, source) for source in task_vars["ansible_inventory_sources"])
+
+
+def collect_host_variables(loader: DataLoader, sources: t.Sequence[str], host: Host) -> Variables:
+    """Return the variables of a host and its groups, from the inventory and from group_vars and host_vars."""
     groups = sort_groups(host.get_groups())
     folders = [*sources, loader.get_basedir()]
     return {

@@ -13,6 +13,7 @@ from tests.support.cluster.living_world import LivingWorld
 # The simulation knows only this cluster.
 TARGET = (
     "kaiwudb_name=kw kaiwudb_namespace=db ansible_connection=local"
+    " kaiwudb_context={{inventory_hostname}}"  # each host has its own Kubernetes
     " kaiwudb_kubeconfig=missing kaiwudb_in_cluster=false"  # no real cluster, even if the simulation does not load
 )
 

@@ -6,7 +6,6 @@ Most of it comes from the table of cluster options, plugins/module_utils/_cluste
 fragment with the connection options, plugins/doc_fragments/connection.py:
 
 - plugins/doc_fragments/cluster.py: the modules' documentation of the options
-- plugins/plugin_utils/known_variables.py: the names of all variables, to find misspelt ones
 - plugins/module_utils/_cluster/spec/option_types.py: the types of the options, for type checkers
 - roles/*/meta/argument_specs.yml
 - the table of variables in roles/*/README.md, between two markers
@@ -20,6 +19,7 @@ Other sources:
 - plugins/module_utils/_cluster/account/account_roles.py: Role and ClusterRole in examples/rbac
 - examples: the programs in docs/*/connect.md and devices.md
 - docs/variables.yml, with the documentation of roles and modules: docs/*/variables.md
+- docs/variables.yml: the variables of each playbook in plugins/plugin_utils/known_variables.py
 - all sentences for users in the source: docs/messages.md
 """
 
@@ -88,7 +88,6 @@ UTILS = "plugins.module_utils"
 RIGHTS = import_file(f"{UTILS}._cluster.account.account_roles")
 GATES = import_file(f"{UTILS}._cluster.spec.gate_catalog")
 SCHEDULE_OPTIONS = import_file(f"{UTILS}._cluster.spec.backup_schedule").OPTIONS
-S3 = import_file(f"{UTILS}._backup.storage.bucket").S3_ARGS
 OPTIONS = import_file(f"{UTILS}._cluster.spec.options")
 MONITORING = import_file(f"{UTILS}._cluster.spec.monitoring")
 CONNECTION: Entries = yaml.safe_load(import_file("plugins.doc_fragments.connection").ModuleDocFragment.DOCUMENTATION)[
@@ -407,27 +406,6 @@ def build_doc_fragment() -> str:
     )
 
 
-def build_known_variables(files: dict[Path, str]) -> str:
-    """Return the content of plugins/plugin_utils/known_variables.py.
-
-    ``files`` are the files that this run has generated. They replace those on disk.
-    """
-    texts = {path: read(path) for path in list_files_with_variables()} | {
-        path: text for path, text in files.items() if path.suffix == ".yml"
-    }
-    found = {name for text in texts.values() for name in re.findall(rf"(?<![\w.]){PREFIX}\w+", text)}
-    # Tasks read these without naming them.
-    found |= {PREFIX + option.former for option in OPTIONS.OPTIONS if option.former}
-    found |= {PREFIX + name for name in (*S3, *(f"backup_{name}" for name in SCHEDULE_OPTIONS))}
-    listed = "".join(f'        "{name}",\n' for name in sorted(found))
-    return (
-        PYTHON_HEAD
-        + '"""Every variable that a role or playbook of the collection knows."""\n\n'
-        + "from __future__ import annotations\n\n"
-        + f"KNOWN = frozenset(\n    {{\n{listed}    }}\n)\n"
-    )
-
-
 # Kind of an option -> type of its value in the Spec. All other kinds are texts.
 TYPES = {
     "bool": "bool",
@@ -461,12 +439,6 @@ def build_option_types() -> str:
         + "if t.TYPE_CHECKING:\n    from ..._common.types import Object\n\n\n"
         + f"class OptionTypes:\n    if t.TYPE_CHECKING:\n{types}"
     )
-
-
-def list_files_with_variables() -> list[Path]:
-    """Return the files whose variables users can set: playbooks, roles, and the inventory plugin."""
-    found = [path for top in ("playbooks", "roles") for path in sorted((ROOT / top).rglob("*.yml"))]
-    return [path.relative_to(ROOT) for path in [*found, ROOT / "plugins/inventory/clusters.py"]]
 
 
 def describe_variables(role: Role) -> Entries:
@@ -669,7 +641,8 @@ def build_all_files() -> dict[Path, str]:
         folder = Path("roles") / name
         files[folder / "meta/argument_specs.yml"] = build_argument_specs(role)
         files[folder / "README.md"] = update_readme(role, read(folder / "README.md"))
-    files[Path("plugins/plugin_utils/known_variables.py")] = build_known_variables(files)
+    declared_variables = import_file("tests.tools.declared_variables")
+    files[Path("plugins/plugin_utils/known_variables.py")] = declared_variables.build_known_variables()
     files[Path("plugins/module_utils/_cluster/spec/option_types.py")] = build_option_types()
     pages = {"docs/en/gates.md": update_gates_page, "docs/en/monitoring.md": update_alerts_page} | {
         f"docs/{language}/{page}.md": update_shown_files

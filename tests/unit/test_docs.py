@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import errors as engine_errors
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import release_pairs
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import errors as kube_errors
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import KNOWN
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.known_variables import INTERNAL, KNOWN
 
 from tests import REPO
 from tests.support.ansible_playbook import run_playbook
@@ -27,11 +27,6 @@ PAGES = sorted(path.name for path in DOCS["en"].glob("*.md"))
 TEXTS = [REPO / "README.md", REPO / "README.zh.md", *sorted((REPO / "docs").glob("??/*.md"))]
 BLOCK = re.compile(r"^```(\w+)[^\n]*\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 PLAYBOOKS = {f"kaiwudb.kubernetes.{path.stem}" for path in (REPO / "playbooks").glob("*.yml")}
-# Names in playbooks that users do not set: a placeholder in comments, groups, and intermediate values.
-INTERNAL_NAMES = {
-    "OPTION", "kubernetes_nodes", "left_out", "answer", "asked", "asked_directories", "directly_below", "health",
-    "new_volumes", "new_volumes_here", "page", "waiting", "waiting_here",
-}  # fmt: skip
 # The API server's own reasons, beside the temporary ones that the code names.
 SERVER_REASONS = {
     "AlreadyExists", "BadRequest", "Expired", "Gone", "Invalid", "NotFound", "ServerTimeout", "Unauthorized", "Unknown",
@@ -154,8 +149,7 @@ def test_every_documented_variable_exists():
 @pytest.mark.parametrize("language", DOCS)
 def test_reference_lists_every_variable(language):
     listed = {cell.strip("`") for cell in first_cells(language, "variables.md")}
-    internal = {f"kaiwudb_{name}" for name in INTERNAL_NAMES}
-    assert KNOWN - internal - listed == set(), "add them to docs/variables.yml"
+    assert KNOWN - INTERNAL - listed == set(), "add them to docs/variables.yml"
 
 
 def test_images_in_commands_and_inventories_name_their_registry():

@@ -18,6 +18,11 @@ def test_unknown_variable_is_reported_with_the_nearest_known_one():
     assert message.endswith(" kaiwudb_xyzzy")
 
 
+def test_version_is_taken_for_the_image():
+    [message] = explain_unknown_variables(["kaiwudb_version"])
+    assert message.endswith(" kaiwudb_image?")
+
+
 @pytest.mark.parametrize(
     "name", ["kaiwdb_replicas", "kwdb_replicas", "kaiwudb-replicas", "KaiwuDB_replicas", "kaiwu_replicas"]
 )
