@@ -395,8 +395,8 @@ argument_specs:
         type: str
       kaiwudb_pod_overrides:
         description:
-          - Fields of the pod template for which there is no option. They are merged into the template, lists of
-            named items by their names.
+          - 'Fields of the pod template for which there is no option. They are merged into the template: mounts
+            by their C(mountPath), other lists of named items by their names.'
           - A change restarts the nodes, one by one.
         type: raw
       kaiwudb_service_type:

@@ -34,6 +34,7 @@ from . import (
     scale,
     security,
     single_replica,
+    store_place,
 )
 from .deferred import list_deferred_steps
 from .durability import plan_durability, plan_uncompared_change, warn_of_overriding_settings, warn_of_release
@@ -81,6 +82,7 @@ def plan_cluster(
     changes: Changes = {}
     _refuse_impossible_changes(spec, observed)
     exposure.refuse_unenforced_sources(spec)
+    store_place.refuse_template_without_store(spec, observed)
 
     repairs = _plan_repairs(spec, observed, profile, changes)
     switch = security.plan_security_switch(spec, observed, changes)

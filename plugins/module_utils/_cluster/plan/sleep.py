@@ -17,7 +17,7 @@ from ..spec.options import OPTIONS
 from ..spec.spec import Spec
 from ..state.observed import Observed, are_all_pods_serving
 from ..state.sleep import build_stopped_refusal
-from . import backup_schedule, certificates, objects, rollout
+from . import backup_schedule, certificates, objects, rollout, store_place
 from .plan import Plan, add_resume_step, exclude_disallowed_steps
 from .step import Changes, RestartStep, Step
 from .step_kinds import Kind
@@ -95,6 +95,7 @@ def plan_change_of_stopped_cluster(spec: Spec, observed: Observed, profile: Prof
         if (resumption := add_resume_step(spec, observed, Plan(f"{spec.name}: resume", ()))).steps:
             return resumption
         raise build_stopped_refusal(observed)
+    store_place.refuse_template_without_store(spec, observed)
     in_force = observed.options_in_force or {}
     changes: Changes = {
         f"StatefulSet/{spec.name} {name}": mask_diff(in_force.get(name), spec.values[name], name) for name in changed

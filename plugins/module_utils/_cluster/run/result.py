@@ -16,6 +16,7 @@ from ..plan.exposure import warn_of_open_insecure_cluster
 from ..plan.plan import Plan
 from ..plan.step import Step
 from ..plan.step_kinds import Trait, format_step_summary, parse_step_id
+from ..plan.store_place import warn_of_misplaced_store
 from ..plan.volumes.resize import warn_of_small_file_systems
 from ..spec.manifests import find_service_port
 from ..state.copied_namespace import warn_of_copy
@@ -48,6 +49,7 @@ def list_standing_warnings(ctx: Context) -> list[str]:
         *warn_of_doubtful_age(ctx.spec, ctx.observed, packing.hash_collection_code),
         *warn_of_open_insecure_cluster(ctx.spec),
         *warn_of_small_file_systems(ctx.observed),
+        *warn_of_misplaced_store(ctx.observed),
         *warn_of_unfinished_snapshot(ctx.spec.name, ctx.observed.snapshot),
         *warn_of_waiting_options(ctx.spec.name, ctx.observed.rebuild),
     ]

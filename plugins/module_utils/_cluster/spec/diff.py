@@ -16,6 +16,9 @@ from ..._common.types import Object
 
 _COMPARED_COMPLETELY = ("selector", "matchLabels", "nodeSelector", "data")  # maps in which an extra key is a difference
 _QUANTITIES = ("requests", "limits", "capacity")  # maps whose values are quantities
+# Lists that Kubernetes does not merge by `name`. The first key that an item has counts. A volume may have several mounts,
+# but the name of a port is unique, and the probes refer to it.
+_MERGE_KEYS = {"volumeMounts": ("mountPath", "name"), "ports": ("name", "containerPort")}
 
 
 def find_differences(desired: t.Any, live: t.Any, path: str = "") -> dict[str, tuple[t.Any, t.Any]]:
@@ -89,21 +92,39 @@ def _build_patch_recursively(desired: Object, live: Object) -> dict[str, t.Any]:
     return patch
 
 
-def merge_overrides(base: t.Any, overrides: t.Any) -> t.Any:
-    """Return `base` with the changes in `overrides`.
+def merge_overrides(base: t.Any, overrides: t.Any, field: str = "") -> t.Any:
+    """Return `base` with the changes in `overrides`. Both are values of `field`.
 
-    Dictionaries are merged, and so are lists whose items have names. None removes a key. All other values are replaced.
+    Dictionaries are merged, and so are lists whose items have a merge key. None removes a key. All other values are
+    replaced.
     """
     if isinstance(base, dict) and isinstance(overrides, dict):
-        changed = {key: merge_overrides(base[key], value) if key in base else value for key, value in overrides.items()}
+        changed = {
+            key: merge_overrides(base[key], value, key) if key in base else value for key, value in overrides.items()
+        }
         return {key: value for key, value in {**copy.deepcopy(base), **changed}.items() if value is not None}
-    if (
-        isinstance(base, list)
-        and isinstance(overrides, list)
-        and all(isinstance(item, dict) and "name" in item for item in base + overrides)
-    ):
-        named = {item["name"]: item for item in base}
-        for item in overrides:
-            named[item["name"]] = merge_overrides(named[item["name"]], item) if item["name"] in named else item
-        return list(named.values())
-    return copy.deepcopy(overrides)
+    if not isinstance(base, list) or not isinstance(overrides, list):
+        return copy.deepcopy(overrides)
+    if not all(_find_merge_key(field, item) for item in base + overrides):
+        return copy.deepcopy(overrides)
+    merged = list(base)
+    for override in overrides:
+        key = _find_merge_key(field, override)
+        index = next((index for index, item in enumerate(merged) if _is_same_item(key, item, override)), None)
+        if index is None:
+            merged.append(override)
+        else:
+            merged[index] = merge_overrides(merged[index], override)
+    return merged
+
+
+def _find_merge_key(field: str, item: t.Any) -> str:
+    """Return the key that identifies an item of the list in `field`; "" if it has none."""
+    keys = _MERGE_KEYS.get(field, ("name",)) if isinstance(item, dict) else ()
+    return next((key for key in keys if key in item), "")
+
+
+def _is_same_item(key: str, item: Object, override: Object) -> bool:
+    if key == "containerPort" and item.get("protocol", "TCP") != override.get("protocol", "TCP"):
+        return False
+    return bool(item.get(key) == override[key])

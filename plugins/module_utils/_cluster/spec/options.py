@@ -424,7 +424,8 @@ OPTIONS: tuple[Option, ...] = (
     _build_option(
         "pod_overrides",
         "dict",
-        "Fields of the pod template for which there is no option. They are merged into the template, lists of named items by their names.",
+        "Fields of the pod template for which there is no option. They are merged into the template: mounts by their C(mountPath), other "
+        "lists of named items by their names.",
         scope="template",
     ),
     _build_option(

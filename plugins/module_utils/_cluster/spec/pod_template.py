@@ -13,6 +13,7 @@ from .diff import merge_overrides
 from .names import CLAIM_TEMPLATE_NAME, CONTAINER, RESTART, ZONE_LABEL, Manifest, drop_empty_fields
 from .ports import numbers_by_port_name
 from .spec import Spec
+from .store_place import keep_store_in_given_mount
 
 TMP_VOLUME = "kaiwudb-tmp"  # a name that no volume in pod_overrides is likely to have
 _TMP = "/tmp"  # noqa: S108 - inside the pod
@@ -219,7 +220,10 @@ def build_pod_template(spec: Spec, profile: Profile, *, supports_sleep_action: b
         annotations.setdefault(REQUIRED_SCC, "restricted-v2")
     labels = {**(spec.pod_labels or {}), **spec.names.labels, **spec.names.pod_selector}
     pod_template = {"metadata": {"labels": labels, **drop_empty_fields(annotations=annotations)}, "spec": pod}
-    return merge_overrides(pod_template, spec.pod_overrides) if spec.pod_overrides else pod_template
+    if spec.pod_overrides:
+        pod_template = merge_overrides(pod_template, spec.pod_overrides)
+        keep_store_in_given_mount(pod_template)
+    return pod_template
 
 
 def _resolve_cache_size(spec: Spec, size: str) -> str:

@@ -97,6 +97,27 @@ def test_overrides_are_merged_into_dictionaries_and_into_lists_of_named_items(ba
     assert diff.merge_overrides(base, overrides) == result
 
 
+STORE = {"name": "data", "mountPath": "/store"}
+SQL = {"name": "sql", "containerPort": 1, "protocol": "TCP"}
+
+
+@pytest.mark.parametrize(
+    ("field", "item", "override", "is_merged"),
+    [
+        ("volumeMounts", STORE, {"name": "data", "mountPath": "/logs"}, False),
+        ("volumeMounts", STORE, {"mountPath": "/store", "subPath": "a"}, True),
+        ("volumeMounts", STORE, {"name": "data", "subPath": "a"}, True),
+        ("ports", SQL, {"name": "sql", "containerPort": 2}, True),
+        ("ports", SQL, {"containerPort": 1, "hostPort": 1}, True),
+        ("ports", SQL, {"containerPort": 1, "protocol": "UDP"}, False),
+        ("ports", SQL, {"containerPort": 2}, False),
+    ],
+)
+def test_mounts_and_ports_are_merged_by_their_own_keys(field, item, override, is_merged):
+    merged = diff.merge_overrides({field: [item]}, {field: [override]})[field]
+    assert merged == ([item | override] if is_merged else [item, override])
+
+
 def test_merging_overrides_changes_neither_of_its_inputs():
     base = {"a": [{"name": "x", "d": {}}]}
     overrides = {"a": [{"name": "x", "d": {"e": 1}}]}
