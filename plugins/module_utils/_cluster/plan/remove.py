@@ -69,6 +69,11 @@ def plan_removal(
         steps.append(_build_removal_step("pods", ", ".join(sorted(observed.pods)), _name_all(observed, "Pod") + claims))
     if observed.claims and not are_claims_kept:
         steps.append(_plan_claim_removal(spec, observed, erased_claims))
+    # The pods that archive volumes use the cluster's account, so it goes later.
+    if observed.volumes and not is_kind_kept["PersistentVolume"]:
+        title = f"{spec.volumes} {', '.join(sorted(observed.volumes))}"
+        storage = name_storage(spec, observed, ordinals_of(observed.volumes), spec.volumes)
+        steps.append(_build_removal_step("volumes", title, storage, policy=spec.volumes, local=spec.storage == "local"))
     if logins:
         secrets = [f"Secret/{address.removeprefix(spec.namespace + '/')}" for address in logins]
         steps.append(_build_removal_step("logins", ", ".join(f"Secret/{address}" for address in logins), secrets))
@@ -83,10 +88,6 @@ def plan_removal(
     if others:
         steps.append(_build_removal_step("objects", ", ".join(others), others))
     steps += _plan_object_deletions(monitoring.list_prometheus_objects_to_delete(observed))
-    if observed.volumes and not is_kind_kept["PersistentVolume"]:
-        title = f"{spec.volumes} {', '.join(sorted(observed.volumes))}"
-        storage = name_storage(spec, observed, ordinals_of(observed.volumes), spec.volumes)
-        steps.append(_build_removal_step("volumes", title, storage, policy=spec.volumes, local=spec.storage == "local"))
     if observed.objects["ConfigMap"]:
         records = [
             f"Lease/{observed.names.backup}",

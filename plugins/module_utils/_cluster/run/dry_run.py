@@ -40,9 +40,12 @@ ObjectBuilder = t.Callable[["Spec"], "Object | None"]
 # If the cluster's namespace does not exist yet, its objects are checked in this one, which every Kubernetes cluster
 # has.
 FALLBACK_NAMESPACE = "default"
-# Errors that say nothing about the object: a webhook does not support dry runs, or a new namespace has no default
-# account yet.
-_ERRORS_WITHOUT_VERDICT = ("does not support dry run", 'serviceaccount "default" not found')
+# Errors that say nothing about the object: a webhook does not support dry runs, or its account does not exist yet.
+_ERRORS_WITHOUT_VERDICT = (
+    "does not support dry run",
+    'serviceaccount "default" not found',
+    pod_dry_run.WITHOUT_OWN_ACCOUNT,
+)
 _ERRORS_ABOUT_RESOURCES = (" per Pod is ", " per Container is ", "must specify ", "must be less than or equal to ")
 
 
@@ -256,9 +259,11 @@ def _send_dry_run(ctx: Context, desired: Object, patch: Object | None = None) ->
     manifest = {**desired, "metadata": meta}
     # The resources of a backup pod are fixed in its CronJob. Those of other helper pods adapt to a LimitRange.
     is_backup_pod = meta["name"] == ctx.names.scheduled_backups + NAME_SUFFIX
-    if manifest["kind"] == "Pod" and helper_pods.is_helper_pod(manifest) and not is_backup_pod:
-        return helper_pods.send_pod_within_limit_range(ctx, send, manifest)
-    return send(manifest)
+    if manifest["kind"] != "Pod":
+        return send(manifest)
+    if helper_pods.is_helper_pod(manifest) and not is_backup_pod:
+        return helper_pods.send_helper_pod(ctx, send, manifest)
+    return pod_dry_run.send_with_existing_account(ctx, send, manifest)
 
 
 def _raise_unless_error_is_harmless(ctx: Context, object_name: str, build: ObjectBuilder, error: KubeError) -> None:

@@ -21,7 +21,9 @@ _SMALL_RESOURCES = {
 }
 _POLICY_FIELDS = ("seLinuxOptions", "seccompProfile", "appArmorProfile", "allowPrivilegeEscalation")
 # Fields that all helper pods copy from the database's pods.
-_COPIED_FIELDS = ("runtimeClassName", "dnsPolicy", "dnsConfig", "hostAliases", "imagePullSecrets")
+_COPIED_FIELDS = ("serviceAccountName", "runtimeClassName", "dnsPolicy", "dnsConfig", "hostAliases", "imagePullSecrets")
+# Kubernetes does not relabel host paths, so SELinux denies them to the usual type container_t.
+HOST_SELINUX_TYPE = "spc_t"
 
 
 def build_helper_pod_template(
@@ -34,8 +36,8 @@ def build_helper_pod_template(
 ) -> Manifest:
     """Return the template of a helper pod.
 
-    It copies labels, annotations, priority, security context and resources of the database's pods, so that quotas,
-    service meshes and admission policies that accept those pods accept this one, too.
+    It copies labels, annotations, account, priority, security context and resources of the database's pods, so that
+    quotas, service meshes and admission policies that accept those pods accept this one, too.
 
     Args:
         main_container: the pod's container. Its name becomes the pod's label `app.kubernetes.io/component`.
@@ -50,6 +52,9 @@ def build_helper_pod_template(
     if foreign_image and spec.run_as != "openshift" and not (contexts[0] | contexts[1]).get("runAsNonRoot"):
         contexts = [pod_template.POD_SECURITY, pod_template.CONTAINER_SECURITY]
     pod_security, container_security = (_derive_security_context(context, as_root=as_root) for context in contexts)
+    if any("hostPath" in volume for volume in volumes):
+        inherited = (pod_security | container_security).get("seLinuxOptions") or {}
+        container_security["seLinuxOptions"] = {"type": HOST_SELINUX_TYPE, **inherited}
     metadata = database_template["metadata"]
     labels = {**metadata["labels"], **spec.names.labels, COMPONENT: main_container["name"]}
     annotations = {key: value for key, value in (metadata.get("annotations") or {}).items() if key != RESTART}

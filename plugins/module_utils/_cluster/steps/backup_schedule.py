@@ -70,7 +70,7 @@ def _start_first_backup(ctx: Context, cronjob: Object, owner: Object) -> None:
     }
     ctx.client.create({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": job_template["spec"]})
     try:  # a dry run was done for the plan, but a quota may be full by now
-        ctx.client.create(pod_dry_run.build_dry_run_cronjob_pod(names, cronjob), dry_run=True)
+        pod_dry_run.try_pod(ctx, pod_dry_run.build_dry_run_cronjob_pod(names, cronjob))
     except KubeError as error:
         if "exceeded quota" in error.message:
             quota_error = error.message.replace(pod_dry_run.NAME_SUFFIX, "")

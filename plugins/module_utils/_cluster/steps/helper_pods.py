@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import typing as t
+from functools import partial
 
 from ..._common.errors import Reason, TaskError
 from ..._common.log import log_ignored_error
@@ -20,6 +21,7 @@ from ..spec.spec import Spec
 from ..state.ownership import is_own
 from ..state.pods import VOLUME_CONTAINER, find_database_container, is_being_deleted
 from ..state.verdict import Verdict, check_each_pod
+from .pod_dry_run import send_with_existing_account
 
 T = t.TypeVar("T")
 CLAIM_MOUNT = "/store"
@@ -108,11 +110,31 @@ def _create_pod_unless_running(ctx: Context, name: str, manifest: Manifest) -> N
             raise TaskError(cause, Reason.FOREIGN_OBJECT, remedy, node=name, resumable=False)
         delete_object(ctx, live_pod, grace=0)
         ctx.report_progress(f"removed pod {name} of an interrupted run")
-    send_pod_within_limit_range(ctx, ctx.client.create, manifest)
+    send_helper_pod(ctx, ctx.client.create, manifest)
 
 
-def send_pod_within_limit_range(ctx: Context, send: t.Callable[[Manifest], Object], manifest: Manifest) -> Object:
+def send_helper_pod(ctx: Context, send: t.Callable[[Manifest], Object], manifest: Manifest) -> Object:
     """Call `send` to create a pod or to try it in a dry run, and return the API server's answer.
+
+    If a policy refuses the SELinux type for host paths, retry without it: not every machine needs it.
+    """
+    send_with_account = partial(send_with_existing_account, ctx, send)
+    security = manifest["spec"]["containers"][0].get("securityContext", {})
+    try:
+        return _send_pod_within_limit_range(ctx, send_with_account, manifest)
+    except KubeError as error:
+        has_host_type = (security.get("seLinuxOptions") or {}).get("type") == helper_pods.HOST_SELINUX_TYPE
+        if not has_host_type or "selinux" not in error.message.lower():
+            raise
+        log_ignored_error()
+    del security["seLinuxOptions"]["type"]
+    if not security["seLinuxOptions"]:
+        del security["seLinuxOptions"]
+    return _send_pod_within_limit_range(ctx, send_with_account, manifest)
+
+
+def _send_pod_within_limit_range(ctx: Context, send: t.Callable[[Manifest], Object], manifest: Manifest) -> Object:
+    """Call `send` with the pod, and return the API server's answer.
 
     If the namespace's LimitRange refuses the pod's resources, retry without any, so that the pod gets the defaults,
     and then with those of the database's pods.

@@ -229,6 +229,7 @@ def check_no_unrequested_template_changes(ctx: Context, step: RestartStep) -> li
     new_template = ctx.client.apply(desired, dry_run=True)["spec"]["template"]
     changed = diff.find_differing_paths(live_template, new_template)
     harmless = pod_template.find_differences_due_to_earlier_release(diff.find_differences(new_template, live_template))
+    harmless.add("spec.serviceAccount")  # the API server copies serviceAccountName there
     fields = sorted(path for path in changed - harmless if not any(_paths_overlap(item, path) for item in expected))
     cause = (
         f"The pod template would also change where you did not ask for it: {', '.join(fields[:5])}"

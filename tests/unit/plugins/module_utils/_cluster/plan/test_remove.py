@@ -72,7 +72,7 @@ LEFT = observed(*CLAIMS, namespace=namespace_created_for("kw"))  # what a remova
 def test_removal_deletes_the_statefulset_first_and_the_namespace_last():
     state = live(extra=[named("ConfigMap", "kw-journal")], namespace=namespace_created_for("kw"))
     found = plan_removal_of(state, volumes="wipe")
-    parts = ("statefulset", "pods", "claims", "objects", "volumes", "journal", "namespace")
+    parts = ("statefulset", "pods", "claims", "volumes", "objects", "journal", "namespace")
     assert ids(found) == [f"remove/{part}" for part in parts]
     assert all(step.requested and step.operation == "remove" for step in found.steps)
     assert found.headline == "kw: remove, volumes wipe" and found.steps[4].title == "wipe db.kw-0, db.kw-1, db.kw-2"

@@ -290,3 +290,47 @@ def test_namespace_is_created_first_if_objects_cannot_be_checked_in_default(no_c
     with refused("invalid_option", "wrong", option="pod_labels", changed=True, steps=["create/Namespace/db"]):
         create(no_cluster, **requested)
     assert no_cluster.writes == ["create Namespace/db"]
+
+
+def admit_pods_by_account(world, *accounts):
+    """Let the API server know only these accounts, and forbid `default`. Return the list of the tried pods' accounts."""
+    tried = []
+
+    def admit(obj):
+        if obj["kind"] != "Pod":
+            return
+        tried.append(account := obj["spec"].get("serviceAccountName", "default"))
+        if account == "default":
+            raise KubeError(422, "Invalid", "ValidatingAdmissionPolicy 'p' denied request: use an own service account")
+        if account not in accounts:
+            raise KubeError(403, "Forbidden", f'error looking up service account: serviceaccount "{account}" not found')
+
+    world.validate = admit
+    return tried
+
+
+def test_pods_are_tried_with_the_account_of_the_cluster(world):
+    tried = admit_pods_by_account(world, "kw")
+    assert run_once(world, options={"image": "kwdb/kwdb:3.2.2", "replicas": 4}, check=True)["steps"]
+    assert set(tried) == {"kw"}
+
+
+def test_policy_against_the_default_account_does_not_refuse_a_cluster_whose_account_is_not_created_yet(no_cluster):
+    tried = admit_pods_by_account(no_cluster)
+    assert "was not checked beforehand" in str(create(no_cluster, check=True)["progress"])
+    assert tried[:2] == ["kw", "default"]
+
+
+def test_missing_account_in_the_overrides_is_refused_before_a_pod_is_deleted(world):
+    admit_pods_by_account(world, "kw")
+    options = {"pod_overrides": {"spec": {"serviceAccountName": "gone"}}, "waive": ["template_expected"]}
+    with refused("invalid_option", '"gone" not found', untouched=world, option="pod_overrides"):
+        run_once(world, options=options)
+
+
+def test_pod_with_a_host_path_gets_the_selinux_type_for_it_unless_a_policy_forbids_that(no_cluster):
+    tried = let_server_reject(no_cluster, "Pod", "seLinuxOptions.type: Invalid value", "spc_t", 403)
+    assert create(no_cluster, check=True)["steps"]
+    first, second = [pod["spec"]["containers"][0].get("securityContext") for pod in tried if pod["kind"] == "Pod"][:2]
+    assert first["seLinuxOptions"] == {"type": "spc_t"}
+    assert "seLinuxOptions" not in second

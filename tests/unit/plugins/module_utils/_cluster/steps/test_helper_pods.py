@@ -71,6 +71,7 @@ def test_helper_pods_inherit_metadata_and_security_context_of_database_pods():
 def test_helper_pod_for_a_directory_runs_as_root_without_privilege_escalation():
     made = directories.build_directory_pod(spec(**MANY_POD_OPTIONS), 2, "w7", "/data/db.kw-2", "erase")
     own = made["spec"]["containers"][0]["securityContext"]
+    assert own.pop("seLinuxOptions") == {"level": "s0:c1", "type": "spc_t"}
     assert own == {"runAsUser": 0, "allowPrivilegeEscalation": False, "seccompProfile": {"type": "RuntimeDefault"}}
     assert made["spec"]["securityContext"] == {"seLinuxOptions": {"level": "s0:c1"}}
 

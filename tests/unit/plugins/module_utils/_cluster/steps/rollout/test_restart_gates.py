@@ -182,6 +182,12 @@ def test_gate_template_expected_accepts_changes_that_the_options_cause(requested
     assert ctx.client.sent == [("dry run", "StatefulSet", "kw")]
 
 
+def test_alias_of_the_account_is_no_unexpected_template_change():
+    ctx, step = context_and_reconfigure_step(live(), pod_overrides={"spec": {"serviceAccountName": "own"}})
+    ctx.client.validate = lambda obj: obj["spec"]["template"]["spec"].update(serviceAccount="own")
+    assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
+
+
 def test_changed_value_of_an_option_is_no_unexpected_template_change():
     ctx, step = context_and_reconfigure_step(live(options=spec(memory="2Gi", cache="1GiB")), memory="4Gi")
     assert restart_gates.check_no_unrequested_template_changes(ctx, step)[0].holds
