@@ -10,7 +10,7 @@ kaiwudb_kubernetes_nodes:
     ansible_user: admin # may become root
     kaiwudb_local_path: /data/kaiwudb
     kaiwudb_local_fstype: ext4
-    kaiwudb_local_mount_options: [noatime, data=journal] # see docs/en/durability.md
+    kaiwudb_local_mount_options: [noatime, data=journal] # needs Linux 5.10, see docs/en/durability.md
     kaiwudb_local_min_free: 500Gi
     kaiwudb_local_clock: fail
   hosts:

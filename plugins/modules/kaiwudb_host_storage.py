@@ -48,7 +48,8 @@ options:
   fstype:
     description:
       - Filesystem for O(device). The default V(ext4) is what the database's guide recommends.
-      - The durability V(journal) needs V(ext4) with the mount option C(data=journal). The reflinks of V(xfs) make the snapshot of an upgrade cheap.
+      - The durability V(journal) needs V(ext4) with the mount option C(data=journal), on Linux 5.10 or later.
+        The reflinks of V(xfs) make the snapshot of an upgrade cheap.
       - An existing filesystem is never replaced. If it is another one, the run refuses.
       - Without O(device), the filesystem that O(path) must be on.
     type: str
@@ -57,7 +58,7 @@ options:
     description:
       - Options of the mount. C(nofail) is always added, so that a node whose disk is missing still starts.
       - By default an existing line in C(/etc/fstab) keeps its options, and a new line gets C(noatime).
-      - Changed options take effect at the next mount.
+      - Changed options take effect at the next mount. Without O(device), they are only compared with those in force.
     type: list
     elements: str
   owner:

@@ -4,13 +4,18 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.durability import (
+    choose_mode,
     list_setting_changes,
     warn_of_overriding_settings,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.power_failure import Syncing
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.durability import (
+    ATOMICITY,
     SETTINGS,
     SYNC_FILES,
     WAL_LEVEL,
@@ -19,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.preparation import keep_former_durability
 
-from tests.support.cluster.factories import live, spec
+from tests.support.cluster.factories import live, spec, uninitialized
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS, NEW_ROWS, LivingWorld
 from tests.support.cluster.runs import killed, run_once
 from tests.support.cluster.snapshot_world import SnapshotWorld
@@ -88,6 +93,38 @@ def test_journal_on_other_volumes_is_refused_before_the_initialisation(clock, cu
     assert not world.initialized
     run_once(world, options=PROVEN | {"durability": cure})
     assert mode_of(world) == "sync"
+
+
+@pytest.mark.parametrize(
+    ("mount", "kernel", "durability", "mode", "words"),
+    [
+        ("overlay rw", "6.1.0", "auto", "sync", "kw-0, kw-1, kw-2 is on overlay, which may be erased"),
+        ("tmpfs rw", "6.1.0", "fast", "fast", "is on tmpfs, which may be erased"),
+        (JOURNALED, "4.19.90-52.ky10", "auto", "sync", "under Linux 4.19.90-52.ky10, so after a crash"),
+        (JOURNALED, "5.4.0", "journal", "journal", "Use Linux 5.10 or later"),
+        (JOURNALED, "5.10.0", "auto", "journal", ""),
+        ("ext4 rw", "3.10.0", "auto", "sync", ""),
+    ],
+)
+def test_deploy_and_status_warn_of_a_mount_that_endangers_the_stores(clock, mount, kernel, durability, mode, words):
+    world = create_world(clock, mount, empty=True)
+    world.kernel = kernel
+    deployed = run_once(world, options=PROVEN | {"durability": durability})
+    assert mode_of(world) == mode
+    status = read_cluster_info(world, {"name": "kw", "namespace": "db"}, ModuleCall())["status"]
+    for texts in (deployed["warnings"], status):
+        assert [words in text for text in texts if "the data of kw-0" in text] == ([True] if words else [])
+
+
+def test_auto_chooses_sync_if_atomicity_is_declared_or_in_force(clock):
+    declared = spec(settings={ATOMICITY: True})
+    assert ATOMICITY in choose_mode(declared, uninitialized(), Syncing(SERIES_DEFAULTS, {}))[1]
+    world = create_world(clock, JOURNALED, empty=True)
+    world.settings[ATOMICITY] = "true"
+    run_once(world, options=PROVEN)
+    assert mode_of(world) == "sync"
+    with pytest.raises(InputError, match=ATOMICITY):
+        run_once(world, options={"durability": "journal"}, check=True)
 
 
 def test_journal_is_refused_for_a_single_node_which_has_no_raft_log(clock):

@@ -11,6 +11,7 @@ from .._common.types import StrEnum
 
 WAL_LEVEL = "ts.wal.wal_level"
 SYNC_FILES = "ts.force_sync_file.enabled"
+ATOMICITY = "ts.txn.atomicity.enabled"  # excludes level 3 (set_cluster_setting.go)
 DEFAULT_LEVEL = "2"
 AUTO = "auto"  # value of option `durability`: the mode is chosen when the pods first serve
 

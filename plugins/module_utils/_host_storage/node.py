@@ -21,7 +21,7 @@ from .._common.store_files import ARCHIVE_DIRECTORY
 from .._common.wording import user_option_name
 from . import parse
 from .options import StorageSpec
-from .plan import HostStep, build_refusal, require_not_none
+from .plan import HostStep, build_refusal, find_mount_containing, require_not_none
 from .state import Device, HostState, PathState
 
 FSTAB = "/etc/fstab"
@@ -63,8 +63,9 @@ class Node:
         sources = (
             {} if device is None else {entry.source: self._resolve_fstab_source(entry.source) for entry in entries}
         )
+        mounts = parse.parse_mountinfo(_read_file_or_empty("/proc/self/mountinfo"))
         return HostState(
-            mounts=parse.parse_mountinfo(_read_file_or_empty("/proc/self/mountinfo")),
+            mounts=mounts,
             fstab=text,
             path=_read_path_state(spec.path),
             real_path=os.path.realpath(spec.path),
@@ -79,6 +80,8 @@ class Node:
             huge_pages=parse.parse_huge_pages_setting(_read_file_or_empty(HUGE_PAGES)),
             synchronised=is_clock_synchronised(),
             max_map_count=int(_read_file_or_empty(MAX_MAP_COUNT) or 0) or None,
+            kernel=os.uname().release,
+            ext4_options=_read_ext4_options(find_mount_containing(mounts, spec.path)),
         )
 
     @contextlib.contextmanager
@@ -242,6 +245,15 @@ def _read_file_or_empty(path: str) -> str:
     with suppress(FileNotFoundError), open(path, encoding="utf-8", errors="surrogateescape", newline="") as file:
         return file.read()
     return ""
+
+
+def _read_ext4_options(mount: parse.Mount | None) -> tuple[str, ...]:
+    """Return the options in force. mountinfo omits those that the filesystem itself has as defaults (tune2fs -o)."""
+    if mount is None or mount.fstype != "ext4":
+        return ()
+    link = f"/sys/dev/block/{mount.number}"
+    device = os.path.basename(os.path.realpath(link if os.path.exists(link) else mount.source))
+    return tuple(_read_file_or_empty(f"/proc/fs/ext4/{device}/options").split())
 
 
 def _find_program(name: str) -> str | None:

@@ -13,6 +13,7 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from .._common import quantities
+from .._common.data_journal import DATA_JOURNAL, KERNEL_RISK, SAFE_KERNELS, is_kernel_too_old
 from .._common.errors import Reason, TaskError
 from .._common.wording import user_option_name
 from . import parse
@@ -120,6 +121,7 @@ def plan_storage(spec: StorageSpec, observed: HostState, new_uuid: str) -> HostP
         root = PathState("directory") if is_new or observed.path is None else observed.path
         steps += _plan_ownership_steps(spec, "ownership", spec.path, root)
         steps += _plan_directory_steps(spec, {} if is_new else observed.children)
+    warnings += _check_mount_options(spec, observed, mount)
     warnings += _check_free_space(spec, capacity, steps, is_unmounted)
     current = observed.max_map_count
     minimum = spec.max_map_count
@@ -187,6 +189,35 @@ def _check_existing_filesystem(spec: StorageSpec, mount: Mount | None) -> list[s
         raise build_refusal("fstype", Reason.OTHER_FILESYSTEM, problem, advice)
     warning = f"path: {spec.path} is on {found_fstype}; the database's guide advises against NFS, CIFS and Ceph."
     return [warning] if found_fstype in REMOTE_FILESYSTEMS else []
+
+
+def _check_mount_options(spec: StorageSpec, observed: HostState, mount: Mount | None) -> list[str]:
+    """Return warnings about options that are not in force, and about data=journal on an old kernel."""
+    option = user_option_name("mount_options")
+    in_force = (*mount.options, *observed.ext4_options) if mount else ()
+    missing = [item for item in spec.mount_options or () if item not in (*in_force, "defaults", "nofail")]
+    is_too_old = is_kernel_too_old(observed.kernel)
+    warnings = []
+    if is_too_old and DATA_JOURNAL in (*in_force, *missing):
+        warnings.append(
+            f"{option}: with {DATA_JOURNAL} under Linux {observed.kernel}, {KERNEL_RISK}. Use {SAFE_KERNELS}, or "
+            "durability sync without this option."
+        )
+    if mount is None:  # this run mounts the device with the options
+        return warnings
+    can_get_journal = DATA_JOURNAL in missing and mount.fstype == "ext4" and not is_too_old
+    if spec.device is None and missing:
+        advice = f"Give {user_option_name('device')}, or change that mount yourself."
+        if can_get_journal:
+            advice = (
+                f"To get {DATA_JOURNAL} for all of {mount.target}, run tune2fs -o journal_data {mount.source}, remove "
+                "any other data= from /etc/fstab, and reboot."
+            )
+        problem = f"{spec.path} is on {mount.target}, which is not mounted with {', '.join(missing)}"
+        warnings.append(f"{option} is not applied without a device: {problem}. {advice}")
+    elif can_get_journal and observed.ext4_options:
+        warnings.append(f"{option}: {DATA_JOURNAL} is not in force at {spec.path} yet. Reboot this node.")
+    return warnings
 
 
 def _refuse_wrong_mount_at_path(spec: StorageSpec, mount: Mount, device: Device) -> None:

@@ -63,3 +63,6 @@ class HostState:
     huge_pages: str  # setting of transparent huge pages, such as `madvise`
     synchronised: bool | None  # whether the clock is synchronised; None if this is unknown
     max_map_count: int | None  # vm.max_map_count; None if this is unknown
+    kernel: str = ""  # its release
+    # All options of the ext4 that has the path, also its own defaults; empty for other filesystems.
+    ext4_options: tuple[str, ...] = ()

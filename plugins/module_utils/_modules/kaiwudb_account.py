@@ -9,6 +9,7 @@ import os
 import re
 import stat
 import typing as t
+from contextlib import closing
 from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
@@ -200,6 +201,22 @@ class AccountUpdater:
         }
         write_private_file(self.dest, _format_json(content))
 
+    def warn_if_token_is_refused(self, proxy: str | None) -> None:
+        """Try the kubeconfig that was written. A proxy before the API server may not accept its token."""
+        try:
+            with closing(Client({"kubeconfig": self.dest, "context": self.context, "proxy": proxy})) as client:
+                client.can_i("get", "pods", namespace=self.namespace)
+        except KubeError as error:
+            remedy = ""
+            if error.status in (401, 403):
+                remedy = (
+                    " Behind Rancher (2.9 or later), enable Cluster Management > Advanced > JWT Authentication for this "
+                    "cluster. Otherwise run this again with the address of the API server itself."
+                )
+            self.warnings.append(
+                f"{self.dest} cannot log in at {self.client.server}: {error.message.rstrip('.')}.{remedy}"
+            )
+
     def _read_existing_kubeconfig(self) -> kubeconfig.Kubeconfig | None:
         """Return the kubeconfig that the file contains; None if it is empty or does not exist."""
         has_content = os.path.exists(self.dest) and os.path.getsize(self.dest)
@@ -326,7 +343,8 @@ def _parse_options(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     params = _parse_options(module.params)
     check = module.check_mode
-    client = Client(read_connection_options(module))
+    connection = read_connection_options(module)
+    client = Client(connection)
     state, name, namespace, dest = (params[key] for key in ("state", "account", "namespace", "dest"))
     account = AccountUpdater(client, params, check)
     msg = f"account {name} in namespace {namespace}: "
@@ -356,6 +374,8 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
             account.write_kubeconfig_with_expiring_token(params["hours"])
     if state != "absent" and dest:
         msg += f"; its kubeconfig {'would be' if check and account.written else 'is'} in {dest}"
+        if not check:
+            account.warn_if_token_is_refused(connection.get("proxy"))
     elif state == "present":
         msg += f"; a token for it: kubectl -n {namespace} create token {name} --duration={params['hours']}h"
     return {

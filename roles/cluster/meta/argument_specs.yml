@@ -241,7 +241,7 @@ argument_specs:
         description:
           - What a power failure does to time series. Relational tables are safe either way.
           - 'V(journal): rows reach the disk before they are acknowledged, at nearly full speed. This needs ext4
-            with C(data=journal).'
+            with C(data=journal), on Linux 5.10 or later.'
           - 'V(sync): the same on any file system, but the disk has to sync twice for each device in a statement.
             This needs KWDB 3.1 or later.'
           - 'V(fast): a power failure can lose the last minute, and damage the stores.'

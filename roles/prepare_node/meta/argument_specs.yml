@@ -23,8 +23,8 @@ argument_specs:
       kaiwudb_local_fstype:
         description:
           - Filesystem for O(kaiwudb_local_device). The default V(ext4) is what the database's guide recommends.
-          - The durability V(journal) needs V(ext4) with the mount option C(data=journal). The reflinks of V(xfs)
-            make the snapshot of an upgrade cheap.
+          - The durability V(journal) needs V(ext4) with the mount option C(data=journal), on Linux 5.10 or later.
+            The reflinks of V(xfs) make the snapshot of an upgrade cheap.
           - An existing filesystem is never replaced. If it is another one, the run refuses.
           - Without O(kaiwudb_local_device), the filesystem that O(kaiwudb_local_path) must be on.
           - One of V(ext4), V(xfs).
@@ -33,7 +33,8 @@ argument_specs:
         description:
           - Options of the mount. C(nofail) is always added, so that a node whose disk is missing still starts.
           - By default an existing line in C(/etc/fstab) keeps its options, and a new line gets C(noatime).
-          - Changed options take effect at the next mount.
+          - Changed options take effect at the next mount. Without O(kaiwudb_local_device), they are only compared
+            with those in force.
         type: list
         elements: str
       kaiwudb_local_owner:

@@ -91,6 +91,7 @@ class World(Client):
         self.zone = 3  # num_replicas of the default zone configuration
         self.helper_seconds = 0.0  # seconds that a helper pod takes
         self.mounts: dict[str, str] = {}  # Kubernetes node -> type and options of its file system
+        self.kernel = "6.1.0"
         self.disk_measurements = 0
         self.maps = 611  # memory maps of each database
         self.quota = 99  # helper pods that may exist at the same time
@@ -461,7 +462,7 @@ class World(Client):
             return ""
         if "mounts" in script:
             mount = self.mounts.get(self["Pod/" + pod]["spec"].get("nodeName"), "xfs rw")
-            return mount and f"/dev/sdb /store {mount} 0 0\n"
+            return mount and f"/dev/sdb /store {mount} 0 0\n{self.kernel}\n"
         self.disk_measurements += 1
         return "204800 bytes (205 kB, 200 KiB) copied, 0.1 s, 2.0 MB/s\n" if " dd " in script else "0\n"
 

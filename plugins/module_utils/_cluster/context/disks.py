@@ -8,12 +8,20 @@ import re
 import typing as t
 
 from ..._engine.durability import Mode
-from ..state.power_failure import Mount, resolve_mode
+from ..state.power_failure import Mount, resolve_mode, warn_of_mounts
 from .context import Context
 from .pod_scripts import run_in_each_pod
 
 # In each script, $1 is the directory of the store.
-_READ_MOUNT = 'grep -F " $1 " /proc/self/mounts'
+# This prints the mount, the kernel's release, and the options of ext4. The mount omits those that the file system itself
+# has as defaults (tune2fs -o). /proc/fs has all, under the kernel's name of the device, such as dm-0.
+READ_MOUNT = """
+mount=$(grep -F " $1 " /proc/self/mounts | tail -n 1); [ -n "$mount" ] || exit
+echo "$mount"; echo "$(cat /proc/sys/kernel/osrelease)"
+number=$(grep -F " $1 " /proc/self/mountinfo | tail -n 1 | cut -d " " -f 3)
+device=$(readlink "/sys/dev/block/$number") || device=${mount%% *}
+cat "/proc/fs/ext4/${device##*/}/options"
+"""
 # Four files at once, like the four logs of a node. Each is unlinked first, so that a killed script leaves none.
 _SYNC_COUNT = 50
 MEASURE_SYNC = (
@@ -27,9 +35,21 @@ _COUNT_MEMORY_MAPS = "cat /proc/sys/vm/max_map_count; wc -l < /proc/1/maps"
 
 def read_mounts(ctx: Context, pods: t.Iterable[str]) -> dict[str, Mount]:
     """Return how the store of each pod is mounted."""
-    outputs = run_in_each_pod(ctx, pods, _READ_MOUNT)
-    fields_by_pod = {pod: output.splitlines()[-1].split() for pod, output in outputs.items()}
-    return {pod: Mount(fields[2], tuple(fields[3].split(","))) for pod, fields in fields_by_pod.items() if fields[3:]}
+    outputs = run_in_each_pod(ctx, pods, READ_MOUNT)
+    return {pod: mount for pod, output in outputs.items() if (mount := parse_mount(output))}
+
+
+def parse_mount(output: str) -> Mount | None:
+    first_line, *lines = output.split("\n")
+    fields = first_line.split()
+    if len(fields) < 4:
+        return None
+    return Mount(fields[2], (*fields[3].split(","), *lines[1:]), kernel=lines[0] if lines else "")
+
+
+def read_mount_warnings(ctx: Context) -> list[str]:
+    """Read the mounts of the ready pods, and return a warning for each kind that endangers the stores."""
+    return warn_of_mounts(ctx.spec.name, read_mounts(ctx, ctx.observed.ready_pods))
 
 
 def read_mounts_for_journal(ctx: Context) -> dict[str, Mount]:

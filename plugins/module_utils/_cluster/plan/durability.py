@@ -6,10 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.data_journal import SAFE_KERNELS
 from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._engine import durability
-from ..._engine.durability import AUTO, DEFAULT_LEVEL, SAFE_AT_LEVEL_1, SETTINGS, SYNC_FILES, WAL_LEVEL, Mode
+from ..._engine.durability import ATOMICITY, AUTO, DEFAULT_LEVEL, SAFE_AT_LEVEL_1, SETTINGS, SYNC_FILES, WAL_LEVEL, Mode
 from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state import power_failure
@@ -48,7 +49,7 @@ def list_setting_changes(spec: Spec, journal: Journal, settings: t.Mapping[str, 
     is_own_level = is_asked_for or present.get(WAL_LEVEL) == journal.settings.get(WAL_LEVEL)
     if is_own_level and durability.find_mode_of_level(present.get(WAL_LEVEL)) is not Mode.FAST:
         wanted.setdefault(WAL_LEVEL, DEFAULT_LEVEL)
-    declared = {str(name).strip().lower() for name in spec.settings or {}}
+    declared = _collect_declared_settings(spec)
     return {
         name: (present[name], value)
         for name, value in wanted.items()
@@ -61,6 +62,7 @@ def plan_durability(spec: Spec, observed: Observed, syncing: Syncing | None, cha
     if spec.durability == Mode.JOURNAL and not spec.is_replicated:
         # A single node writes time series without the Raft log (ts_txn_coord_sender.go), so nothing would sync them.
         raise InputError("durability", "journal needs a cluster with copies of its data. Use sync")
+    _refuse_journal_with_atomicity(spec, observed, syncing)
     if syncing is None:
         return []
     former = resolve_mode(observed.stored_options.get("durability"), observed.journal)
@@ -80,6 +82,23 @@ def plan_durability(spec: Spec, observed: Observed, syncing: Syncing | None, cha
         ]
     moment = "after" if mode is Mode.FAST else "before"
     return [Step(Kind.DURABILITY, title=f"{mode}: rows of time series reach the disk {moment} they are acknowledged")]
+
+
+def _collect_declared_settings(spec: Spec) -> dict[str, t.Any]:
+    return {str(name).strip().lower(): value for name, value in (spec.settings or {}).items()}
+
+
+def _has_atomicity(spec: Spec, syncing: Syncing | None) -> bool:
+    """Return whether the setting that excludes mode `journal` is declared or in force."""
+    values = (_collect_declared_settings(spec).get(ATOMICITY), syncing.settings.get(ATOMICITY) if syncing else None)
+    return any(str(value).lower() in ("true", "on", "yes", "1") for value in values)
+
+
+def _refuse_journal_with_atomicity(spec: Spec, observed: Observed, syncing: Syncing | None) -> None:
+    is_journal = resolve_mode(spec.durability, observed.journal) is Mode.JOURNAL
+    if is_journal and _has_atomicity(spec, syncing) and WAL_LEVEL not in _collect_declared_settings(spec):
+        problem = f"the database does not allow journal together with {ATOMICITY}"
+        raise InputError("durability", f"{problem}. Use sync, or switch that setting off first")
 
 
 def plan_uncompared_change(
@@ -123,7 +142,7 @@ def warn_of_release(spec: Spec, observed: Observed) -> list[str]:
 def warn_of_overriding_settings(spec: Spec, observed: Observed) -> list[str]:
     """Return a warning for each declared setting that keeps the mode from protecting rows."""
     safe = SETTINGS[resolve_mode(spec.durability, observed.journal)]
-    declared = {str(name).strip().lower(): value for name, value in (spec.settings or {}).items()}
+    declared = _collect_declared_settings(spec)
     return [
         f"{spec.name}: {name} in {user_option_name('settings')} overrides {user_option_name('durability')}, so a power "
         "failure may lose time series. To be safe, remove it and run deploy."
@@ -153,10 +172,14 @@ def choose_mode(spec: Spec, observed: Observed, syncing: Syncing) -> tuple[Mode,
         return former, "the stores had it before"
     if not spec.is_replicated:
         return Mode.SYNC, "the data has no copies"
+    if _has_atomicity(spec, syncing):
+        return Mode.SYNC, f"{ATOMICITY} excludes journal"
     if not releases or set(observed.expected_pods()).difference(syncing.mounts):
         return Mode.SYNC, "not every pod tells its release and its file system"
     if obstacle := describe_unfit_mounts(syncing.mounts) or describe_unproven_releases(releases):
         return Mode.SYNC, obstacle
+    if old := power_failure.describe_old_kernels(syncing.mounts):
+        return Mode.SYNC, f"{old}, but journal needs {SAFE_KERNELS}"
     return Mode.JOURNAL, "the data is on ext4 with data=journal"
 
 

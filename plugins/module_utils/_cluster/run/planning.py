@@ -25,6 +25,7 @@ from ..plan.sleep import plan_change_of_stopped_cluster
 from ..plan.step_kinds import Trait
 from ..spec.spec import Spec
 from ..state.login_secrets import LoginSecrets, read_login_secrets
+from ..state.power_failure import warn_of_mounts
 from ..state.streams import read_streams_if_possible
 from . import preflight, reading
 from .login_secrets import mark_undeletable_as_denied
@@ -60,6 +61,7 @@ def plan_deployment(ctx: Context) -> Draft:
     )
     plan = replace(plan, decided=new_cluster.list_automatically_chosen_options(ctx.spec))
     plan = plan.with_warnings(*login_secrets.warn_of_denied_login_secrets(declared.logins), *ctx.spec.warnings)
+    plan = plan.with_warnings(*warn_of_mounts(ctx.spec.name, syncing.mounts if syncing else {}))
     if plan.steps or ctx.observed.snapshot:
         from .snapshots import add_snapshot_to_plan
 

@@ -12,7 +12,7 @@ from ..._common.errors import Reason, Refusal
 from ..._common.log import suppress
 from ..._common.types import Object
 from ..._common.wording import user_option_name
-from ..._engine.durability import SYNC_FILES, WAL_LEVEL
+from ..._engine.durability import ATOMICITY, SYNC_FILES, WAL_LEVEL
 from ..._engine.errors import EngineError
 from ..._kube.client import Client
 from ..._kube.errors import fallback_if_forbidden
@@ -156,7 +156,8 @@ def read_syncing(ctx: Context) -> Syncing | None:
     if not durability.is_mode_compared(ctx.spec, ctx.observed):
         return None
     with suppress(EngineError):  # this run may be the repair of the database
-        return Syncing(ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)), disks.read_mounts_for_journal(ctx))
+        settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL, ATOMICITY))
+        return Syncing(settings, disks.read_mounts_for_journal(ctx))
     return None
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.data_journal import DATA_JOURNAL, KERNEL_RISK, SAFE_KERNELS, is_kernel_too_old
 from ..._common.wording import user_option_name
 from ..._engine import start_command
 from ..._engine.durability import (
@@ -28,6 +29,7 @@ CHOSEN_MODE = "durability"  # key in the journal's settings: the mode that `auto
 SETTING_NAMES = (SYNC_FILES, WAL_LEVEL, *SAFE_DEFAULTS)
 NODE_LEVEL_QUERY = "SELECT wal_level FROM kwdb_internal.kwdb_tse_info"  # the level that the node really uses
 _BUSY_SHARE = 0.8  # of the time in which a node waits for its disk
+_VOLATILE_FILE_SYSTEMS = ("overlay", "fuse.fuse-overlayfs", "tmpfs", "ramfs")
 
 
 class Mount(t.NamedTuple):
@@ -35,13 +37,14 @@ class Mount(t.NamedTuple):
 
     file_system: str
     options: tuple[str, ...]
+    kernel: str = ""  # its release; "" if that is unknown
 
     @property
     def obstacle(self) -> str:
         """Why mode `journal` does not hold here; "" if it does."""
         if self.file_system != "ext4":
             return self.file_system
-        if "data=journal" not in self.options:
+        if DATA_JOURNAL not in self.options:
             return "ext4 without data=journal"
         return "ext4 with nobarrier" if {"nobarrier", "barrier=0"}.intersection(self.options) else ""
 
@@ -75,11 +78,43 @@ def resolve_mode(durability: str | None, journal: Journal) -> Mode:
 
 def describe_unfit_mounts(mounts: t.Mapping[str, Mount]) -> str:
     """Return which volumes do not suit mode `journal`; "" if all do."""
-    pods_by_obstacle: dict[str, list[str]] = {}
-    for pod, mount in mounts.items():
-        if mount.obstacle:
-            pods_by_obstacle.setdefault(mount.obstacle, []).append(pod)
-    return "; ".join(f"the data of {', '.join(pods)} is on {obstacle}" for obstacle, pods in pods_by_obstacle.items())
+    return _describe_places({pod: mount.obstacle for pod, mount in mounts.items() if mount.obstacle})
+
+
+def describe_old_kernels(mounts: t.Mapping[str, Mount]) -> str:
+    """Return which volumes have data=journal on a kernel that is too old for it; "" if none has."""
+    return _describe_places(
+        {
+            pod: f"{mount.file_system} with {DATA_JOURNAL} under Linux {mount.kernel}"
+            for pod, mount in mounts.items()
+            if DATA_JOURNAL in mount.options and is_kernel_too_old(mount.kernel)
+        }
+    )
+
+
+def warn_of_mounts(name: str, mounts: t.Mapping[str, Mount]) -> list[str]:
+    """Return warnings about mounts that endanger the stores in every mode."""
+    warnings = []
+    volatile = {pod: mount.file_system for pod, mount in mounts.items() if mount.file_system in _VOLATILE_FILE_SYSTEMS}
+    if volatile:
+        warnings.append(
+            f"{name}: {_describe_places(volatile)}, which may be erased when its Kubernetes node restarts. To keep the "
+            f"data, take a backup, and move it to a {user_option_name('local_path')} or "
+            f"{user_option_name('storage_class')} on a disk. On Talos, add that path to the kubelet's extraMounts."
+        )
+    if old := describe_old_kernels(mounts):
+        warnings.append(
+            f"{name}: {old}, so {KERNEL_RISK}. Use {SAFE_KERNELS}, or {user_option_name('durability')}=sync without "
+            f"{DATA_JOURNAL}."
+        )
+    return warnings
+
+
+def _describe_places(place_by_pod: t.Mapping[str, str]) -> str:
+    pods_by_place: dict[str, list[str]] = {}
+    for pod, place in place_by_pod.items():
+        pods_by_place.setdefault(place, []).append(pod)
+    return "; ".join(f"the data of {', '.join(pods)} is on {place}" for place, pods in pods_by_place.items())
 
 
 def describe_unproven_releases(releases: t.Iterable[Version]) -> str:
@@ -89,7 +124,8 @@ def describe_unproven_releases(releases: t.Iterable[Version]) -> str:
 
 
 def format_cure_for_mounts() -> str:
-    return f"Mount these volumes as ext4 with data=journal, or run deploy with {user_option_name('durability')}=sync"
+    option = user_option_name("durability")
+    return f"Mount these volumes as ext4 with data=journal ({SAFE_KERNELS}), or run deploy with {option}=sync"
 
 
 def format_cure_for_slow_syncs() -> str:

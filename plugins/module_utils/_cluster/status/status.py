@@ -19,6 +19,7 @@ from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..context import lock, stuck_pods
 from ..context.context import Context
+from ..context.disks import read_mount_warnings
 from ..context.live_snapshot import judge_snapshot
 from ..context.replica_check import check_replicas_briefly
 from ..plan import backup_schedule, kept_options
@@ -130,6 +131,7 @@ def _read_existing_cluster_info(
         and (overdue := lock.describe_overdue_renewal(client, ctx.names))
     ):
         cluster_info["status"].append(f"  warning  {overdue}")
+    cluster_info["status"] += [f"  warning  {text}" for text in read_mount_warnings(ctx)]
     return {**cluster_info, "status": [*cluster_info["status"], *unchecked, *memory_maps.read_memory_map_warning(ctx)]}
 
 

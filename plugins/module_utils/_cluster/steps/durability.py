@@ -8,13 +8,20 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
-from ..._engine.durability import AUTO, SYNC_FILES, WAL_LEVEL, Mode
+from ..._engine.durability import ATOMICITY, AUTO, SYNC_FILES, WAL_LEVEL, Mode
 from ..context import disks
 from ..context.context import Context
 from ..plan import durability as planned
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
-from ..state.power_failure import CHOSEN_MODE, Syncing, describe_unfit_mounts, format_cure_for_mounts, resolve_mode
+from ..state.power_failure import (
+    CHOSEN_MODE,
+    Syncing,
+    describe_unfit_mounts,
+    format_cure_for_mounts,
+    resolve_mode,
+    warn_of_mounts,
+)
 from ..state.releases import running_releases
 from .hardening import set_and_wait
 from .part import Part
@@ -31,7 +38,7 @@ def refuse_unfit_volumes(ctx: Context) -> None:
 
 def set_first_mode(ctx: Context) -> None:
     """Choose and set the mode of a cluster whose pods serve for the first time, and report it."""
-    settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL)) if ctx.profile.has_time_series else {}
+    settings = ctx.engine.read_settings((SYNC_FILES, WAL_LEVEL, ATOMICITY)) if ctx.profile.has_time_series else {}
     if WAL_LEVEL not in settings:
         return
     refuse_unfit_volumes(ctx)
@@ -79,13 +86,16 @@ def _report_mode(ctx: Context, reason: str = "") -> None:
 
 
 def check_volumes_after_run(ctx: Context, done: t.Iterable[Kind | None]) -> None:
-    """Warn if mode `journal` does not hold in a pod. Raise TaskError instead if the kinds of steps in `done` call for it.
+    """Warn of unsafe mounts, and if mode `journal` does not hold in a pod.
 
-    This comes last in a run, so that it never holds up a repair or the renewal of certificates.
+    For the latter, raise TaskError instead if the kinds of steps in `done` call for it. This comes last in a run, so that
+    it never holds up a repair or the renewal of certificates.
     """
+    mounts = disks.read_mounts(ctx, ctx.observed.ready_pods)
+    for warning in warn_of_mounts(ctx.spec.name, mounts):
+        ctx.warn(warning)
     if resolve_mode(ctx.spec.durability, ctx.observed.journal) is not Mode.JOURNAL:
         return
-    mounts = disks.read_mounts(ctx, ctx.observed.ready_pods)
     if unfit := describe_unfit_mounts(mounts):
         problem, remedy = f"with durability journal a power failure can lose rows: {unfit}", format_cure_for_mounts()
     elif silent := ", ".join(pod for pod in ctx.observed.ready_pods if pod not in mounts):

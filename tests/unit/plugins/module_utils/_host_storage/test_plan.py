@@ -296,6 +296,30 @@ def test_host_storage_plan_warns_of_a_path_on_nfs_and_refuses_one_on_tmpfs():
     assert step_ids(host_state(mounts=(ROOT, beside)), device=None) == ["directory"]
 
 
+JOURNAL = {"mount_options": ("data=journal", "nofail")}
+ORDERED = {"ext4_options": ("rw", "data=ordered")}
+
+
+@pytest.mark.parametrize(
+    ("state", "options", "words"),
+    [
+        (host_state(**ORDERED), JOURNAL | {"device": None}, ["tune2fs -o journal_data /dev/vda"]),
+        (host_state(ext4_options=("data=journal",)), JOURNAL | {"device": None}, []),
+        (host_state(**ORDERED), {"device": None, "mount_options": ("noatime",)}, ["not mounted with noatime"]),
+        (host_state(kernel="4.19.90"), JOURNAL | {"device": None}, ["Linux 5.10", "change that mount yourself"]),
+        (host_state(kernel="5.9.16"), JOURNAL, ["Linux 5.10"]),
+        (host_state(kernel="5.10.0-60.oe2203"), JOURNAL, []),
+        (host_state(kernel="3.10.0", ext4_options=("data=journal",)), {}, []),
+        (prepared_state(kernel="3.10.0", ext4_options=("data=journal",)), {}, ["Linux 5.10"]),
+        (prepared_state(**ORDERED), JOURNAL, ["Reboot"]),
+    ],
+)
+def test_host_storage_plan_warns_of_mount_options_that_are_unused_or_unsafe(state, options, words):
+    warnings = plan_disk(state, **options).warnings
+    assert len(warnings) == len(words)
+    assert all(word in warning for word, warning in zip(words, warnings, strict=True))
+
+
 # ---- directories of volumes, space, the node
 
 

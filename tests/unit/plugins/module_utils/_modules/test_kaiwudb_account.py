@@ -48,7 +48,7 @@ class Server(Client):
 @pytest.fixture
 def server(monkeypatch):
     server = Server(Clock(), {"kind": "Namespace", "metadata": {"name": "orders"}})
-    monkeypatch.setattr(kaiwudb_account, "read_connection_options", lambda _module: None)
+    monkeypatch.setattr(kaiwudb_account, "read_connection_options", lambda _module: {})
     monkeypatch.setattr(kaiwudb_account, "Client", lambda _options: server)
     return server
 
@@ -153,3 +153,16 @@ def test_objects_of_an_application_with_the_name_of_the_account_stay(server, tmp
         server.run_module(dest=str(tmp_path / "config"), lasting=lasting)
     assert len(server.run_module(state="absent")["warnings"]) == 3
     assert {verb for verb, _kind, _name in server.sent} == {"get", "list"}
+
+
+@pytest.mark.parametrize("lasting", [False, True])
+def test_token_is_tried_and_a_refusal_names_the_setting_of_rancher(server, monkeypatch, tmp_path, lasting):
+    def refuse(*_arguments, **_options):
+        raise KubeError(401, "Unauthorized", "must authenticate")
+
+    dest = str(tmp_path / "kubeconfig")
+    assert not server.run_module(dest=dest, lasting=lasting)["warnings"]
+    proxy = SimpleNamespace(can_i=refuse, close=lambda: None)
+    monkeypatch.setattr(kaiwudb_account, "Client", lambda given: proxy if given.get("kubeconfig") == dest else server)
+    assert not server.run_module(dest=dest, lasting=lasting, check=True)["warnings"]
+    assert "JWT Authentication" in server.run_module(dest=dest, lasting=lasting)["warnings"][0]
