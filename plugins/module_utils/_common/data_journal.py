@@ -8,7 +8,7 @@ import re
 
 DATA_JOURNAL = "data=journal"
 # Earlier kernels let a program change a mapped page while the journal commits it, which spoils its checksum (mended by
-# commit afb585a97f81 of Linux). The database writes through such mappings.
+# commits afb585a97f81 and b5b18160a3e7 of Linux). The database writes through such mappings.
 _FIRST_SAFE_KERNEL = (5, 10)
 SAFE_KERNELS = "Linux 5.10 or later"
 KERNEL_RISK = "after a crash, the file system may not mount until it is repaired"

@@ -232,7 +232,7 @@ def choose_durability(spec: Spec, observed: Observed) -> Spec:
     if spec.profile != "production":
         return spec
     return spec.with_derived_option(
-        "durability", "auto", "journal on ext4 with data=journal, or else the far slower sync"
+        "durability", "auto", "journal on ext4 with data=journal (Linux 5.10 or later), or else the far slower sync"
     )
 
 

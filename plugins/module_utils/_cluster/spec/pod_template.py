@@ -42,7 +42,11 @@ def find_differences_due_to_earlier_release(differences: t.Mapping[str, tuple[t.
 def _was_written_by_earlier_release(field: str, live: t.Any, desired: t.Any) -> bool:
     """Return whether the existing value of a field is what an earlier release of the collection wrote."""
     if field in ("spec.volumes", "volumeMounts"):
-        return list(live or ()) == [item for item in desired or () if item["name"] != TMP_VOLUME]
+        merged_by_name = merge_overrides([], desired or [])
+        without_tmp = [
+            [item for item in items if item["name"] != TMP_VOLUME] for items in (desired or (), merged_by_name)
+        ]
+        return list(live or ()) in (merged_by_name, *without_tmp)
     if field == "env":
         return list(live or ()) == [item for item in desired or () if item != NO_REPORTS]
     if field == "command[2]":

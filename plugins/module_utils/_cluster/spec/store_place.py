@@ -33,8 +33,8 @@ def keep_store_in_given_mount(template: Object) -> None:
     if not mounts or mounts[0]["name"] != CLAIM_TEMPLATE_NAME:
         return
     added = [mount for mount in mounts[1:] if mount["name"] == CLAIM_TEMPLATE_NAME]
-    stores = _list_stores(container)
-    if stores and (given := _find_mount(added, stores[0])):
+    store = next(iter(_list_stores(container)), mounts[0]["mountPath"])
+    if given := _find_mount(added, store):
         container["volumeMounts"] = [given, *(mount for mount in mounts[1:] if mount is not given)]
 
 

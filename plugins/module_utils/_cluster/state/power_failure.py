@@ -129,7 +129,8 @@ def format_cure_for_mounts() -> str:
 
 
 def format_cure_for_slow_syncs() -> str:
-    return f"Send several rows of a device in one statement, or use {user_option_name('durability')}=journal"
+    option = user_option_name("durability")
+    return f"Send several rows of a device in one statement, or use {option}=journal ({SAFE_KERNELS})"
 
 
 def describe_waiting_writes(waiting_shares: t.Mapping[str, float]) -> str:

@@ -33,6 +33,7 @@ def override(*mounts, volumes=SCRATCH, **fields):
         (override(OWN | {"mountPath": "/d"}, command=[*START, "--store=/d"]), [OWN | {"mountPath": "/d"}]),
         (override({"name": "scratch", "mountPath": f"{STORE}/logs"}), [OWN]),
         (override(command=["/start.sh"]), [OWN]),
+        (override(OWN | {"mountPath": "/kaiwudb"}, command=["/start.sh"]), [OWN | {"mountPath": "/kaiwudb"}]),
         (override(command=[*START, "--store=$(STORE)"]), [OWN]),
         (override(command=[*START, f"--store=path={STORE},size=1GiB"]), [OWN]),
     ],

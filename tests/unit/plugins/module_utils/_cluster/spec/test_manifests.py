@@ -175,6 +175,13 @@ def test_only_a_missing_default_security_context_is_due_to_an_earlier_release(li
     assert bool(find_differences_due_to_earlier_release({"spec.securityContext": (live, desired)})) is is_old
 
 
+@pytest.mark.parametrize(("live_path", "is_old"), [("/scratch", True), ("/edited", False)])
+def test_mount_that_an_earlier_release_replaced_by_its_name_may_return(live_path, is_old):
+    live = [{"name": "topology", "mountPath": live_path}]
+    desired = [{"name": "topology", "mountPath": path} for path in ("/topology", "/scratch")]
+    assert bool(find_differences_due_to_earlier_release({"volumeMounts": (live, desired)})) is is_old
+
+
 def test_restricted_pod_meets_the_pod_security_standard_and_has_a_read_only_image():
     assert container_of(run_as="restricted")["securityContext"] == {
         "runAsNonRoot": True, "runAsUser": 1000, "runAsGroup": 1000, "allowPrivilegeEscalation": False,
