@@ -196,7 +196,9 @@ def _format_price_of_durability(load: Load, cluster_size: Size) -> list[str]:
             f"# That is too few, unless writers send {together:,} rows of a device together, which delays them by {delay}."
         )
     if together > 1 or load.durability is Mode.JOURNAL:
-        lines.append("# Durability journal has no such limit. It needs ext4 with data=journal, and Linux 5.10 or later.")
+        lines.append(
+            "# Durability journal has no such limit. It needs ext4 with data=journal, and Linux 5.10 or later."
+        )
     return lines
 
 
