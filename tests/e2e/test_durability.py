@@ -5,6 +5,7 @@
 import pytest
 
 from tests.lab.runner import database
+from tests.support.background import output_of
 from tests.support.kind.kindlab import INFO, workers
 from tests.support.kind.plant import NAME, Plant
 from tests.support.kind.power import disks_for_volumes
@@ -20,7 +21,12 @@ SYNC_FILES = "ts.force_sync_file.enabled"
 
 @pytest.fixture(scope="module")
 def disks(place):
-    with disks_for_volumes(place.local_path, "data=journal") as mounted:
+    """Yield disks that have data=journal as their own default, which the list of mounts does not show."""
+    with disks_for_volumes(place.local_path, "noatime") as mounted:
+        mounted.run(workers(), 'umount "$1"')
+        for device in mounted.devices.values():
+            output_of("tune2fs", "-o", "journal_data", device)
+        mounted.mount(workers())
         yield mounted
 
 
@@ -45,7 +51,7 @@ def test_setting_that_has_left_the_inventory_is_drift_until_deploy_mends_it(plan
 
 def test_node_on_another_mount_is_named_and_sync_cures_it_without_a_restart(plant, place, disks):
     used = {place.kube_node_of_volume(NAME, ordinal) for ordinal in range(3)}
-    disks.run(workers().keys() - used, 'umount "$1" && mount "$2" "$1"')
+    disks.run(workers().keys() - used, 'umount "$1" && mount -o data=ordered "$2" "$1"')
     assert "plant-3 is on ext4 without data=journal" in plant.play("scale", replicas=4, fails=True)
     first = place.get("pod", "plant-0")["metadata"]["uid"]
     assert "durability is sync" in plant.play("deploy", replicas=4, durability="sync")

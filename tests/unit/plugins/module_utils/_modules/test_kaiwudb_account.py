@@ -39,6 +39,9 @@ class Server(Client):
     def build_kubeconfig_cluster_entry(self):
         return {"server": self.server}
 
+    def close(self):
+        pass
+
     def run_module(self, *, check=False, **options):
         defaults = {name: entry.get("default") for name, entry in kaiwudb_account.ARGUMENTS.items()}
         params = {**defaults, "context": self.context, "account": "ann", "namespace": "orders", **options}

@@ -76,7 +76,7 @@ def test_removal_deletes_the_statefulset_first_and_the_namespace_last():
     assert ids(found) == [f"remove/{part}" for part in parts]
     assert all(step.requested and step.operation == "remove" for step in found.steps)
     assert found.headline == "kw: remove, volumes wipe" and found.steps[3].title == "wipe db.kw-0, db.kw-1, db.kw-2"
-    assert found.changes["PersistentVolume/db.kw-1"] == ("present", None) and found.steps[4].local
+    assert found.changes["PersistentVolume/db.kw-1"] == ("present", None) and found.steps[3].local
     kept = plan_removal_of(state)
     assert not {"remove/volumes", "remove/namespace"} & set(ids(kept)), "a later wipe needs the namespace"
     assert "PersistentVolume/db.kw-1" not in kept.changes
