@@ -4,6 +4,7 @@ minor_changes:
     ``cpu`` beside ``resources``, or another ``local_path`` or ``profile``.
   - kaiwudb_sql and the modules for users, databases, grants, settings, zones and streams - in check mode, a missing cluster is only a warning,
     because an earlier task may create it. The playbooks ``sql`` and ``migrate`` still fail.
+  - The start script of the pods has one command on a line. Existing pods keep theirs until a changed option restarts them.
 bugfixes:
   - kaiwudb_cluster - a new ``ca_certificate`` without ``ca_key`` changes nothing and gets a warning. Without the key, a run no longer returns to
     the CA that the collection had created earlier.

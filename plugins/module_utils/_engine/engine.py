@@ -20,7 +20,7 @@ from typing import TypeVar
 from .._common.log import log_ignored_error, log_retry, suppress
 from .._kube.client import Client
 from .._kube.errors import CONNECTION, EXEC_CUT, EXEC_FAILED, EXEC_TIMEOUT, ExecResult, KubeError
-from . import parse, start_command
+from . import parse, start_script
 from .errors import RETRY_IN_OTHER_POD, EngineError, NoSession, find_command_error, was_killed_by_timeout
 from .parse import DecommissionReport, InitOutcome, NodeRow, Row
 from .profiles import Profile
@@ -191,9 +191,9 @@ class Engine:
 
     def reload_certificates(self, pod: str, files: Mapping[str, str]) -> bool:
         """Make a node load these certificates without a restart. Return False if its pod does not have them yet."""
-        argv = start_command.build_reload_command(files)
+        argv = start_script.build_reload_command(files)
         result = self._run_in_pod_unchecked(pod, argv, "reload", self._adaptive_timeout.seconds)
-        if result.rc not in (0, start_command.CERTIFICATES_LATE):
+        if result.rc not in (0, start_script.CERTIFICATES_LATE):
             cause = result.stderr.strip() or f"reloading the certificates failed with exit code {result.rc}"
             raise EngineError("certificates", cause, pod, "reload")
         return result.rc == 0

@@ -55,6 +55,7 @@ PACKAGES: dict[str, dict[Source, str]] = {
     "promtool": {UNPACKED: "prometheus ?exact-name(promtool)"},
     "psql": {DEBIAN: "postgresql-client"},
     "python3-venv": {DEBIAN: "python3-venv"},
+    "shellcheck": {CONDA: "shellcheck", DEBIAN: "shellcheck"},
     "strace": {DEBIAN: "strace"},
     "telegraf": {GO: f"-tags={TELEGRAF_PLUGINS} github.com/influxdata/telegraf/cmd/telegraf@v1.37.2"},
     "versitygw": {GO: "github.com/versity/versitygw/cmd/versitygw@v1.8.0"},

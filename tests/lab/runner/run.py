@@ -28,7 +28,18 @@ LIMIT = 70 * 60  # seconds for `make test` or `make e2e`; stages that have not e
 Group = Sequence[tuple[int, list[str]]]
 TEST = ([(0, ["units"]), (0, ["style", "typing"])],)
 CHECKS = ([(0, ["exhaustive"]), (0, ["lint", "sanity"])],)
-E2E_PROGRAMS = ("actionlint", "faketime", "go", "jq", "openssl", "prometheus", "promtool", "psql", "versitygw")
+E2E_PROGRAMS = (
+    "actionlint",
+    "faketime",
+    "go",
+    "jq",
+    "openssl",
+    "prometheus",
+    "promtool",
+    "psql",
+    "shellcheck",
+    "versitygw",
+)
 E2E = (
     [(0, ["lab"]), (0, ["install", "workflows", "engine"])],
     [(0, ["behaviour-nodes"]), (5, ["modules"]), (0, ["conformance"])],

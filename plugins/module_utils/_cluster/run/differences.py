@@ -12,6 +12,7 @@ from ..._kube import masking
 from ..plan.plan import Plan
 from ..spec import diff
 from ..spec.names import MANAGER
+from ..spec.pod_template import is_script_of_other_release
 from ..state.managed_fields import extract_template_fields, look_up_field
 from ..state.observed import Observed
 
@@ -65,7 +66,7 @@ def _find_fields_edited_by_others(
         for path, values in _compare_owned_fields(
             extract_template_fields(entry), template, statefulset["spec"]["template"], "template"
         ).items()
-        if not path.endswith(".image")
+        if not path.endswith(".image") and not is_script_of_other_release(path, *values)
     }
 
 

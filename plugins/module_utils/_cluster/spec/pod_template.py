@@ -6,7 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._engine import start_command
+from ..._engine import start_command, start_script
+from ..._engine.earlier_start_scripts import is_script_of_a_release
 from ..._engine.profiles import PROFILES, Profile
 from . import caches
 from .diff import merge_overrides
@@ -49,17 +50,18 @@ def _was_written_by_earlier_release(field: str, live: t.Any, desired: t.Any) -> 
         return list(live or ()) in (merged_by_name, *without_tmp)
     if field == "env":
         return list(live or ()) == [item for item in desired or () if item != NO_REPORTS]
-    if field == "command[2]":
-        script = desired or ""
-        return live in (
-            start_command.remove_log_deletion_from_script(script),
-            start_command.restore_silent_sync_script(script),
-        )
+    if is_script_of_other_release(field, live, desired):
+        return True
     if field == "spec.securityContext":
         return not live and desired == ROOT_SECURITY
     if field == "spec.securityContext.fsGroup" and live == POD_SECURITY["fsGroup"]:  # root in an own container context
         return bool(desired == ROOT_SECURITY["fsGroup"])
     return field in _EARLIER_VALUES and bool(live == _EARLIER_VALUES[field])
+
+
+def is_script_of_other_release(path: str, live: t.Any, desired: t.Any) -> bool:
+    """Return whether a field that differs is the start script, which nobody has edited or overridden."""
+    return path.endswith("command[2]") and all(is_script_of_a_release(script or "") for script in (live, desired))
 
 
 def _build_pod_anti_affinity(spec: Spec) -> Manifest:
@@ -243,7 +245,6 @@ def _resolve_cache_size(spec: Spec, size: str) -> str:
 def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
     names = spec.names
     certs_dir = start_command.CERTS_DIR if spec.is_secure else None
-    sync_script = start_command.build_sync_script(store=profile.store, sql_port=spec.sql_port, certs_dir=certs_dir)
     command = start_command.build_start_command(
         profile,
         binary=spec.binary,
@@ -260,15 +261,17 @@ def _build_start_command(spec: Spec, profile: Profile) -> list[str]:
         max_sql_memory=_resolve_cache_size(spec, spec.max_sql_memory),
         extra=list(spec.extra_args),
     )
-    return start_command.wrap_in_preparation_script(
-        command,
-        add_locality=_needs_zone_configmap(spec),
-        copy_certificates=spec.is_secure,
-        own_region=spec.locality == "node",
-        provisioned_store=profile.store if spec.scheduler_chooses_zones else "",
+    preparation = start_script.Preparation(
+        store=profile.store,
+        sql_port=spec.sql_port,
         only_namespace=spec.namespace if spec.guards_namespace else "",
-        sync_script=sync_script if spec.has_sync_script else "",
+        is_secure=spec.is_secure,
+        adds_locality=_needs_zone_configmap(spec),
+        awaits_locality=spec.scheduler_chooses_zones,
+        has_own_region=spec.locality == "node",
+        syncs_store=spec.has_sync_script,
     )
+    return start_script.wrap_in_start_script(command, preparation)
 
 
 def _build_database_container(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:

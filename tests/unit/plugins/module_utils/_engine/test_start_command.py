@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The database's start command: writing it, the script around it that deletes old logs, and reading it from a pod."""
-
-import os
+"""The database's start command: writing it, and reading it from a pod."""
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
@@ -11,10 +9,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_c
     build_start_command,
     parse_start_command,
     parse_start_settings,
-    wrap_in_preparation_script,
 )
-
-from tests.support.cluster.single_steps import run_start_command
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.start_script import (
+    Preparation,
+    wrap_in_start_script,
+)
 
 JOIN = [f"kw-{i}.kw.db.svc.cluster.local:26257" for i in range(3)]
 
@@ -68,28 +67,10 @@ def test_binary_and_tls_settings_are_parsed_from_a_generated_start_command(profi
     """If a pod must know its zone, the command begins with a shell."""
     for certs_dir in (None, "/certs"):
         command = build_command(profile, single_node=single_node, certs_dir=certs_dir, binary=binary)
-        wrapped = wrap_in_preparation_script(command, add_locality=zoned, copy_certificates=bool(certs_dir))
+        preparation = Preparation(store="/store", sql_port=5, adds_locality=zoned, is_secure=bool(certs_dir))
+        wrapped = wrap_in_start_script(command, preparation)
         expected = StartSettings(binary or PROFILES[profile].binary, certs_dir is None, certs_dir)
         assert parse_start_settings({"command": wrapped}) == expected
-
-
-def test_script_around_the_start_command_deletes_old_log_files_of_time_series(tmp_path):
-    logs = tmp_path / "logs"
-    logs.mkdir()
-    for age, size in enumerate((30, 60, 20, 1)):
-        for name in (f"TsEngine.2026-12-0{age}.log", f"kwbase.{age}.log"):
-            with (logs / name).open("wb") as file:
-                file.truncate(size * 10**6)
-            os.utime(logs / name, (10**9 - age, 10**9 - age))
-    (logs / "TsEngine.log").symlink_to("TsEngine.2026-12-00.log")
-    database = ["sh", "-c", "sleep 2", f"--store={tmp_path}"]
-    command = wrap_in_preparation_script(database, add_locality=True, copy_certificates=False)
-    words = [word.replace("sleep 3600", "sleep 0.2") for word in command]
-    done = run_start_command(words)
-    assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
-    kept = sorted(path.name for path in logs.glob("TsEngine.*"))
-    assert kept == ["TsEngine.2026-12-00.log", "TsEngine.2026-12-01.log", "TsEngine.log"]
-    assert len(list(logs.glob("kwbase*"))) == 4
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.locality import tell_pods_their_zones
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command, start_script
 
 from tests.support.cluster.factories import NAMES, ids, kube_node, live, plan, pod, refusal, spec
 from tests.support.cluster.fakes import Client
@@ -65,10 +65,9 @@ def test_only_a_pod_without_data_depends_on_a_run(tmp_path, stored, entry, outpu
     (tmp_path / "store" / stored).mkdir(parents=True)
     if entry:
         (tmp_path / "kw-0").write_text(entry)
-    argv = start_command.wrap_in_preparation_script(
-        ["echo", "start"], add_locality=True, copy_certificates=False, provisioned_store="store"
-    )
-    script = start_command.remove_log_deletion_from_script(argv[2]).replace(start_command.TOPOLOGY, ".")
-    argv[2] = "sleep() { [ $n -lt 150 ] || { echo waits; exit; }; }; " + script
+    preparation = start_script.Preparation(store="store", sql_port=5, adds_locality=True, awaits_locality=True)
+    argv = start_script.wrap_in_start_script(["echo", "start"], preparation)
+    fake_sleep = 'sleep() { [ "$1" = 1 ] || exit; [ "$seconds" -lt 150 ] || { echo waits; exit; }; }\n'
+    argv[2] = fake_sleep + argv[2].replace(start_command.TOPOLOGY, ".")
     env = {**os.environ, "POD_NAME": "kw-0", "KAIWUDB_KUBE_NODE": "w1"}
     assert subprocess.check_output(argv, cwd=tmp_path, env=env, text=True, timeout=60).strip() == output

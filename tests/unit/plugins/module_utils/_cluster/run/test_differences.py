@@ -36,6 +36,18 @@ def test_default_of_kubernetes_is_no_manual_edit(field, value, is_drift):
     assert [row["live"] for row in rows] == [value] * is_drift
 
 
+@pytest.mark.parametrize(("first", "is_drift"), [("", False), ("ulimit -c 0; ", True)])
+def test_start_script_of_an_earlier_release_is_no_drift_after_an_import(first, is_drift):
+    secure = spec(security="generated")
+    live = statefulset(secure)
+    copy = "(umask 077; cp -f /etc/kaiwudb.kubernetes/certificates/* /kaiwudb/certs/) || exit 1; "
+    live["spec"]["template"]["spec"]["containers"][0]["command"][2] = f'{first}{copy}exec "$@"'
+    owned = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":"kaiwudb"}': {"f:command": {}}}}}}}
+    live["metadata"]["managedFields"] = [{"manager": "kubectl-create", "fieldsV1": owned}]
+    rows = list_planned_changes_and_manual_edits(Plan("kw", ()), observed(live), lambda: statefulset(secure))
+    assert len(rows) == is_drift
+
+
 def test_manual_edit_of_the_pod_template_is_listed_with_editor_and_time():
     live = statefulset(spec())
     live["spec"]["template"]["spec"] |= {"imagePullSecrets": [{"name": "own"}], "hostname": "ours"}

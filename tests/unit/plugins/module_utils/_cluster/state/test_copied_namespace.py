@@ -10,7 +10,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import StoreIdentity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import start_command, start_script
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import find_crash_cause
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import (
     ClusterTask,
@@ -61,10 +61,12 @@ def test_pod_starts_only_in_its_own_namespace(new):
 @pytest.mark.parametrize("prepares", [False, True])
 def test_guard_comes_first_and_does_not_hide_the_start_command(namespace, prepares):
     plain = ["/kwbase", "start", "--insecure"]
-    command = start_command.wrap_in_preparation_script(
-        plain, add_locality=prepares, copy_certificates=prepares, only_namespace=namespace
+    preparation = start_script.Preparation(
+        store="/store", sql_port=5, adds_locality=prepares, is_secure=prepares, only_namespace=namespace
     )
-    assert start_command.NAMESPACE_VARIABLE in command[2].partition(";")[0]
+    command = start_script.wrap_in_start_script(plain, preparation)
+    calls = command[2].rpartition("\n\n")[2]
+    assert calls.startswith("check_namespace ")
     for parse in (start_command.parse_start_command, start_command.parse_start_settings):
         assert parse({"command": command}) == parse({"command": plain})
 

@@ -4,7 +4,6 @@
 template_expected.
 """
 
-import re
 from dataclasses import replace
 
 import pytest
@@ -207,13 +206,15 @@ def test_restart_is_refused_if_it_would_revert_manual_changes():
 @pytest.mark.parametrize("options", [{}, {"run_as": "restricted"}, {"security": "generated"}])
 @pytest.mark.parametrize("nothing", [{}, None])
 def test_gate_template_expected_accepts_a_template_of_an_earlier_collection_release(options, nothing):
-    """They had other probes, no group for root, no /tmp, no policy for the owner of files, and a start script that deleted no log files."""
+    """They had other probes, no group for root, no /tmp, no policy for the owner of files, and a start script of one line."""
 
     def render_like_earlier_release(template):
         pod = template["spec"]
         container = pod["containers"][0]
         container["readinessProbe"] |= {"periodSeconds": 2, "failureThreshold": 2}
-        container["command"] = [re.sub(r"\(while .* & ", "", word) for word in container["command"]]
+        if options.get("security"):
+            copy = "(umask 077; cp -f /etc/kaiwudb.kubernetes/certificates/* /kaiwudb/certs/) || exit 1"
+            container["command"][2] = f'{copy}; exec "$@"'
         pod["securityContext"] = {"fsGroup": 1000} if options else nothing
         container["volumeMounts"] = [item for item in container["volumeMounts"] if item["mountPath"] != "/tmp"]
         pod["volumes"] = [item for item in pod.get("volumes", ()) if item["name"] != "kaiwudb-tmp"] or nothing
