@@ -246,6 +246,10 @@ cluster:
     cluster_id:
       description: The database's own id of the cluster.
       type: str
+    other_database:
+      description: The id of the database that the pods serve, if it is not the recorded one. Otherwise V(null).
+      type: str
+      version_added: 1.6.0
     security:
       description: The value of O(security).
       type: str

@@ -93,6 +93,14 @@ cluster:
       description: Since when the cluster is stopped, and by whom. V(null) if it is not stopped.
       type: str
       version_added: 1.2.0
+    other_database:
+      description: The id of the database that the pods serve, if it is not the recorded one. Otherwise V(null).
+      type: str
+      version_added: 1.6.0
+    deleted_claims:
+      description: A warning for each pod whose claim was deleted while it runs, by pod.
+      type: dict
+      version_added: 1.6.0
     upgrade_stuck:
       description: Whether the database is down because the old pods crash in the middle of an upgrade. The same upgrade completes it.
       type: bool

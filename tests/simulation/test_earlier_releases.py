@@ -93,12 +93,13 @@ STATES = list(read_recorded_states())
 def test_settled_cluster_of_an_earlier_release_needs_no_restart(release, objects, state, monkeypatch):
     """The first run only adds what the earlier release did not have.
 
-    Before 1.2.0, these are a field of the PodDisruptionBudget and a database setting for the ranges of time series.
+    Before 1.6.0, the volumes lack the note of their release.
+    Before 1.2.0, there are also a field of the PodDisruptionBudget and a database setting for the ranges of time series.
     The first release 1.0.0 also lacks the connection Secret, and all others before 1.3.0 its key username.
     """
     world = restore_world(release, objects, state, monkeypatch)
     world.rights = None
-    expected = []
+    expected = ["record"] if release < "1.6" else []
     if release < "1.3":
         expected += ["create/Secret/kw-app" if release == "1.0.0-9442649" else "repair/Secret/kw-app"]
     if release < "1.2":

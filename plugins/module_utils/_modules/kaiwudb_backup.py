@@ -89,9 +89,11 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
     options, call = task.options, task.call
     location, client, names = task.location, task.client, task.names
     refuse_path_in_installed_collection("location", location.url)
+    configmap = fallback_if_forbidden(lambda: client.get("ConfigMap", names.journal, names.namespace), None)
+    journal = Journal.from_configmap(configmap)
     if not (options.tables or options.as_of):  # these are for recovering a table, which must not wait
         refuse_during_scheduled_backup(client, names)
-        _refuse_during_rollback(client, names)
+        _refuse_during_rollback(journal, names)
     open_session = task.connect(names)
     secrets = read_identity_secrets(client, names) if options.key else {}
 
@@ -108,6 +110,11 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
         _record_backup_in_lease(client, backup, url, max_age, identity_secrets.fingerprint(secrets))
     if hidden := describe_cluster_hidden_by(location, backup):
         saved.warnings.append(f"{names.name}: {predecessors.explain_hidden_cluster(hidden)}")
+    elif journal.cluster_id and journal.cluster_id != backup.cluster["id"]:
+        saved.warnings.append(
+            f"{names.name}: this backup is of ANOTHER DATABASE than the recorded one, {journal.cluster_id}, whose "
+            "backups stay. Playbook status shows the way on."
+        )
     return _build_result(options.name, saved, location.url) | {"server": client.server}
 
 
@@ -143,9 +150,8 @@ def refuse_during_scheduled_backup(client: Client, names: Names) -> None:
         raise Refusal(explanation, Reason.BACKUP_RUNNING, "Wait until playbook status shows that it is complete.")
 
 
-def _refuse_during_rollback(client: Client, names: Names) -> None:
-    configmap = fallback_if_forbidden(lambda: client.get("ConfigMap", names.journal, names.namespace), None)
-    snapshot = Snapshot.from_journal(Journal.from_configmap(configmap).snapshot)
+def _refuse_during_rollback(journal: Journal, names: Names) -> None:
+    snapshot = Snapshot.from_journal(journal.snapshot)
     if snapshot and snapshot.is_rolling_back:
         problem = f"{names.name} is being rolled back, so a backup would lack the newest rows"
         raise Refusal(problem, Reason.REBUILDING, "Wait for playbook upgrade, or run it again if it was interrupted.")

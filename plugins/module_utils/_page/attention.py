@@ -50,6 +50,7 @@ def find_problems_and_hints(cluster_info: ClusterInfo, nodes: t.Sequence[Data]) 
         return [build_concern(State.HINT, "asleep", "start")]
     rebuild = cluster_info.get("rebuild")
     concerns = [
+        *_find_accident_concerns(cluster),
         *_find_stuck_upgrade_concerns(cluster),
         *_find_replica_concerns(cluster_info.get("replica_check") or {}),
         *_find_stuck_range_concerns(ranges),
@@ -78,6 +79,13 @@ def build_concern(state: State, code: str, remedy: str = "", about: str = "", **
     `code` selects its text in words.py, and `figures` are the values to fill in.
     """
     return t.cast("Concern", {"state": state, "about": about, "remedy": remedy, **build_sentence(code, **figures)})
+
+
+def _find_accident_concerns(cluster: Data) -> t.Iterator[Concern]:
+    if cluster.get("other_database"):
+        yield build_concern(State.BAD, "other_id", "status", id=cluster["other_database"])
+    for pod in cluster.get("deleted_claims") or ():
+        yield build_concern(State.BAD, "claim_deleted", "deploy", pod)
 
 
 def _find_stuck_upgrade_concerns(cluster: Data) -> t.Iterator[Concern]:

@@ -90,7 +90,7 @@ def build_verdict(cluster_info: ClusterInfo | None) -> dict[str, t.Any]:
 
 def _build_condition_sentences(condition: Condition, cluster_info: ClusterInfo) -> list[Sentence]:
     code, nodes = condition.code, condition.nodes
-    if code in ("absent", "uninitialised", "silent"):
+    if code in ("absent", "uninitialised", "silent", "other_database"):
         return [build_sentence(code)]
     if code == "stopped":
         return [build_sentence("stopped_since", why=cluster_info["cluster"]["stopped"])]

@@ -32,6 +32,7 @@ STEP_WORDS: dict[str, tuple[str, str]] = {
     Kind.FREE: ("free the kept volume of {on}", "释放 {on} 保留的卷"),
     Kind.DROP: ("give up the old claim of {on}", "放弃 {on} 的旧 PVC"),
     Kind.RECLAIM: ("restart {on} with another volume", "{on} 换卷后重启"),
+    Kind.RESCUE: ("give the volume of {on} a new claim", "为 {on} 的卷绑定新的 PVC"),
     Kind.RECOVER: ("make the deleted PersistentVolume of {on} again", "重新创建 {on} 被删除的 PersistentVolume"),
     Kind.RECORD: ("note whose data each volume holds", "记录各卷属于哪个节点"),
     Kind.TEMPLATE: ("set the size and class of new volumes", "设置新卷的容量和存储类"),

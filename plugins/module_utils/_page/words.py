@@ -20,6 +20,15 @@ WORDS: dict[str, tuple[str, str]] = {
     "uninitialised": ("Not initialised yet", "尚未初始化"),
     "stopped_since": ("Stopped since {why}", "已停止：{why}"),
     "silent": ("No database node answers", "没有数据库节点响应"),
+    "other_database": ("The pods serve another database", "Pod 运行的是另一个数据库"),
+    "other_id": (
+        "The database has the id {id}, which is not the recorded one, and may be empty. Playbook status says where the old data may be",
+        "数据库的 ID 是 {id}，与记录不符，可能是空库。playbook status 会说明旧数据可能在哪里",
+    ),
+    "claim_deleted": (
+        "Its claim was deleted. Keep the pod running until its volume has a new claim",
+        "它的 PVC 已被删除。在卷绑定新的 PVC 之前，请保持 Pod 运行",
+    ),
     "live": ("{live} of {wanted:node} live", "{wanted} 个节点中 {live} 个在线"),
     "data_unknown": ("the state of the data is unknown", "数据状态未知"),
     "no_majority": (

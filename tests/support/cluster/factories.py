@@ -19,7 +19,11 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.allowed_values import (
     parse_requested_options,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import STORE_IDENTITY, Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import (
+    LAST_RELEASE,
+    STORE_IDENTITY,
+    Names,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.options import OPTIONS
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import Spec, resolve_spec
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import (
@@ -278,7 +282,9 @@ def store_annotation(ordinal: int, rows: Sequence[NodeRow] = ()) -> dict[str, st
     address = row(0, ordinal).address
     on_pod = [item for item in rows or [row(ordinal + 1, ordinal)] if item.address == address]
     node = max(on_pod, key=lambda item: (bool(item.is_live), item.id), default=None)
-    return {STORE_IDENTITY: StoreIdentity(ID, node.id, node.id).to_json()} if node else {}
+    if node is None:
+        return {}
+    return {STORE_IDENTITY: StoreIdentity(ID, node.id, node.id).to_json(), LAST_RELEASE: str(node.build).lstrip("V")}
 
 
 JOURNAL = Journal(
@@ -387,6 +393,9 @@ class Engine:
         if self.nodes is None:
             raise EngineError("hung", "node status did not answer", pods[0], "node status")
         return self.nodes
+
+    def read_cluster_id(self, _pod: str = "") -> str:
+        return ID
 
     def read_node_id(self, name: str) -> int:
         self.asked.append(name)

@@ -77,6 +77,7 @@ class LivingWorld(World):
         saved |= {name: set(saved[name]) for name in ("crashing", "stuck", "forgotten")}
         for name, value in saved.items():
             setattr(world, name, value)
+        world.cluster_id = world.journal.cluster_id or world.cluster_id
         return world
 
     def uids(self) -> dict[str, str]:

@@ -142,7 +142,7 @@ class Engine:
     def recommission(self, ids: list[int]) -> None:
         self.recommissioned += ids
 
-    def read_cluster_id(self, _pod: str) -> str:
+    def read_cluster_id(self, _pod: str = "") -> str:
         return ID
 
     def run_queries(self, *statements: str) -> list[list[Any]]:

@@ -77,6 +77,7 @@ class World(Client):
     def __init__(self, clock: Clock, replicas: int = 3, workers: int = 4, ranges: int = 6) -> None:
         super().__init__(clock)
         self.replicas = replicas
+        self.cluster_id = ID
         self.version, self.next_id = 100, replicas + 1
         self.beside: dict[str, str] = {}  # directory -> content of the identity file beside its store
         self.settings = {STORE_DEAD: "00:30:00"}
@@ -566,7 +567,7 @@ class World(Client):
             ]
             return csv_of("range_id start_pretty database_name table_name replicas", rows)
         if ".node_build_info" in statement:
-            return csv_of("value", [(ID,)])
+            return csv_of("value", [(self.cluster_id,)])
         if ".kv_store_status" in statement:
             rows = [(number, number, 100, 90, 10) for number, row in self.engine.items() if row["live"]]
             return csv_of("node_id store_id capacity available used", rows)

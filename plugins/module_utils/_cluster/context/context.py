@@ -15,6 +15,7 @@ from ..._common.times import format_utc
 from ..._common.types import Object
 from ..._engine import start_command
 from ..._engine.engine import Engine, build_pod_command_runner
+from ..._engine.errors import EngineError
 from ..._engine.profiles import PROFILES
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
@@ -29,7 +30,7 @@ from ..state.engine_health import EngineHealth
 from ..state.journal import Journal
 from ..state.observed import Observed
 from ..state.ownership import is_own
-from ..state.pods import find_database_container
+from ..state.pods import find_database_container, restart_count_of
 from ..state.run_progress import RunProgress
 from .guard import Guard
 from .unready_pods import list_pods_without_data
@@ -135,6 +136,7 @@ class Context:
         self.run_progress = RunProgress()  # what the run is doing, for others who look at the cluster
         # Resource version from which the next watch of the pods starts; "" if they must be listed first.
         self._pods_version = ""
+        self._identified_containers: set[tuple[str, int]] = set()  # those that ran when the cluster id was read
         self._shortest_pause = 0.0  # seconds between two polls, from the number of ranges
 
     @property
@@ -205,9 +207,23 @@ class Context:
 
     def refresh_database_state(self) -> Observed:
         """Ask the database for its nodes, and find the pods that run without their data."""
-        self.observed = look.read_database_nodes(self.engine, self.observed)
+        self._read_database_nodes_and_id()
         self.observed = replace(self.observed, emptied=list_pods_without_data(self.client, self.spec, self.observed))
         return self.observed
+
+    def _read_database_nodes_and_id(self) -> None:
+        """Ask the database for its nodes. Also ask for its id, at first and whenever a container has restarted."""
+        self.observed = look.read_database_nodes(self.engine, self.observed)
+        ready_pods = [self.observed.pods[name] for name in self.observed.ready_pods]
+        containers = {(pod["metadata"].get("uid", ""), restart_count_of(pod)) for pod in ready_pods}
+        if self.observed.nodes is None or (self.observed.served_id and containers <= self._identified_containers):
+            return
+        try:
+            self.observed = replace(self.observed, served_id=self.engine.read_cluster_id())
+        except EngineError as error:  # an answer counts only if it is known which database gave it
+            self.observed = replace(self.observed, nodes=None, engine_silence=str(error))
+        else:
+            self._identified_containers = containers
 
     def refresh_objects(self) -> Observed:
         """Read the cluster's Kubernetes objects again, but keep what the database last reported."""
@@ -219,7 +235,8 @@ class Context:
             needs_volumes=self.spec.storage == "local",
             needs_schedule="backup_schedule" in self.spec.requested,
         )
-        database_answer = {name: getattr(previous, name) for name in ("nodes", "engine_silence", "ids", "emptied")}
+        answer_fields = ("nodes", "engine_silence", "served_id", "ids", "emptied")
+        database_answer = {name: getattr(previous, name) for name in answer_fields}
         self.observed = replace(self.observed, **database_answer)
         return self.observed
 
@@ -233,7 +250,7 @@ class Context:
     def refresh_database_nodes(self) -> Observed:
         """Read the cluster's pods again, and ask the database for its nodes."""
         self.refresh_pods()
-        self.observed = look.read_database_nodes(self.engine, self.observed)
+        self._read_database_nodes_and_id()
         return self.observed
 
     def read_health(self) -> EngineHealth | None:

@@ -21,6 +21,7 @@ from ..spec.connection_secret import parse_password_from_uri
 from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.observed import Observed
+from ..state.other_database import is_other_database_accepted
 from . import cert_manager
 from .additions import with_additions
 from .step import CertificateStep, Changes, ObjectStep, Step
@@ -264,6 +265,9 @@ def plan_application_user(spec: Spec, observed: Observed, changes: Changes) -> l
                 operation=OperationName.RECONFIGURE if observed.initialized else OperationName.INITIALIZE,
             )
         ]
+    if is_other_database_accepted(spec, observed):
+        title = f"user {APP_USER} is created in the new database"
+        return [Step(Kind.ACCOUNT, name, title=title, operation=OperationName.RECONFIGURE)]
     if parse_password_from_uri(texts.get("uri", "")) not in ("", password):
         if len(password.encode()) > (max_bytes := password_hashes.MAX_PASSWORD_BYTES):
             explanation = f"the password in Secret {name} is longer than the database's limit of {max_bytes} bytes"

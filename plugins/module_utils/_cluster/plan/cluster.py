@@ -115,6 +115,8 @@ def plan_cluster(
             steps += rollout.plan_upgrade_finalization(spec, observed, profile, steps)
     steps += [] if volumes_only else plan_uncompared_change(spec, observed, syncing, steps)
     steps += _plan_sql_objects_and_logins(observed, sql_changes, login_steps, changes)
+    steps += identity.plan_acceptance_of_other_database(spec, observed)
+    steps += [] if volumes_only or held_steps else identity.plan_recording_releases(spec, observed, steps)
     steps += backup_schedule.plan_backup_program_update(spec, observed, program_version, steps)
     steps, updates = mark_updates(spec, observed, steps, changes, program_version)
     steps, paused_steps = _postpone_steps_if_paused(spec, observed, steps, changes)
@@ -141,6 +143,7 @@ def plan_cluster(
 def _plan_repairs(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:
     """Return the steps for objects, certificates, claims and volumes. They come first: pods may need them to start."""
     steps = [
+        *claims.plan_rescue_of_deleted_claims(spec, observed),
         *resize.plan_claim_template(spec, observed, changes),
         *scale.plan_recommissioning(spec, observed),
         *objects.plan_objects(spec, observed, profile, changes),

@@ -97,6 +97,7 @@ class Kind(StrEnum):
     FREE = "free"
     DROP = "drop"
     RECLAIM = "reclaim"
+    RESCUE = "rescue"
     RECOVER = "recover"
     RECORD = "record"
     TEMPLATE = "template"
@@ -255,6 +256,16 @@ STEP_KINDS: t.Mapping[Kind, StepKind] = {
         traits=_INTERRUPTS_NODES | {Trait.REPLACES_CLAIM},
         permissions=(_EXEC, _DELETE_POD, _PATCH_CLAIM, _PATCH_VOLUME),
         resumes=Resume.WHILE_POD_STAYS,
+        corrected_drift="volumes",
+    ),
+    Kind.RESCUE: StepKind(
+        traits={Trait.REFRESHES_STATE},
+        permissions=(
+            ("get", "persistentvolumes", "", False),
+            _PATCH_VOLUME,
+            _PATCH_CLAIM,
+            ("create", "persistentvolumeclaims", "", True),
+        ),
         corrected_drift="volumes",
     ),
     Kind.RECOVER: StepKind(traits={Trait.REFRESHES_STATE}, permissions=VOLUME_PERMISSIONS),

@@ -20,7 +20,9 @@ from ..plan.plan import Plan
 from ..plan.rollout import list_outdated_pods
 from ..plan.step import PullImageStep, RestartStep, Step
 from ..plan.step_kinds import Kind, Trait, parse_step_id
+from ..plan.volumes.identity import may_change_release_notes
 from ..spec.operation_names import OperationName
+from ..state.other_database import refuse_other_database
 from ..state.records import Rollback
 from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
@@ -28,6 +30,7 @@ from ..state.run_progress import RunProgress
 from ..steps import actions, checkpoints, durability, moves
 from ..steps.health import raise_if_pods_are_down
 from ..steps.rollout import rollback
+from ..steps.volumes import last_release
 from . import journal_entries
 from .result import build_run_result, classify_replication_state
 from .task import Effect, Result, Task, plan_again
@@ -159,6 +162,9 @@ def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step
     handover.record_completed_steps([item.id for item in batch], format_utc)
     if step.has(Trait.REFRESHES_STATE):
         ctx.refresh_observed_state()
+    refuse_other_database(ctx.spec, ctx.observed)
+    if may_change_release_notes(step):
+        last_release.record_running_releases(ctx)
 
 
 def _report_restart_progress(ctx: Context, step: Step, remaining_steps: t.Sequence[Step]) -> None:

@@ -71,12 +71,13 @@ def plan_deployment(ctx: Context) -> Draft:
 
     new = partial(preflight.warn_of_new_cluster, kube_nodes=kube_nodes)
     storage = partial(preflight.warn_of_storage, kube_nodes=kube_nodes)
+    rescues = preflight.refuse_impossible_rescues
     releases = preflight.refuse_unproven_releases
     writes = partial(preflight.refuse_unwritable_objects, logins=declared.logins)
     gates = preflight.check_first_gates, preflight.check_replicas_before_moves
     return Draft(
         plan,
-        preflight=(new, storage, preflight.check_effects_on_database, releases, writes, *gates),
+        preflight=(rescues, new, storage, preflight.check_effects_on_database, releases, writes, *gates),
         recheck=(new, storage, releases, preflight.check_first_gates),
     )
 

@@ -21,7 +21,7 @@ from ..plan import objects as objects_of
 from ..plan.deletions import list_deletions
 from ..plan.plan import Plan, refuse_steps_during_pause
 from ..plan.step import ObjectStep, VolumeStep
-from ..plan.step_kinds import Trait
+from ..plan.step_kinds import Kind, Trait
 from ..plan.volumes import migration, released, suitability
 from ..spec.operation_names import OperationName
 from ..state.copied_namespace import warn_of_copied_claims
@@ -47,6 +47,14 @@ def refuse_during_pause(ctx: Context, plan: Plan) -> None:
 def refuse_missing_rights(ctx: Context, plan: Plan) -> None:
     if plan.steps:
         missing_rights.refuse_missing_rights(ctx.client, plan, ctx.spec.namespace)
+
+
+def refuse_impossible_rescues(ctx: Context, plan: Plan) -> None:
+    for step in plan.steps:
+        if step.kind is Kind.RESCUE:
+            from ..steps.volumes.rescue import refuse_impossible_rescue
+
+            refuse_impossible_rescue(ctx, step)
 
 
 def check_first_gates(ctx: Context, plan: Plan) -> Plan:

@@ -50,7 +50,7 @@ class Declared:
 
 def fill_in_automatic_options(client: Client, spec: Spec, observed: Observed) -> Spec:
     """Return the spec, with automatically chosen values for options that the user has not set."""
-    if is_new_cluster(observed):
+    if _needs_new_options(observed):
         spec = new_cluster.choose_local_or_dynamic_storage(
             spec,
             observed,
@@ -71,7 +71,7 @@ def fill_in_options_for_volumes(client: Client, spec: Spec, observed: Observed) 
     """
     if has_pods_with_unknown_options(observed):
         return new_cluster.restore_options_from_pods(spec, observed)
-    if not is_new_cluster(observed):
+    if not _needs_new_options(observed):
         return growth.copy_spec_with_actual_volume_size(_choose_forgotten_options(client, spec, observed), observed)
     spec = new_cluster.take_options_from_local_volumes(spec, observed)
     if spec.storage == "local" and observed.volumes_denied:
@@ -102,6 +102,10 @@ def _choose_forgotten_options(client: Client, spec: Spec, observed: Observed) ->
 def is_new_cluster(observed: Observed) -> bool:
     """Return whether there is neither a StatefulSet nor a pod. Volumes of an earlier cluster may exist."""
     return observed.statefulset is None and not observed.pods
+
+
+def _needs_new_options(observed: Observed) -> bool:
+    return is_new_cluster(observed) and observed.options_in_force is None
 
 
 def has_pods_with_unknown_options(observed: Observed) -> bool:

@@ -17,12 +17,14 @@ from ..plan.plan import Plan
 from ..plan.step import Step
 from ..plan.step_kinds import Trait, format_step_summary, parse_step_id
 from ..plan.store_place import warn_of_misplaced_store
+from ..plan.volumes.claims import describe_deleted_claims
 from ..plan.volumes.resize import warn_of_small_file_systems
 from ..spec.manifests import find_service_port
 from ..state.copied_namespace import warn_of_copy
 from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
 from ..state.observed import Observed
+from ..state.other_database import serves_other_database
 from ..state.rebuild import warn_of_waiting_options
 from ..state.replica_findings import warn_of_stored_findings
 from ..state.snapshot import warn_of_unfinished_snapshot
@@ -46,6 +48,7 @@ def list_standing_warnings(ctx: Context) -> list[str]:
     """Return the warnings that every run and the status repeat, until their cause is gone."""
     return [
         *warn_of_copy(ctx.observed),
+        *describe_deleted_claims(ctx.observed).values(),
         *warn_of_doubtful_age(ctx.spec, ctx.observed, packing.hash_collection_code),
         *warn_of_open_insecure_cluster(ctx.spec),
         *warn_of_small_file_systems(ctx.observed),
@@ -151,6 +154,7 @@ def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
         "version": live[0].build if live else None,
         "initialized": observed.initialized,
         "cluster_id": observed.cluster_id,
+        "other_database": observed.served_id if serves_other_database(observed) else None,
         "security": ctx.spec.security,
         "certificate_days": days_left,
         "ui_node_port": find_service_port(ui, "http").get("nodePort") if ui else None,

@@ -16,6 +16,7 @@ from ..plan.step import Step
 from ..spec.names import Names
 from ..spec.spec import Spec
 from ..state.observed import Observed
+from ..state.other_database import refuse_other_database
 from ..state.sleep import build_stopped_refusal
 from .preflight import Draft
 
@@ -89,11 +90,16 @@ class Task:
 
 
 def plan_with_preflight(task: Task, ctx: Context) -> Plan:
-    return _check_pause(ctx, task.plan(ctx).run_preflight(ctx))
+    return _check_pause(ctx, _draft_plan(task, ctx).run_preflight(ctx))
 
 
 def plan_again(task: Task, ctx: Context) -> Plan:
-    return _check_pause(ctx, task.plan(ctx).run_recheck(ctx))
+    return _check_pause(ctx, _draft_plan(task, ctx).run_recheck(ctx))
+
+
+def _draft_plan(task: Task, ctx: Context) -> Draft:
+    refuse_other_database(ctx.spec, ctx.observed)
+    return task.plan(ctx)
 
 
 def _check_pause(ctx: Context, plan: Plan) -> Plan:

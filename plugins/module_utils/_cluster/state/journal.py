@@ -191,6 +191,7 @@ class Journal:
     logins: t.Mapping[str, str] = field(default_factory=dict)
     # While a claim or volume is replaced: its uid, and the metadata of others for its successor, by KIND/NAME.
     additions: t.Mapping[str, records.AddedMetadata] = field(default_factory=dict)
+    rescues: t.Mapping[str, records.ClaimRescue] = field(default_factory=dict)  # of deleted claims, by pod
 
     @classmethod
     def from_configmap(cls, configmap: t.Mapping[str, t.Any] | None) -> Journal:
@@ -203,10 +204,16 @@ class Journal:
         valid = stored_format.select_fields_of_right_type(cls, stored)
         if not all(isinstance(valid.get("recreate", {}).get(part), dict) for part in ("metadata", "spec")):
             valid.pop("recreate", None)
-        for name, value_type in (("replacing", dict), ("additions", dict), ("rewritten", str), ("hardened", str)):
+        value_types = {"replacing": dict, "additions": dict, "rescues": dict, "rewritten": str, "hardened": str}
+        for name, value_type in value_types.items():
             valid[name] = {key: value for key, value in valid.get(name, {}).items() if isinstance(value, value_type)}
         history = filter(None, map(Operation.from_dict, _list_or_empty(stored.get("history"))))
         return cls(**valid, operation=Operation.from_dict(stored.get("operation")), history=tuple(history))
+
+    @property
+    def last_operation(self) -> Operation:
+        """The current operation, else the one that ended last; empty if there was none."""
+        return self.operation or (self.history[-1] if self.history else Operation())
 
     def to_configmap_data(self) -> dict[str, str]:
         operations = {"operation": self.operation.to_dict(), "history": [item.to_dict() for item in self.history]}

@@ -45,6 +45,7 @@ class Observed:
     sql_port: int = 26257
     nodes: tuple[NodeRow, ...] | None = None  # the rows of `node status --decommission`; None if no node answered
     engine_silence: str = ""  # why no node answered
+    served_id: str = ""  # the cluster id of the database that has answered; "" if it is not known
     emptied: frozenset[str] = frozenset()  # pods that run without their data; only looked for while no node answers
     # Pod -> node id that it reports itself, if several rows have its address.
     ids: t.Mapping[str, int] = field(default_factory=dict)
@@ -192,16 +193,26 @@ class Observed:
 
     @property
     def _options_from_pods_and_journal(self) -> dict[str, t.Any] | None:
-        """The options of a cluster whose pods exist without a StatefulSet; None if they are not known."""
+        """The options of a cluster whose StatefulSet was deleted; None if they are not known."""
         pods = [pod for name, pod in sorted(self.pods.items()) if ordinal_in_name(name) is not None]
-        if not pods or "security" not in self.journal.options:
+        if "security" not in self.journal.options:
             return None
+        if not pods:
+            return self._options_from_journal
         count = 1 if self.journal.options.get("single_node") else max(3, max(ordinals_of(self.pods)) + 1)
         return {
             **self._journal_options_with_secrets(pods[0]),
             "image": self.image_before_policy_rewrite(pods[0]),
             "replicas": count,
         }
+
+    @property
+    def _options_from_journal(self) -> dict[str, t.Any] | None:
+        """The options of the last operation, without secrets; None for a cluster that is new or being removed."""
+        last = self.journal.last_operation
+        if not (self.journal.initialized and last.image and last.replicas) or last.name == OperationName.REMOVE:
+            return None
+        return {**restore_env_secrets(self.journal.options, {}), "image": last.image, "replicas": last.replicas}
 
     def _journal_options_with_secrets(self, pod: Object) -> dict[str, t.Any]:
         """Return the options in the journal, with its masked secrets restored from this pod's environment variables."""

@@ -116,6 +116,11 @@ class ReplacementProgress(Begun, total=False):
     clearing: DirectoryCleanup  # the removal of old data from the directory of the new volume
 
 
+class ClaimRescue(t.TypedDict, total=False):
+    claim: Object  # the one that replaces a deleted claim
+    policy: str  # the reclaim policy of its volume before
+
+
 class AddedMetadata(t.TypedDict, total=False):
     uid: str  # of the object that is replaced
     labels: dict[str, str]

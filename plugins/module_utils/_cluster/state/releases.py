@@ -21,7 +21,7 @@ def running_releases(observed: Observed) -> set[Version]:
     return {release for node in observed.live_nodes() if (release := parse_build(node.build))}
 
 
-def _reported_release_of(observed: Observed, pod: str) -> Version | None:
+def reported_release_of(observed: Observed, pod: str) -> Version | None:
     """Return the release that a pod reports; None if it does not serve, because its node then has an outdated entry."""
     node = observed.database_node_of(pod)
     return parse_build(node.build) if node and observed.is_serving(pod) else None
@@ -35,7 +35,7 @@ def find_release_of_image(observed: Observed, image: str) -> Version | None:
     """Return the release in an image: as it reported when it was pulled, or in a pod, or else as its tag says."""
     pulled = observed.journal.pulled
     reported = [parse_build(pulled.get("build"))] if pulled.get("image") == image else []
-    reported += [_reported_release_of(observed, pod) for pod, used in images_by_pod(observed).items() if used == image]
+    reported += [reported_release_of(observed, pod) for pod, used in images_by_pod(observed).items() if used == image]
     return next(filter(None, reported), None) or parse_release_in_tag(image)
 
 
@@ -43,7 +43,7 @@ def find_other_releases(observed: Observed, image: str) -> dict[str, Version | N
     """Return the pods that have started with another release than that in `image`, each with its release if it is known."""
     target, others = find_release_of_image(observed, image), {}
     for pod, used in images_by_pod(observed).items():
-        release = _reported_release_of(observed, pod) or find_release_of_image(observed, used)
+        release = reported_release_of(observed, pod) or find_release_of_image(observed, used)
         is_same = release == target if release and target else used == image
         if not is_same and was_database_ever_started(observed.pods[pod]):
             others[pod] = release

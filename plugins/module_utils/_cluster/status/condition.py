@@ -29,6 +29,7 @@ _STATES = {
     "uninitialised": State.WARNING,
     "stopped": State.STOPPED,
     "silent": State.BAD,
+    "other_database": State.BAD,
     "data_unknown": State.WARNING,
     "no_majority": State.BAD,
     "bad_replicas": State.BAD,
@@ -66,6 +67,7 @@ class Condition:
             "absent": "the cluster does not exist",
             "uninitialised": "the cluster is not initialised",
             "silent": "no database node answers",
+            "other_database": "its pods serve another database",
             "data_unknown": "the state of its ranges is unknown",
             "no_majority": "some of its data is unavailable",
             "bad_replicas": "time series have damaged or suspect replicas",
@@ -93,6 +95,8 @@ def judge_cluster_health(cluster_info: ClusterInfo) -> Condition:
         code = "uninitialised"
     elif cluster.get("stopped"):
         code = "stopped"
+    elif cluster.get("other_database"):
+        code = "other_database"
     elif live is None or range_state is None:
         code = "silent" if live is None else "data_unknown"
     elif range_state == "unavailable":

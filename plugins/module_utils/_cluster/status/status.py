@@ -24,7 +24,7 @@ from ..context.live_snapshot import judge_snapshot
 from ..context.replica_check import check_replicas_briefly
 from ..plan import backup_schedule, kept_options
 from ..plan.images import keep_spelling_of_image
-from ..plan.volumes import growth, placement
+from ..plan.volumes import claims, growth, placement
 from ..run import lost_cluster, planning, reading
 from ..run.growth import increase_storage_size_if_nearly_full
 from ..run.result import classify_replication_state, summarize_cluster, summarize_ranges
@@ -247,6 +247,7 @@ def build_cluster_info(
             "paused": observed.paused_by or None,
             "stopped": observed.stopped_since or None,
             "upgrade_stuck": releases.is_upgrade_stuck(observed),
+            "deleted_claims": claims.describe_deleted_claims(observed),
             "options": ctx.spec.options_to_record(),
         },
         "nodes": nodes,

@@ -20,7 +20,7 @@ from ..plan.volumes import claims
 from ..run import connection_commands
 from ..run.result import classify_replication_state, list_standing_warnings, summarize_cluster, summarize_ranges
 from ..spec.operation_names import OperationName
-from ..state import backups, sleep, workers, zone_loss
+from ..state import backups, other_database, sleep, workers, zone_loss
 from ..state.damaged_stores import describe_cure
 from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
@@ -60,6 +60,7 @@ def format_status_lines(
     return [
         _format_headline(ctx, health),
         *_format_node_table(nodes),
+        *_format_other_database(observed),
         *(f"  {'' if number else 'damaged':<9}{line}" for number, line in enumerate(cure)),
         *([f"  majority {lost_majority}"] if lost_majority else []),
         *(f"  pods     {pod}: {remedy}" for pod, remedy in remedies.items() if remedy),
@@ -79,6 +80,15 @@ def format_status_lines(
         *(f"  warning  {line}" for line in list_standing_warnings(ctx)),
         *data_lines,
         *(() if observed.stopped_since else connection_commands.format_connection_commands(ctx)),
+    ]
+
+
+def _format_other_database(observed: Observed) -> list[str]:
+    if not other_database.serves_other_database(observed):
+        return []
+    return [
+        f"  DANGER   {other_database.describe_other_database(observed)}.",
+        f"           {other_database.describe_ways_on(observed)}",
     ]
 
 
@@ -114,6 +124,8 @@ def _format_headline(ctx: Context, health: EngineHealth | None) -> str:
         state += f", {len(ranges.underreplicated)} {lacking}"
     build = " and ".join(sorted({str(node.build) for node in observed.live_nodes()})) or observed.image
     security = _format_security(ctx.spec.security, summary["certificate_days"])
+    if summary["other_database"]:
+        state += " · ANOTHER DATABASE"
     return f"{ctx.spec.name}   KaiwuDB {build} · {state} · {security}"
 
 

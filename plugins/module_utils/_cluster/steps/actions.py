@@ -41,7 +41,7 @@ from . import (
 from .additions import restore_additions
 from .rollout import cluster_version, full_restart, pre_pull, restart
 from .snapshots import rollback, upgrade
-from .volumes import claims, identity, lost_volumes, make, old_stores, resize
+from .volumes import claims, identity, lost_volumes, make, old_stores, rescue, resize
 
 PARTS = {
     **adopt.PARTS,
@@ -67,6 +67,7 @@ PARTS = {
     **pre_pull.PARTS,
     **remove.PARTS,
     **replace.PARTS,
+    **rescue.PARTS,
     **resize.PARTS,
     **restart.PARTS,
     **rollback.PARTS,

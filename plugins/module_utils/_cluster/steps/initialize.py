@@ -21,6 +21,7 @@ from ..plan.step_kinds import Kind
 from ..state import pods
 from ..state.dns import parse_domain_from_resolv_conf
 from ..state.not_serving import describe_decommissioned_store
+from ..state.other_database import refuse_other_database
 from ..state.records import Completed
 from ..state.verdict import DONE, Verdict
 from . import health
@@ -110,10 +111,9 @@ def verify_and_record_initialization(ctx: Context, step: Step) -> None:
         remedy = "Nothing more was changed. Save the data of the wrong pod, then empty its volume."
         raise TaskError(cause, Reason.TWO_CLUSTERS, remedy, resumable=False)
     cluster_id, noted_id = ids[ctx.names.pod_name(0)], ctx.observed.cluster_id
-    if noted_id and noted_id != cluster_id:
-        cause = f"the pods belong to cluster {cluster_id}, but the volumes to {noted_id}"
-        remedy = "Nothing more was changed. Check whether the right disks are mounted."
-        raise TaskError(cause, Reason.CLUSTER_ID, remedy, resumable=False)
+    refuse_other_database(ctx.spec, replace(ctx.observed, served_id=cluster_id))
+    if noted_id and noted_id != cluster_id:  # the new database has none of the settings that the journal lists
+        ctx.write_journal(replace(ctx.observed.journal, settings={}))
     _raise_if_pod_has_decommissioned_store(ctx)
     set_first_mode(ctx)  # while only stores of an earlier cluster are marked
     # Mark claims and volumes before the journal says that the cluster is initialised. So none is forgotten if the run

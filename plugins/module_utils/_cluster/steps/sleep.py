@@ -29,6 +29,7 @@ from ..plan.step_kinds import Kind
 from ..spec.names import STOPPED
 from ..spec.operation_names import OperationName
 from ..state import pods, sleep, verdict
+from ..state.other_database import refuse_other_database
 from . import hardening, health
 from .objects import record_image_if_webhook_rewrote_it
 from .part import Part
@@ -136,6 +137,7 @@ def start_cluster(ctx: Context, step: Step) -> None:
 
 def raise_if_pod_has_other_cluster_id(ctx: Context, ignored: t.Collection[str] = ()) -> None:
     """Raise TaskError if a pod, except those in `ignored`, has the data of another cluster."""
+    refuse_other_database(ctx.spec, ctx.observed)
     noted_id = ctx.observed.cluster_id
     pods_to_check = [pod for pod in ctx.observed.expected_pods() if noted_id and pod not in ignored]
     if foreign_pods := [pod for pod in pods_to_check if ctx.engine.read_cluster_id(pod) != noted_id]:

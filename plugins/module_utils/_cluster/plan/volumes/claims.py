@@ -13,9 +13,9 @@ from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state.observed import Observed
 from ...state.pods import is_being_deleted
-from ...state.volumes import is_retired, kube_node_of
+from ...state.volumes import is_retired, kube_node_of, ordinals_of
 from ..step import Step
-from ..step_kinds import Kind, Trait
+from ..step_kinds import Kind, Trait, parse_step_id
 
 
 def plan_replacement_of_deleted_claims(spec: Spec, observed: Observed) -> list[Step]:
@@ -37,6 +37,43 @@ def plan_replacement_of_deleted_claims(spec: Spec, observed: Observed) -> list[S
             title = f"claim {observed.names.claim_name(ordinal)} {fate}: its volume gets a new one"
             steps.append(Step(Kind.RECLAIM, pod, title=title, operation=OperationName.RECONFIGURE, pod=pod))
     return steps
+
+
+def plan_rescue_of_deleted_claims(spec: Spec, observed: Observed) -> list[Step]:
+    """Return a step for each pod whose claim of a storage class was deleted. The step saves its volume."""
+    pods = {*observed.journal.rescues, *(list_pods_with_deleted_claim(observed) if spec.storage != "local" else ())}
+    title = "its claim was deleted: its volume gets a new one, without a restart"
+    return [Step(Kind.RESCUE, pod, title=title, operation=OperationName.RECONFIGURE, pod=pod) for pod in sorted(pods)]
+
+
+def list_pods_with_deleted_claim(observed: Observed) -> list[str]:
+    """Return the pods that use a claim which somebody else has deleted. It exists only as long as the pod."""
+    journal = observed.journal
+    interrupted, subject = parse_step_id(journal.operation.step)
+    given_up = {*journal.replacing, *journal.leaving_pods, *([subject] if interrupted == Kind.RENEW else ())}
+    if journal.operation.name == OperationName.REMOVE or (observed.snapshot and observed.snapshot.is_rolling_back):
+        return []
+    claims = {
+        observed.names.pod_name(ordinal): observed.claim(ordinal) for ordinal in sorted(ordinals_of(observed.pods))
+    }
+    return [
+        pod
+        for pod, claim in claims.items()
+        if claim and is_being_deleted(claim) and claim["spec"].get("volumeName") and pod not in given_up
+    ]
+
+
+def describe_deleted_claims(observed: Observed) -> dict[str, str]:
+    """Return a warning for each pod whose claim was deleted, by pod."""
+    warnings = {}
+    for pod in sorted({*observed.journal.rescues, *list_pods_with_deleted_claim(observed)}):
+        ordinal = ordinal_in_name(pod) or 0
+        danger = "LOSES ITS DATA when it restarts" if observed.volume(ordinal) is None else "cannot restart"
+        warnings[pod] = (
+            f"claim {observed.names.claim_name(ordinal)} was deleted, so {pod} {danger}. Keep the pod running, and "
+            "run playbook deploy, which gives its volume a new claim."
+        )
+    return warnings
 
 
 def refuse_loss_of_terminating_volumes(observed: Observed, steps: t.Iterable[Step]) -> None:

@@ -5,15 +5,20 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ...._common.types import Object
+from ...._engine.profiles import PROFILES
+from ...spec.names import LAST_RELEASE, annotations_of
 from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state import store_identity
 from ...state.observed import Observed
+from ...state.other_database import is_other_database_accepted
+from ...state.releases import format_version, reported_release_of
 from ...state.volumes import is_retired
 from ..step import Step
-from ..step_kinds import Kind
+from ..step_kinds import Kind, Trait
 
 
 def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step]:
@@ -36,6 +41,41 @@ def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step
             summary = "nothing is recorded" if recorded_id is None else f"but node {recorded_id} is recorded"
             wrong_records.append(f"{pod} has the data of node {node.id}, {summary}")
     return _plan_record_step(spec, wrong_records)
+
+
+def plan_recording_releases(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
+    """Return a step that notes the running release on the volumes, unless one of `steps` does that anyway."""
+    outdated = find_unrecorded_releases(spec, observed)
+    if not outdated or any(step.kind is Kind.RECORD or may_change_release_notes(step) for step in steps):
+        return []
+    title = f"the volumes note that release {', '.join(sorted({release for _store, release in outdated}))} uses them"
+    is_update = all(LAST_RELEASE not in annotations_of(store) for store, _release in outdated)  # before 1.6.0
+    return [replace(step, is_update=is_update) for step in _plan_record_step(spec, [title])]
+
+
+def may_change_release_notes(step: Step) -> bool:
+    """Return whether pods may run another release after the step, or have other volumes or claims."""
+    traits = (Trait.STARTS_PODS, Trait.STOPS_ALL_PODS, Trait.REFRESHES_STATE)
+    return step.operation != OperationName.REMOVE and any(map(step.has, traits))
+
+
+def find_unrecorded_releases(spec: Spec, observed: Observed) -> list[tuple[Object, str]]:
+    """Return the local volumes or claims that do not note the release of their serving pod, each with that release."""
+    found = []
+    for ordinal, pod in enumerate(observed.expected_pods() if PROFILES[spec.engine].has_time_series else ()):
+        store = find_local_volume_or_claim(spec, observed, ordinal)
+        release = format_version(reported_release_of(observed, pod))
+        if store and release and not is_retired(store) and annotations_of(store).get(LAST_RELEASE) != release:
+            found.append((store, release))
+    return found
+
+
+def plan_acceptance_of_other_database(spec: Spec, observed: Observed) -> list[Step]:
+    """Return the step that records the id of a new database. It comes last, so that an interrupted run continues."""
+    if not (observed.journal.initialized and is_other_database_accepted(spec, observed)):
+        return []
+    title = f"from now on this is database {observed.served_id}, not {observed.cluster_id}"
+    return [Step(Kind.REMEMBER, title=title, operation=OperationName.INITIALIZE, requested=True)]
 
 
 def plan_recording_identities_after_join(spec: Spec, observed: Observed) -> list[Step]:

@@ -21,6 +21,7 @@ from ...state.store_identity import StoreIdentity
 from ..objects import set_annotations
 from ..part import Part
 from .binding import read_claim, read_volume
+from .last_release import record_running_releases
 
 
 def record_store_identities(ctx: Context, cluster_id: str | None = None) -> None:
@@ -54,6 +55,7 @@ def record_store_identities(ctx: Context, cluster_id: str | None = None) -> None
     run_parallel(lambda pod: _write_identity_file(ctx, pod, identities[pod]), identities)
     for obj, desired in annotations_to_write:
         set_annotations(ctx, obj, desired)
+    record_running_releases(ctx)
 
 
 def record_identities_and_report_join(ctx: Context, pod: str, details: str = "") -> None:

@@ -1,10 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps an older release away from the time series that a removed cluster has left."""
+"""Notes on the volumes which release uses them, and keeps an older one away when the StatefulSet is created again."""
 
 from __future__ import annotations
-
-import typing as t
 
 from ...._common.types import Object
 from ...._common.wording import user_option_name
@@ -15,17 +13,29 @@ from ...context.context import Context
 from ...context.gate_checks import refuse_failed_gates
 from ...gates.gate import Gate
 from ...plan.step import Step
+from ...plan.volumes.identity import find_unrecorded_releases
 from ...spec.names import LAST_RELEASE, annotations_of
-from ...state.releases import find_release_of_image, format_version, running_releases
+from ...state.releases import find_release_of_image, format_version, images_by_pod, running_releases
+from ...state.volumes import is_retired
 from ..rollout.release_gates import find_time_series
 
 _GATE = "series_readable"
 
 
-def _get_kept_objects(ctx: Context) -> tuple[str, t.Mapping[str, Object]]:
-    if ctx.spec.storage == "local":
-        return "PersistentVolume", ctx.observed.volumes
-    return "PersistentVolumeClaim", ctx.observed.claims
+def _list_stores(ctx: Context) -> list[Object]:
+    return list((ctx.observed.volumes if ctx.spec.storage == "local" else ctx.observed.claims).values())
+
+
+def record_running_releases(ctx: Context) -> None:
+    """Note on the store of each serving pod the release that it runs."""
+    for store, release in find_unrecorded_releases(ctx.spec, ctx.observed):
+        _note_release(ctx, store, release)
+
+
+def _note_release(ctx: Context, store: Object, release: str | None) -> None:
+    patch = {"metadata": {"annotations": {LAST_RELEASE: release}}}
+    with suppress_http_status(403, 404):  # neither an upgrade nor a removal needs this right
+        ctx.client.patch(store["kind"], store["metadata"]["name"], store["metadata"].get("namespace"), patch)
 
 
 def record_last_release(ctx: Context) -> None:
@@ -41,17 +51,22 @@ def record_last_release(ctx: Context) -> None:
     elif not release:  # an earlier note still holds
         ctx.warn(f"no node tells the release of {ctx.observed.image}. Deploy no older one on the kept volumes.")
         return
-    kind, objects = _get_kept_objects(ctx)
-    for name, live in objects.items():
-        if annotations_of(live).get(LAST_RELEASE) != release:
-            patch = {"metadata": {"annotations": {LAST_RELEASE: release}}}
-            with suppress_http_status(403, 404):  # a removal does not need this right
-                ctx.client.patch(kind, name, live["metadata"].get("namespace"), patch)
+    for store in _list_stores(ctx):
+        if annotations_of(store).get(LAST_RELEASE) != release:
+            _note_release(ctx, store, release)
 
 
 def _find_last_release(ctx: Context) -> Version | None:
-    notes = (annotations_of(live).get(LAST_RELEASE) for live in _get_kept_objects(ctx)[1].values())
-    return None if ctx.observed.pods else max(filter(None, map(parse_version, notes)), default=None)
+    """Return the newest release that volumes, pods or journal name; None if the StatefulSet knows it better."""
+    observed = ctx.observed
+    if observed.statefulset is not None or not ctx.profile.has_time_series:
+        return None
+    stores = [store for store in _list_stores(ctx) if not is_retired(store)]
+    known = [parse_version(annotations_of(store).get(LAST_RELEASE)) for store in stores]
+    if stores and observed.initialized:
+        images = {*images_by_pod(observed).values(), (observed.options_in_force or {}).get("image")}
+        known += [find_release_of_image(observed, image) for image in images if image]
+    return max(filter(None, known), default=None)
 
 
 def refuse_older_tag(ctx: Context, step: Step) -> None:
@@ -69,7 +84,9 @@ def refuse_older_build(ctx: Context, step: Step) -> None:
 def _refuse_older_release(ctx: Context, step: Step, release: Version | None) -> None:
     """Raise Refusal if the release is known to damage what the last one has written."""
     last = _find_last_release(ctx)
-    if release and last and release < last and (failure := describe_known_failures(Ability.GO_BACK, release, last)):
+    if not (release and last and release < last) or find_time_series(ctx) == []:
+        return
+    if failure := describe_known_failures(Ability.GO_BACK, release, last):
         advice = (
             f"The kept volumes were last used by {format_version(last)}, and {format_version(release)} cannot follow it: "
             f"{failure}. Set {user_option_name('image')} to {format_version(last)} or a later release. If it has written "

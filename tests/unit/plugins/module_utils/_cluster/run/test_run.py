@@ -152,18 +152,18 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
-    "create": ("create ×6, volume ×3, initialize", (137, 38, 14, 15)),
-    "scale_out": ("volume, scale_out", (75, 18, 21, 4)),
-    "scale_in": ("scale_in", (87, 10, 39, 0)),
-    "upgrade": ("prepull, upgrade ×3", (168, 21, 72, 23)),
-    "options": ("reconfigure ×3", (206, 13, 62, 38)),
-    "larger_volumes": ("template", (50, 10, 7, 0)),
-    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (131, 27, 56, 0)),
-    "drain": ("extend, cordon, evict", (58, 11, 27, 0)),
-    "decommission": ("decommission", (53, 6, 30, 0)),
-    "pause": ("pause", (36, 4, 6, 0)),
-    "settled": ("", (10, 0, 2, 0)),  # without a SQL session, each query is an exec
-    "remove": ("remove ×5", (64, 18, 5, 0)),
+    "create": ("create ×6, volume ×3, initialize", (137, 41, 15, 15)),
+    "scale_out": ("volume, scale_out", (75, 19, 23, 4)),
+    "scale_in": ("scale_in", (87, 10, 40, 0)),
+    "upgrade": ("prepull, upgrade ×3", (168, 24, 76, 23)),
+    "options": ("reconfigure ×3", (206, 13, 66, 38)),
+    "larger_volumes": ("template", (50, 10, 8, 0)),
+    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (131, 28, 58, 0)),
+    "drain": ("extend, cordon, evict", (58, 11, 28, 0)),
+    "decommission": ("decommission", (53, 6, 31, 0)),
+    "pause": ("pause", (36, 4, 7, 0)),
+    "settled": ("", (10, 0, 3, 0)),  # without a SQL session, each query is an exec
+    "remove": ("remove ×5", (64, 21, 6, 0)),
 }
 
 
@@ -282,7 +282,7 @@ def test_whole_run_of_a_failed_upgrade_makes_exactly_the_expected_steps_and_numb
     world = LivingWorld(clock)
     error = failure(run_once, world, options={"image": BROKEN, "on_failure": "rollback"})
     assert format_step_summary(error.facts["steps"]) == "prepull, upgrade"
-    assert world.counts == {"reads": 149, "writes": 20, "execs": 43, "dry_runs": 11}
+    assert world.counts == {"reads": 149, "writes": 20, "execs": 45, "dry_runs": 11}
 
 
 def test_next_run_can_change_option_cluster_domain_only_until_the_cluster_is_initialised(clock):

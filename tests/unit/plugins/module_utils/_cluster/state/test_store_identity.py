@@ -16,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.volumes.identity import (
     plan_store_identity_corrections,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import LAST_RELEASE
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.store_identity import (
     EMPTY,
@@ -137,7 +138,7 @@ def test_store_identity_is_written_to_its_file_and_an_existing_start_mode_file_i
 
 def test_store_identity_is_corrected_if_the_pod_joined_with_a_new_node_id():
     """The volume was emptied, and its pod joined as another node. The plan only updates the record."""
-    noted = volume(2, uid="claim-2", **identity_annotations(2, node=3))
+    noted = volume(2, uid="claim-2", **identity_annotations(2, node=3), **{LAST_RELEASE: "3.2.1"})
     assert ids(plan(live(extra=[noted]))) == []
     found = plan(live(extra=[noted], nodes=[row(1, 0), row(2, 1), removed_row(3, 2), row(7, 2)]))
     assert (

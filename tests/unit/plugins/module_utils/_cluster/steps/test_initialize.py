@@ -58,7 +58,7 @@ def test_initialization_refuses_a_pod_with_the_store_of_a_decommissioned_node(cl
 def test_initialization_refuses_pods_with_stores_of_another_cluster(clock, monkeypatch, ids, reason, says):
     ctx, client = context_and_server(live(extra=[volume(0, **STORE)]), clock)
     ctx.engine = Engine()
-    monkeypatch.setattr(ctx.engine, "read_cluster_id", lambda pod: ids[int(pod[-1])])
+    monkeypatch.setattr(ctx.engine, "read_cluster_id", lambda pod="kw-0": ids[int(pod[-1])])
     with refused(reason, says, resumable=False):
         initialize.verify_and_record_initialization(ctx, STEP)
     assert client.writes == []

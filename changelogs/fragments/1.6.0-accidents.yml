@@ -1,0 +1,9 @@
+minor_changes:
+  - If the claim of a storage class is deleted while its pod runs, ``deploy`` binds the volume to a new claim without a restart.
+    Without the rights for that, it prints the commands for an administrator.
+  - Local volumes and claims record the release that runs on them. The first ``deploy`` adds that to existing clusters, without a restart.
+bugfixes:
+  - A run no longer accepts an empty database that has taken the place of the recorded one. It fails with the reason ``cluster_id``,
+    and so does the alert of ``status``. To accept the new database, give its id as ``confirm``.
+  - The alert of ``status`` fails for a deleted claim, while its pod still has the data.
+  - After the StatefulSet was deleted, ``deploy`` keeps the cluster's options, and refuses a release that would damage its time series.

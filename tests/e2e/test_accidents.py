@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Somebody deletes each object of a cluster, one after the other, and at last its namespace."""
+
+import os
+import subprocess
+
+import pytest
+
+from tests.lab.runner.workspace import KUBECONFIG
+from tests.support.accidents import NAMESPACE, ORPHANING, judge_accident, play_accident
+from tests.support.kind.kindlab import ACCOUNT, KWBASE, kubectl, temporary_place, until
+from tests.support.kind.rollbacks import NEW, OLD, TABLE
+
+pytestmark = [
+    pytest.mark.independent,
+    pytest.mark.thorough,
+    pytest.mark.subjects("volumes"),
+    pytest.mark.part("accidents"),
+    pytest.mark.needs("pair"),
+]
+
+NAME = "db"
+OWN = f"--selector=app.kubernetes.io/instance={NAME}"
+CLAIM = f"persistentvolumeclaim/datadir-{NAME}-0"
+KEPT_OPTION = {"max_sql_memory": "300MiB"}
+ROWS = 100
+
+
+class KindScene:
+    """A cluster with rows of time series. An earlier run has given it `KEPT_OPTION`."""
+
+    def __init__(self, place, nodes, storage):
+        self.place = place
+        self.inventory = place.defaults | {"image": NEW, "replicas": nodes, "single_node": nodes == 1}
+        self.inventory |= {"storage": storage, "cache": "256MiB", "termination_grace_period": 10}
+        assert not self.play("deploy", **KEPT_OPTION)
+        values = ", ".join(f"(now(), {device}, {device})" for device in range(ROWS))
+        place.sql(NAME, "CREATE TS DATABASE plant")
+        place.sql(NAME, f"CREATE TABLE plant.ledger {TABLE}")
+        place.sql(NAME, f"INSERT INTO plant.ledger VALUES {values}")
+        if nodes > 1:
+            place.await_full_replication(NAME)
+
+    def play(self, playbook, **options):
+        """Return the output of a playbook that fails, and "" if it succeeds."""
+        variables = {f"kaiwudb_{name}": value for name, value in (self.inventory | options).items()}
+        command = ["ansible-playbook", "-i", self.place.inventory({NAME: variables}), f"kaiwudb.kubernetes.{playbook}"]
+        done = subprocess.run(
+            command, env=self.place.environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+        )
+        print(done.stdout, done.stderr)
+        return done.stdout if done.returncode else ""
+
+    def list_objects(self):
+        """Return the cluster's objects, except those that Kubernetes derives from others."""
+        kinds = set(kubectl("api-resources", "--namespaced", "--verbs=list,delete", "--output=name").split())
+        kinds -= {"endpoints", "endpointslices.discovery.k8s.io", "controllerrevisions.apps"}
+        objects = self.place.kubectl("get", ",".join(sorted(kinds)), OWN, "--output=name").split()
+        volumes = [f"persistentvolume/{claim['spec']['volumeName']}" for claim in self.place.get("pvc")]
+        return [*objects, *volumes]
+
+    def delete(self, name):
+        if name == NAMESPACE:
+            kubectl("delete", "namespace", self.place.namespace, seconds=300)
+            kubectl("create", "namespace", self.place.namespace)
+            self.place.account(ACCOUNT)
+        elif name == ORPHANING:
+            self.place.kubectl("delete", "statefulset", NAME, "--cascade=orphan")
+        elif name.startswith("statefulset"):
+            self.place.kubectl("delete", name, "--cascade=foreground", seconds=120)
+        else:
+            self.place.kubectl("delete", name, "--wait=false")
+
+    def delete_pods(self):
+        self.place.kubectl("delete", "pods", OWN, seconds=120)
+
+    def run_status(self):
+        return self.play("status", alert=True)
+
+    def run_deploy(self, *, is_outdated):
+        return self.play("deploy", image=OLD if is_outdated else NEW)
+
+    def serves_rows(self):
+        query = "--execute=SELECT count(reading) FROM plant.ledger"
+        answers = (
+            self.place.exec(pod, *KWBASE, "sql", "--insecure", "--format=csv", query, check=False)
+            for pod in self.place.pods(NAME)
+        )
+        return OLD not in self.place.images(NAME) and any(answer.split()[-1:] == [str(ROWS)] for answer in answers)
+
+    def has_kept_option(self):
+        return KEPT_OPTION["max_sql_memory"] in str(self.place.get("statefulset", NAME)["spec"])
+
+
+@pytest.mark.parametrize("storage", ["local", "dynamic"])
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_rows_survive_each_deletion_or_the_first_run_fails(tmp_path, nodes, storage):
+    with temporary_place(tmp_path) as place:
+        scene = KindScene(place, nodes, storage)
+        for name in (ORPHANING, *scene.list_objects(), NAMESPACE):
+            runs = play_accident(scene, (name,), is_outdated=True)
+            print(f"ACCIDENT {nodes} {storage} {name}:", *(run.outcome for run in runs))
+            judge_accident(scene, (name,), runs, class_deletes=storage == "dynamic")
+
+
+def test_printed_commands_rescue_a_claim_and_an_empty_successor_is_noticed(tmp_path):
+    with temporary_place(tmp_path) as place:
+        scene = KindScene(place, 1, "dynamic")
+        scene.delete(CLAIM)
+        tenant = place.account("tenant", without=("persistentvolumes", "get", "patch"))
+        refusal = place.refused(NAME, "forbidden", **scene.inventory, kubeconfig=str(tenant))
+        administrator = os.environ | {"KUBECONFIG": str(KUBECONFIG)}
+        subprocess.run(["sh", "-c", " && ".join(refusal.data["commands"])], env=administrator, check=True)
+        scene.delete_pods()
+        assert not scene.run_deploy(is_outdated=False)
+        assert scene.serves_rows()
+
+        scene.delete(CLAIM)
+        scene.delete_pods()
+        until("the pod serves on a new volume", lambda: place.ready(NAME, 1), 300)
+        assert "ANOTHER DATABASE" in scene.run_status()
+        new_id = place.refused(NAME, "cluster_id", **scene.inventory).data["remedies"][-1]["variables"]
+        assert not scene.play("deploy", confirm=new_id["kaiwudb_confirm"])
+        assert not scene.run_status()

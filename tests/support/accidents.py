@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""What must hold after somebody has deleted objects of a cluster. The simulation and kind share this judgement.
+
+The cluster runs a new release and has rows of time series. After the accident come `status`, `deploy`, the deletion
+of all pods, `deploy` with the current inventory, and `status`.
+"""
+
+from dataclasses import dataclass
+from typing import Protocol
+
+NAMESPACE = "Namespace"
+ORPHANING = "StatefulSet without its pods"
+
+
+@dataclass(frozen=True)
+class Run:
+    """The end of a playbook. `failure` is empty if it has succeeded."""
+
+    playbook: str
+    failure: str
+    had_rows: bool  # whether the database has served the rows afterwards
+
+    @property
+    def outcome(self) -> str:
+        return (
+            f"{self.playbook} {'fails' if self.failure else 'succeeds'} {'with' if self.had_rows else 'without'} rows;"
+        )
+
+
+class Scene(Protocol):
+    def delete(self, name: str) -> None: ...
+
+    def delete_pods(self) -> None: ...
+
+    def run_status(self) -> str:
+        """Return why the alert fails; "" if it does not."""
+
+    def run_deploy(self, *, is_outdated: bool) -> str:
+        """Return why the run fails; "" if it does not. An outdated inventory has the old release and lacks an option."""
+
+    def serves_rows(self) -> bool: ...
+
+    def has_kept_option(self) -> bool: ...
+
+
+def play_accident(scene: Scene, deleted: tuple[str, ...], *, is_outdated: bool) -> list[Run]:
+    runs = []
+
+    def note(playbook, failure):
+        runs.append(Run(playbook, failure, scene.serves_rows()))
+
+    for name in deleted:
+        scene.delete(name)
+    note("status", scene.run_status())
+    note("deploy", scene.run_deploy(is_outdated=is_outdated))
+    if is_outdated:
+        note("deploy", scene.run_deploy(is_outdated=False))
+    scene.delete_pods()
+    note("deploy", scene.run_deploy(is_outdated=False))
+    note("status", scene.run_status())
+    return runs
+
+
+def judge_accident(scene: Scene, deleted: tuple[str, ...], runs: list[Run], *, class_deletes: bool) -> None:
+    story = f"after the deletion of {' and '.join(deleted)}: {runs}"
+    leaves_nothing = class_deletes and deleted == (NAMESPACE,)
+    if not runs[-1].had_rows:
+        assert runs[0].failure, f"status was green, and the rows are lost {story}"
+    if leaves_nothing:  # deploy cannot know that this cluster is not the first of its name
+        return
+    assert all(run.had_rows for run in runs if not run.failure), f"a run was green without the rows {story}"
+    if len(deleted) == 1:
+        assert runs[-1].had_rows, f"the rows could have been saved {story}"
+    if len(deleted) == 1 and deleted != (NAMESPACE,):
+        assert scene.has_kept_option(), f"an option was forgotten {story}"
