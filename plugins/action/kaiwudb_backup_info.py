@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import time
 import typing as t
 from datetime import datetime, timezone
 
+from ..module_utils._cluster.state.backups import BackupState, describe_backup_state
 from ..module_utils._modules import kaiwudb_backup_info
 from ..plugin_utils import backups_table
 from ..plugin_utils.module_action import ModuleAction
@@ -25,6 +27,7 @@ class ActionModule(ModuleAction):
                 result["backups"], datetime.now(timezone.utc), bool(result.get("others"))
             )
             head = f"backups in {result['location']}" if result.get("failed") else str(result["msg"])
-            schedule = [line.removeprefix("  backup").strip() for line in result["said"]]
+            # The head already names the newest backup.
+            schedule = describe_backup_state(BackupState.from_dict(result["schedule"] or {}), time.time())[1:]
             self._show_progress_line("\n  ".join([head, *result["table"], *schedule]))
         return result

@@ -423,6 +423,30 @@ drift:
   returned: success
   type: list
   elements: str
+findings:
+  description: The problems of the cluster and hints about it, the worst first. RV(status), the report and the live page show them.
+  returned: success
+  type: list
+  elements: dict
+  version_added: 1.6.0
+  contains:
+    kind:
+      description: A stable code for programs.
+      type: str
+      sample: backup_overdue
+    severity:
+      description: V(bad), V(warning) or V(hint).
+      type: str
+    about:
+      description: The pod, node or table. Empty for the whole cluster.
+      type: str
+    facts:
+      description: The details. The keys depend on the kind.
+      type: dict
+    remedies:
+      description: What you can do, the best way first. The fields are those of RV(kaiwudb.kubernetes.kaiwudb_cluster#module:remedies).
+      type: list
+      elements: dict
 status:
   description: The state of the cluster as lines of text.
   returned: success

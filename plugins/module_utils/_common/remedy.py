@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import typing as t
 from dataclasses import dataclass, field
 from shlex import quote
@@ -14,6 +15,7 @@ from .awx_job import read_awx_job_id
 
 INVENTORY_ARGUMENTS = "KAIWUDB_INVENTORY_ARGUMENTS"  # environment variable with the -i and --limit of this cluster
 _PREFIX = "kaiwudb_"
+_PLAIN_WORDS = re.compile(r"[\w .=-]+")  # neither Ansible nor a shell reads them differently within quotes
 
 
 @dataclass(frozen=True)
@@ -62,25 +64,40 @@ class Remedy:
         """
         if not self.playbook:
             return ""
-        settings = [_format_setting(_PREFIX + name, value) for name, value in self.variables.items()]
         if inventory_arguments is None:
             if read_awx_job_id():
-                return f"the job template of {self.playbook}.yml" + (
-                    f", with {', '.join(settings)}" if settings else ""
-                )
+                settings = ", ".join(self._format_settings())
+                return f"the job template of {self.playbook}.yml" + (f", with {settings}" if settings else "")
             inventory_arguments = os.environ.get(INVENTORY_ARGUMENTS, "")
-        extra_vars = (f"-e {quote(setting)}" for setting in settings)
-        words = ("ansible-playbook", inventory_arguments, f"kaiwudb.kubernetes.{self.playbook}", *extra_vars)
-        return " ".join(filter(None, words))
+        return format_command_line(inventory_arguments, self.format_arguments())
+
+    def format_arguments(self) -> str:
+        """Return the playbook with its extra variables, such as `replace_node -e kaiwudb_node=kw-2`."""
+        return " ".join((self.playbook, *(f"-e {_quote_for_shell(setting)}" for setting in self._format_settings())))
+
+    def _format_settings(self) -> list[str]:
+        return [_format_setting(_PREFIX + name, value) for name, value in self.variables.items()]
 
 
 RUN_AGAIN = Remedy()
+
+
+def format_command_line(inventory_arguments: str, playbook_arguments: str) -> str:
+    """Return the command for a shell. `playbook_arguments` come from `Remedy.format_arguments`."""
+    return " ".join(filter(None, ("ansible-playbook", inventory_arguments, f"kaiwudb.kubernetes.{playbook_arguments}")))
+
+
+def _quote_for_shell(setting: str) -> str:
+    has_plain_words = "'" in setting and _PLAIN_WORDS.fullmatch(setting.replace("'", ""))
+    return f'"{setting}"' if has_plain_words else quote(setting)
 
 
 def _format_setting(variable: str, value: t.Any) -> str:
     """Return `variable=value`, or JSON where Ansible would cut that form or read another value from it."""
     if isinstance(value, bool):
         return f"{variable}={str(value).lower()}"
+    if isinstance(value, str) and " " in value and _PLAIN_WORDS.fullmatch(value):
+        return f"{variable}='{value}'"
     if isinstance(value, (dict, list, tuple)) or " " in str(value):
         return json.dumps({variable: value}, ensure_ascii=False)
     return f"{variable}={value}"

@@ -4,12 +4,13 @@
 
 from __future__ import annotations
 
-import re
 import time
 import typing as t
 
+from .._cluster.plan.step_kinds import Kind, StepId, parse_step_id
 from .._cluster.spec.names import Names
 from .._cluster.status.condition import ClusterInfo, State
+from .._cluster.status.finding import FindingKind
 from .._common.times import format_utc
 from . import report
 from .attention import build_concern, build_sentence
@@ -23,37 +24,47 @@ CALM_STATES = (State.WORK, State.GOOD, State.STOPPED)  # states in which nobody 
 # Sentences that the overview leaves out, because live nodes and data have columns of their own.
 _CODES_WITH_COLUMNS = ("live", "data_whole", "all_whole", "one_whole")
 # Conditions that are normal for the pod of the current step.
-_TEMPORARY_CODES = ("not_ready", "not_ready_why", "not_live", "draining", "leaving")
-_ALL_PODS_STEPS = ("start/", "full_stop/", "snapshot/", "trial/", "rollback/", "give_up/")
+_TEMPORARY_CODES = (
+    FindingKind.NOT_READY,
+    FindingKind.NOT_READY_WHY,
+    FindingKind.NOT_LIVE,
+    FindingKind.DRAINING,
+    FindingKind.LEAVING,
+)
+_ALL_PODS_STEPS = (Kind.START, Kind.FULL_STOP, Kind.SNAPSHOT, Kind.TRIAL, Kind.ROLLBACK, Kind.GIVE_UP)
 
 
 def find_current_step(work: CurrentOperation | None) -> StepProgress | None:
     return next((step for step in work["steps"] if step["state"] == "now"), None) if work else None
 
 
-def _format_current_step_and_pods(cluster: ClusterData) -> str:
-    """Return the id of the current step, followed by the pods that it restarts; "" if no run is active."""
+def _find_active_step(cluster: ClusterData) -> StepId | None:
+    """Return the current step; None if no run is active."""
     work = cluster["work"]
     step = find_current_step(work)
-    return f"{step['id']} {work['pods']}".strip() if step and work and not work["stopped"] else ""
+    return parse_step_id(step["id"]) if step and work and not work["stopped"] else None
+
+
+def _is_stopping_all_pods(cluster: ClusterData) -> bool:
+    step = _find_active_step(cluster)
+    return step is not None and step.kind in _ALL_PODS_STEPS
 
 
 def find_unexpected_concerns(cluster: ClusterData) -> list[Concern]:
     """Return the cluster's problems and hints, the worst first, except pods that the current step stops on purpose."""
     report = cluster["report"] or {}
     work = cluster["work"]
-    step_targets = _format_current_step_and_pods(cluster)
     concerns: list[Concern] = []
     if cluster["trouble"]:
         code = "unreachable_since" if cluster["seen"] else "unreachable"
-        concerns.append(build_concern(State.BAD, code, "status", since=cluster["seen"], why=cluster["trouble"]))
+        sentence = build_sentence(code, since=cluster["seen"], why=cluster["trouble"])
+        concerns.append(build_concern(State.BAD, sentence, "status"))
     if work and work["stopped"]:
         remedy = next((item["remedy"] for item in report.get("operations", ()) if not item["until"]), "")
-        concerns.append(build_concern(State.WARNING, "interrupted", remedy, work=work["name"], change=work["change"]))
+        sentence = build_sentence("interrupted", work=work["name"], change=work["change"])
+        concerns.append(build_concern(State.WARNING, sentence, remedy))
     return concerns + [
-        item
-        for item in report.get("attention", ())
-        if not _is_caused_by_current_step(item, item["about"], step_targets)
+        item for item in report.get("attention", ()) if not _is_caused_by_current_step(item, item["about"], cluster)
     ]
 
 
@@ -80,17 +91,13 @@ def describe_cluster_problems(cluster_info: ClusterInfo) -> list[str]:
     return problems + _translate_problems(cluster, translator)
 
 
-def _is_caused_by_current_step(condition: Sentence | None, pod: str, step_targets: str) -> bool:
-    """Return whether the pod is in this condition only because the current step works on it.
-
-    `step_targets` contains the id of the step and the pods that it restarts.
-    """
-    if condition is None or condition["code"] not in _TEMPORARY_CODES:
+def _is_caused_by_current_step(condition: Sentence | None, pod: str, cluster: ClusterData) -> bool:
+    """Return whether the pod is in this condition only because the current step works on it."""
+    step = _find_active_step(cluster)
+    if step is None or condition is None or condition["code"] not in _TEMPORARY_CODES:
         return False
-    return (
-        step_targets.startswith(_ALL_PODS_STEPS)
-        or re.search(rf"(?<![\w-]){re.escape(pod)}(?![\w-])", step_targets) is not None
-    )
+    batch = cluster["work"]["pods"].split(", ") if cluster["work"] else ()
+    return step.kind in _ALL_PODS_STEPS or pod in (step.subject, *batch)
 
 
 def format_state_line(cluster: ClusterData, translator: Translator) -> str:
@@ -144,16 +151,15 @@ def format_running_versions(report: Report) -> str:
 def mark_nodes_stopped_by_step(cluster: ClusterData) -> Report | None:
     """Return the cluster's report with the state `work` for each node that the current step has stopped on purpose."""
     report = cluster["report"]
-    step_targets = _format_current_step_and_pods(cluster)
     if report is None:
         return None
     nodes = [
         {**node, "state": State.WORK}
-        if node["pod"] and _is_caused_by_current_step(node["condition"], node["pod"], step_targets)
+        if node["pod"] and _is_caused_by_current_step(node["condition"], node["pod"], cluster)
         else node
         for node in report["nodes"]
     ]
-    if step_targets.startswith(_ALL_PODS_STEPS):
+    if _is_stopping_all_pods(cluster):
         return {**report, "nodes": nodes, "verdict": [build_sentence("planned_stop")]}
     return {**report, "nodes": nodes}
 
@@ -163,14 +169,13 @@ def judge_displayed_state(cluster: ClusterData) -> State:
     if cluster["trouble"] or cluster["report"] is None:
         return State.UNKNOWN
     state = State(cluster["report"]["state"])
-    step_targets = _format_current_step_and_pods(cluster)
     if state in (State.UNKNOWN, State.STOPPED):
         return state
-    if step_targets.startswith(_ALL_PODS_STEPS):
+    if _is_stopping_all_pods(cluster):
         return State.WORK
     problem_states = {concern["state"] for concern in find_unexpected_concerns(cluster)} - {State.HINT}
     if State.BAD in (state, *problem_states):
         return State.BAD
     if problem_states:
         return State.WARNING
-    return State.WORK if step_targets else state
+    return State.WORK if _find_active_step(cluster) else state

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from shlex import quote
 
+from .._common.remedy import format_command_line
 from .health import CALM_STATES, STATES_BY_URGENCY, judge_displayed_state
 from .model import ClusterData, StepProgress, Table
 
@@ -87,6 +88,4 @@ def count_states(rows: t.Sequence[Row]) -> dict[str, int]:
 
 def format_command(inventory: str, host: str, remedy: str) -> str:
     """Return the complete command for a remedy, which is the name of a playbook with its options."""
-    playbook, _space, options = remedy.partition(" ")
-    command = f"ansible-playbook -i {inventory or 'inventory.yml'} kaiwudb.kubernetes.{playbook}"
-    return f"{command} --limit {quote(host)} {options}".rstrip()
+    return format_command_line(f"-i {inventory or 'inventory.yml'} --limit {quote(host)}", remedy)

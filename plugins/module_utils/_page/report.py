@@ -8,11 +8,18 @@ import typing as t
 from collections import defaultdict
 
 from .._cluster.spec.names import Names
+from .._cluster.state.backups import BackupState, describe_backup_state
 from .._cluster.state.journal import Operation, Outcome
 from .._cluster.state.kube_nodes import zones_by_kube_node
 from .._cluster.state.pods import find_condition, restart_count_of
 from .._cluster.state.scheduling import is_kube_node_ready
 from .._cluster.status.condition import ClusterInfo, Condition, State, judge_cluster_health
+from .._cluster.status.findings import (
+    calculate_disk_percent,
+    judge_node,
+    list_findings_in_result,
+    list_remedies_to_continue,
+)
 from .._cluster.status.status_lines import format_operation_change
 from .._common.quantities import format_bytes
 from .._common.times import to_unix_time
@@ -47,11 +54,12 @@ def build_report(
     """
     known_info = cluster_info or {}
     cluster = known_info.get("cluster") or {}
-    nodes = [
-        _build_node_entry(node, known_info, objects)
-        for node in known_info.get("nodes") or map(_build_node_from_pod, objects.get("Pod", ()))
-    ]
-    concerns = attention.find_problems_and_hints(known_info, nodes)
+    known_nodes = known_info.get("nodes") or [_build_node_from_pod(pod) for pod in objects.get("Pod", ())]
+    nodes = [_build_node_entry(node, known_info, objects) for node in known_nodes]
+    if known_info.get("nodes"):
+        concerns = attention.list_concerns(known_info)
+    else:
+        concerns = [attention.render_finding(item) for item in list_findings_in_result({"nodes": known_nodes}, {})]
     journal, english = known_info.get("journal") or {}, Translator("en", created_at)
     operations = (journal.get("operation"), *reversed(journal.get("history") or ()))
     return {
@@ -66,7 +74,7 @@ def build_report(
         "total_ranges": (known_info.get("ranges") or {}).get("total"),
         "replica_check": known_info.get("replica_check"),
         "backups": known_info.get("backup"),
-        "backup": _extract_backup_status_line(known_info),
+        "backup": _describe_backups(known_info.get("backup"), created_at),
         "attention": concerns,
         "warnings": [": ".join(filter(None, (item["about"], english.translate_sentence(item)))) for item in concerns],
         "zones": _build_zones(nodes, known_info, objects),
@@ -107,7 +115,12 @@ def _build_condition_sentences(condition: Condition, cluster_info: ClusterInfo) 
 def _build_node_from_pod(pod: Object) -> Data:
     """Return what the pod itself tells about its database node, for a cluster whose status could not be read."""
     is_ready = find_condition(pod, "Ready").get("status") == "True"
-    return {"pod": pod["metadata"]["name"], "kubernetes_node": pod["spec"].get("nodeName"), "ready": is_ready}
+    return {
+        "pod": pod["metadata"]["name"],
+        "kubernetes_node": pod["spec"].get("nodeName"),
+        "ready": is_ready,
+        "restarts": restart_count_of(pod),
+    }
 
 
 def _find_item_by_field(items: t.Iterable[Data] | None, field: str, value: object) -> Data:
@@ -130,7 +143,7 @@ def _build_node_entry(node: Data, cluster_info: ClusterInfo, objects: ObjectsByK
         # A node without a pod will start again where its volume is.
         "kubernetes_node": node.get("kubernetes_node") or volume.get("kubernetes_node"),
         "restarts": restart_count_of(pod) if pod else 0,
-        "disk_percent": round(100 * (1 - store["available"] / capacity)) if capacity else None,
+        "disk_percent": calculate_disk_percent(store),
         # Size of the whole disk. Local volumes are directories on it and share it with other data.
         "disk_size": format_bytes(capacity) if capacity else None,
     }
@@ -140,18 +153,8 @@ def _judge_node_state(node: Data, *, is_stopped: bool) -> tuple[str, Sentence | 
     """Return the node's state, and a sentence that says what is wrong with it; the sentence is None if nothing is."""
     if is_stopped:
         return State.STOPPED, None
-    if node.get("decommissioning"):
-        return State.WARNING, build_sentence("leaving")
-    if node.get("waits_for"):
-        return State.BAD, build_sentence("waits", why=node["waits_for"])
-    if not node["pod"]:
-        return State.WARNING, build_sentence("podless")
-    if not node["ready"]:
-        trouble = node.get("trouble")
-        return State.BAD, build_sentence("not_ready_why", why=trouble) if trouble else build_sentence("not_ready")
-    if node.get("live") is False:
-        return State.BAD, build_sentence("not_live")
-    return (State.WARNING, build_sentence("draining")) if node.get("draining") else (State.GOOD, None)
+    problem = judge_node(node)
+    return (problem.severity, build_sentence(str(problem.kind), **problem.facts)) if problem else (State.GOOD, None)
 
 
 def _build_zones(nodes: t.Sequence[Data], cluster_info: ClusterInfo, objects: ObjectsByKind) -> list[dict[str, t.Any]]:
@@ -183,9 +186,9 @@ def _find_kube_node_problems(node: Object) -> list[str]:
 # ---- what was done, and what went wrong
 
 
-def _extract_backup_status_line(cluster_info: ClusterInfo) -> str | None:
-    lines = (line for line in cluster_info.get("status") or () if line.startswith("  backup "))
-    return next((line.removeprefix("  backup ").strip() for line in lines), None)
+def _describe_backups(backup: Data | None, created_at: str) -> str | None:
+    state = BackupState.from_dict(backup or {})
+    return next(iter(describe_backup_state(state, to_unix_time(created_at) or 0.0)), None)
 
 
 def _summarize_warning_events(events: t.Sequence[Object], history: t.Iterable[Data]) -> list[dict[str, t.Any]]:
@@ -236,6 +239,6 @@ def _build_operation_entry(journal_entry: Data, current_replicas: int | None) ->
         "took": operation.took,
         "outcome": operation.outcome or f"under way: {operation.step or 'at its end'}",
         "step": operation.step,  # current step; empty if the operation has ended
-        "remedy": attention.suggest_playbook_to_continue(operation, current_replicas),
+        "remedy": attention.format_first_remedy(list_remedies_to_continue(operation, current_replicas)),
         "steps": [dict(step) for step in operation.steps],
     }

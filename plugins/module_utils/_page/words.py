@@ -95,7 +95,26 @@ WORDS: dict[str, tuple[str, str]] = {
         "has an incomplete replacement, begun {since:ago} by {who}",
         "替换尚未完成，{who} 于 {since:ago}开始",
     ),
-    "ca_before": ("the previous CA is still trusted", "旧 CA 仍受信任"),
+    "new_ca_waits": (
+        "a new CA is prepared, and deploy uses its certificates from {day} on. Give all applications the new ca.crt before then",
+        "新 CA 已就绪，从 {day} 起 deploy 将启用它签发的证书。请在此之前把新的 ca.crt 交给所有应用",
+    ),
+    "ca_before": (
+        "the previous CA is still trusted. End that only when all applications have the new ca.crt",
+        "旧 CA 仍受信任。请等所有应用都拿到新的 ca.crt 之后再取消信任",
+    ),
+    "store_damaged": (
+        "crashes on its own files. Put its store aside, and copy its data from the other nodes",
+        "因自身的文件而崩溃。请归档它的存储，再从其他节点复制数据",
+    ),
+    "majority_damaged": (
+        "too few intact stores are left. Put the stores aside, then run playbook rebuild",
+        "完好的存储太少。请归档这些存储，再执行 playbook rebuild",
+    ),
+    "memory_maps": (
+        "uses {used:number} of the {limit:number} memory maps that {node} allows. Raise vm.max_map_count",
+        "已使用 {used:number} 个内存映射，{node} 的上限是 {limit:number} 个。请调高 vm.max_map_count",
+    ),
     "volume": ("volume: {text}", "卷：{text}"),
     "table_empty": ("has no rows yet", "还没有数据"),
     "table_silent": ("receives nothing; its newest value is from {since:ago}", "没有收到数据，最新值是 {since:ago}的"),

@@ -9,6 +9,9 @@ from typing import Any
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.backups import BackupState
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.finding import sort_by_severity
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.findings import list_findings_in_result
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy import Remedy
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc, to_unix_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import report
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.model import (
@@ -197,10 +200,25 @@ def running_upgrade(*, stopped: bool = False) -> CurrentOperation:
     }
 
 
+def add_findings(cluster_info: Object) -> Object:
+    """Return an invented result with the findings that follow from it. The remedy for a pod is to replace it."""
+    if "findings" in cluster_info:
+        return cluster_info
+    pods = [node["pod"] for node in cluster_info.get("nodes", ()) if not (node["ready"] and node["live"])]
+    remedies = {pod: [Remedy("replace_node", {"node": pod}, is_decision=True)] for pod in pods}
+    findings = sort_by_severity(list_findings_in_result(cluster_info, remedies))
+    return cluster_info | {"findings": [finding.to_result() for finding in findings]}
+
+
 def build_report(cluster_info: Object | None, name: str = "orders", **objects: Any) -> Object:
     """Return a cluster's report in the form that the page receives."""
     return report.build_report(
-        cluster_info, objects, {}, created_at=NOW, names=Names(name, "orders"), server="https://eu-1:6443"
+        cluster_info and add_findings(cluster_info),
+        objects,
+        {},
+        created_at=NOW,
+        names=Names(name, "orders"),
+        server="https://eu-1:6443",
     )
 
 

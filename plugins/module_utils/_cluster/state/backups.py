@@ -58,6 +58,11 @@ class BackupState:
     progress: str = ""  # the last message of the running backup
     hides: str = ""  # describes the backups of an earlier cluster, whose place this empty one has taken
 
+    @classmethod
+    def from_dict(cls, fields: t.Mapping[str, t.Any]) -> BackupState:
+        last = fields.get("last")
+        return cls(**{**fields, "last": NewestBackup(**last) if last else None})
+
     def to_dict(self) -> dict[str, t.Any]:
         return asdict(self)
 
@@ -186,7 +191,12 @@ def describe_newest_backup(backups: BackupState, now: float) -> str:
 
 
 def format_backup_state(backups: BackupState, now: float) -> list[str]:
-    """Format the state of the backups as lines of the status report; [] if there is neither a backup nor a schedule."""
+    """Format the state of the backups as lines of the status."""
+    return [f"  backup   {line}" for line in describe_backup_state(backups, now)]
+
+
+def describe_backup_state(backups: BackupState, now: float) -> list[str]:
+    """Return the state of the backups, one fact on a line; [] if there is neither a backup nor a schedule."""
 
     def format_age(moment: str) -> str:
         return format_rounded_duration(now - (to_unix_time(moment) or now))
@@ -199,16 +209,16 @@ def format_backup_state(backups: BackupState, now: float) -> list[str]:
     line = f"{describe_newest_backup(backups, now)}{size}{where}"
     line += f"; one was verified {format_age(backups.proved)} ago" if backups.proved else ""
     line += f"; A NEW ONE IS {format_rounded_duration(backups.overdue)} OVERDUE" if backups.overdue else ""
-    lines = [f"  backup   {line}{schedule}"]
+    lines = [f"{line}{schedule}"]
     if backups.hides:
-        lines.append(f"  backup   DATA MAY BE MISSING: {explain_hidden_cluster(backups.hides)}")
+        lines.append(f"DATA MAY BE MISSING: {explain_hidden_cluster(backups.hides)}")
     if backups.failed:
-        lines.append(f"  backup   THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")
+        lines.append(f"THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")
     if backups.running:
         activity = f"one has been {'waiting' if backups.waits else 'running'} for {format_age(backups.running)}"
-        lines.append(": ".join(filter(None, (f"  backup   {activity}", backups.waits or backups.progress))))
+        lines.append(": ".join(filter(None, (activity, backups.waits or backups.progress))))
     if last and last.slow:
-        lines.append("  backup   with psycopg[binary], the pods would read faster: see examples/backup-image")
+        lines.append("with psycopg[binary], the pods would read faster: see examples/backup-image")
     return lines
 
 

@@ -1,8 +1,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Recognises database nodes that crash on their own files, and names the cure. Pure.
+"""Recognises database nodes that crash on their own files. Pure.
 
-This is only advice. The playbooks of the cure have their own gates, and keep the damaged stores.
+This only leads to advice. The playbooks of the cure have their own gates, and keep the damaged stores.
 """
 
 from __future__ import annotations
@@ -10,7 +10,6 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ..._common.wording import format_playbook_command
 from ..._engine.errors import NO_SPACE
 from . import pods
 from .engine_health import EngineHealth
@@ -47,32 +46,9 @@ def has_damaged_store(observed: Observed, pod: str, log: str) -> bool:
     return pods.is_in_crash_loop(live_pod, observed.at.timestamp()) and shows_damaged_store(observed, log)
 
 
-def describe_cure(observed: Observed, health: EngineHealth | None, damaged_pods: t.Sequence[str]) -> list[str]:
-    """Return a sentence and the commands that end the crashes; [] if no store is damaged."""
-    if not damaged_pods:
-        return []
-    problem = f"{', '.join(damaged_pods)}: the database crashes on its own files, as after a power failure."
-    if _is_majority_damaged(observed, health, damaged_pods):
-        return [
-            f"{problem} Too few intact copies are left. Put the old stores aside, and rebuild from the newest backup:",
-            format_playbook_command(
-                "remove", confirm=observed.names.name, volumes="archive", deletion_protection="false"
-            ),
-            format_playbook_command("rebuild"),
-        ]
-    commands = [_format_replacement(observed, pod) for pod in damaged_pods]
-    return [f"{problem} Put the old store aside, and copy its data from the other nodes:", *commands]
-
-
-def _is_majority_damaged(observed: Observed, health: EngineHealth | None, damaged_pods: t.Sequence[str]) -> bool:
+def is_majority_damaged(observed: Observed, health: EngineHealth | None, damaged_pods: t.Sequence[str]) -> bool:
     """Return whether a range has too few replicas on the other nodes, also if all of those run."""
     if health is None:
         return observed.keeps_single_copy or len(damaged_pods) * 2 >= observed.replicas
     damaged_ids = {node.id for node in map(observed.database_node_of, damaged_pods) if node}
     return any(len(item.replicas & damaged_ids) * 2 >= len(item.replicas) for item in health.ranges)
-
-
-def _format_replacement(observed: Observed, pod: str) -> str:
-    is_local = observed.stored_options.get("storage") == "local"
-    place = {"kubernetes_node": observed.kube_node_of(pod)} if is_local else {}
-    return format_playbook_command("replace_node", node=pod, volumes="archive", **place)

@@ -15,6 +15,7 @@ import typing as t
 from collections import defaultdict
 from dataclasses import dataclass
 
+from ..._common.remedy import Remedy
 from ..._engine.profiles import START_SINGLE_REPLICA
 from .engine_health import EngineHealth
 from .observed import Observed
@@ -31,6 +32,7 @@ _BAD_VALUES: t.Mapping[str, t.Callable[[str], bool]] = {
     REPLACE_DEAD: lambda value: value == "false",
 }
 SETTINGS = tuple(_BAD_VALUES)
+_GOOD_SETTINGS = {"unsplit": (SPLIT_INTERVAL, SPLITS_ALL), "dead_kept": (REPLACE_DEAD, "true")}  # by cause
 
 
 def find_settings_that_block_copying(settings: t.Mapping[str, str]) -> dict[str, str]:
@@ -116,11 +118,18 @@ def find_stuck_ranges(health: EngineHealth, observed: Observed, waiting_ranges: 
             ranges_by_cause["dead_kept"].append(item)
         elif target_ids and target_ids <= full_ids:
             ranges_by_cause["disks_full"].append(item)
-    good_settings = {"unsplit": (SPLIT_INTERVAL, SPLITS_ALL), "dead_kept": (REPLACE_DEAD, "true")}
-    other_remedies = {"disks_full": f"scale -e kaiwudb_replicas={observed.replicas + 1}", "one_copy": "backup"}
     stuck = []
     for cause, ranges in ranges_by_cause.items():
-        name, value = good_settings.get(cause, ("", ""))
-        remedy = other_remedies.get(cause, f"sql -e \"kaiwudb_query='SET CLUSTER SETTING {name} = {value}'\"")
+        name, _good_value = _GOOD_SETTINGS.get(cause, ("", ""))
+        remedy = choose_remedy_for_stuck_ranges(cause, observed.replicas).format_arguments()
         stuck.append(StuckRanges(cause, tuple(ranges), name, harmful_settings.get(name, ""), remedy))
     return stuck
+
+
+def choose_remedy_for_stuck_ranges(cause: str, replicas: int) -> Remedy:
+    if cause in _GOOD_SETTINGS:
+        name, value = _GOOD_SETTINGS[cause]
+        return Remedy("sql", {"query": f"SET CLUSTER SETTING {name} = {value}"})
+    if cause == "disks_full":
+        return Remedy("scale", {"replicas": replicas + 1}, changes_inventory=True)
+    return Remedy("backup")

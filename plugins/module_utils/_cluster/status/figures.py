@@ -136,13 +136,9 @@ def build_stream_entries(figures: Figures, observed: Observed) -> list[dict[str,
 
 
 def format_stream_lines(entries: t.Sequence[t.Mapping[str, t.Any]]) -> list[str]:
-    """Return a status line for each stream that misses rows, and one for all that run."""
-    remedy = "Playbook start starts it on all nodes"
-    lines = [
-        f"  stream   {item['name']} DOES NOT WORK, {item['trouble']}. {remedy}" for item in entries if item["trouble"]
-    ]
+    """Return the status line that names the streams that run."""
     running = [item["name"] for item in entries if item["enabled"] and not item["trouble"]]
-    return [*lines, f"  streams  running: {', '.join(running)}"] if running else lines
+    return [f"  streams  running: {', '.join(running)}"] if running else []
 
 
 def format_statistics_lines(figures: Figures, disks: growth.DiskForecast | None, now: float) -> list[str]:

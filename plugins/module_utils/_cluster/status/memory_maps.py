@@ -7,14 +7,17 @@ Each time series table needs eight of them (measured with KWDB 3.2.1), and no po
 
 from __future__ import annotations
 
+from ..._common.remedy import Remedy
 from ..context.context import Context
 from ..context.disks import count_memory_maps
+from .condition import State
+from .finding import Finding, FindingKind
 
 _WARN_SHARE = 0.5  # share of the limit from which the user is warned
 
 
-def read_memory_map_warning(ctx: Context) -> list[str]:
-    """Read a pod's number of memory maps. Return a status line with a warning if it is near the limit, otherwise [].
+def read_memory_map_warning(ctx: Context) -> list[Finding]:
+    """Read a pod's number of memory maps. Return a finding if it is near the limit, otherwise [].
 
     One pod is enough, because all nodes open the same tables.
     """
@@ -26,8 +29,6 @@ def read_memory_map_warning(ctx: Context) -> list[str]:
     limit, used = counts
     if used < limit * _WARN_SHARE:
         return []
-    kube_node = ctx.observed.pods[pod]["spec"].get("nodeName")
-    return [
-        f"  memory   {pod} uses {used:,} of the {limit:,} memory maps that {kube_node} allows. The database fails at "
-        "this limit. To raise it, run on each Kubernetes node: sysctl -w vm.max_map_count=10000000"
-    ]
+    facts = {"used": used, "limit": limit, "node": ctx.observed.pods[pod]["spec"].get("nodeName")}
+    remedy = Remedy(first="Run on each Kubernetes node: sysctl -w vm.max_map_count=10000000")
+    return [Finding(FindingKind.MEMORY_MAPS, State.HINT, about=pod, facts=facts, remedies=[remedy])]

@@ -12,6 +12,7 @@ from types import MappingProxyType
 from ..._common.call import ModuleCall
 from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
+from ..._common.remedy import Remedy
 from ..._common.types import Object
 from ..._engine.errors import NO_SPACE, find_crash_cause
 from ..._engine.parse import NodeRow
@@ -45,6 +46,11 @@ from ..state.snapshot import Stage
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import kube_node_of
 from . import figures, memory_maps
+from .condition import State
+from .finding import Finding, FindingKind, sort_by_severity
+from .finding_lines import format_finding_lines
+from .findings import list_findings_in_result
+from .observed_findings import list_observed_findings, list_remedies_by_pod
 from .replica_lines import format_replica_lines
 from .snapshot_lines import format_snapshot_lines
 from .status_lines import format_data_kept_after_removal, format_status_lines
@@ -85,6 +91,7 @@ def read_cluster_info(
             "cluster": {"name": names.name, "namespace": names.namespace},
             "plan": None,
             "drift": [],
+            "findings": [],
             "status": [f"{names.name}   {explain_missing_cluster(client, names, was_removed=bool(kept))}", *kept],
             "msg": f"{names.name}: this cluster does not exist",
         }
@@ -124,15 +131,20 @@ def _read_existing_cluster_info(
         pod_problems=_read_pod_start_problems(ctx, crash_logs),
         damaged_pods=[pod for pod, log in crash_logs.items() if has_damaged_store(ctx.observed, pod, log)],
         stored_snapshot=judge_snapshot(ctx, snapshot) if snapshot and snapshot.stage is Stage.KEPT else DONE,
+        other_findings=_read_other_findings(ctx, has_active_run=has_active_run),
     )
-    if (
-        ctx.observed.journal.operation
-        and has_active_run
-        and (overdue := lock.describe_overdue_renewal(client, ctx.names))
-    ):
-        cluster_info["status"].append(f"  warning  {overdue}")
-    cluster_info["status"] += [f"  warning  {text}" for text in read_mount_warnings(ctx)]
-    return {**cluster_info, "status": [*cluster_info["status"], *unchecked, *memory_maps.read_memory_map_warning(ctx)]}
+    return {**cluster_info, "status": [*cluster_info["status"], *unchecked]}
+
+
+def _read_other_findings(ctx: Context, *, has_active_run: bool) -> list[Finding]:
+    """Read the hints about the run that holds the lock, and about the pods' mounts and memory maps."""
+    is_running = ctx.observed.journal.operation and has_active_run
+    overdue = lock.describe_overdue_renewal(ctx.client, ctx.names) if is_running else ""
+    warnings = filter(None, (overdue, *read_mount_warnings(ctx)))
+    return [
+        *(Finding(FindingKind.WARNING, State.HINT, facts={"text": text}) for text in warnings),
+        *memory_maps.read_memory_map_warning(ctx),
+    ]
 
 
 def _read_crash_logs(ctx: Context) -> dict[str, str]:
@@ -196,6 +208,7 @@ def build_cluster_info(
     pod_problems: t.Mapping[str, str] = MappingProxyType({}),
     damaged_pods: t.Sequence[str] = (),
     stored_snapshot: Verdict = DONE,
+    other_findings: t.Sequence[Finding] = (),
 ) -> Result:
     """Build the result of `kaiwudb_cluster_info` from what was last read, without any further request.
 
@@ -206,6 +219,7 @@ def build_cluster_info(
         pod_problems: for each pod, why it does not start.
         damaged_pods: the pods that crash on their own files.
         stored_snapshot: whether the storage has the snapshot of the last upgrade.
+        other_findings: those that needed requests of their own.
     """
     observed = ctx.observed
     journal = ctx.observed.journal
@@ -219,28 +233,7 @@ def build_cluster_info(
     comparison_error = plan_result.get("unknown")
     shown_drift = [f"could not be compared: {comparison_error}"] if comparison_error else drift
     streams = figures.build_stream_entries(database_figures, observed)
-    data_lines = [
-        *format_replica_lines(replicas, observed),
-        *format_snapshot_lines(observed, disks, stored_snapshot),
-        *figures.format_stream_lines(streams),
-        *figures.format_statistics_lines(database_figures, disks, now),
-    ]
-    lines = format_status_lines(
-        ctx,
-        nodes,
-        health,
-        shown_drift,
-        has_active_run=has_active_run,
-        backup=backup,
-        data_lines=data_lines,
-        damaged_pods=damaged_pods,
-    )
-    if replicas.findings:
-        lines[0] += f" · TIME SERIES {replicas.answer.upper()}"
-    if any(step.get("update") for step in pending_steps):
-        lines.append("  update   playbook deploy brings objects of another release of the collection up to date")
-    lines += [f"  {line}" for line in kept_options.format_options_kept_from_earlier_runs(plan_result["kept"])]
-    return {
+    result: Result = {
         "exists": True,
         "cluster": {
             **summarize_cluster(ctx, classify_replication_state(health, observed)),
@@ -272,9 +265,37 @@ def build_cluster_info(
         "snapshot": observed.snapshot.to_result(is_stored=stored_snapshot.done) if observed.snapshot else None,
         "plan": dict(plan_result),
         "drift": drift,
-        "status": lines,
-        "msg": lines[0],
     }
+    findings = [
+        *list_findings_in_result(result, list_remedies_by_pod(observed, damaged_pods)),
+        *list_observed_findings(ctx, health, damaged_pods),
+        *other_findings,
+    ]
+    if any(step.get("update") for step in pending_steps):
+        findings.append(Finding(FindingKind.UPDATE, State.HINT, remedies=[Remedy("deploy")]))
+    data_lines = [
+        *format_replica_lines(replicas, observed),
+        *format_snapshot_lines(observed, disks, stored_snapshot),
+        *format_finding_lines(findings, "stream"),
+        *figures.format_stream_lines(streams),
+        *figures.format_statistics_lines(database_figures, disks, now),
+    ]
+    lines = format_status_lines(
+        ctx,
+        nodes,
+        health,
+        shown_drift,
+        findings,
+        has_active_run=has_active_run,
+        backup=backup,
+        data_lines=data_lines,
+    )
+    if replicas.findings:
+        lines[0] += f" · TIME SERIES {replicas.answer.upper()}"
+    lines += format_finding_lines(findings, "update", "memory")
+    lines += [f"  {line}" for line in kept_options.format_options_kept_from_earlier_runs(plan_result["kept"])]
+    result["findings"] = [finding.to_result() for finding in sort_by_severity(findings)]
+    return {**result, "status": lines, "msg": lines[0]}
 
 
 def plan_run_with_inventory_options(ctx: Context, requested: Options) -> Result:

@@ -8,31 +8,30 @@ import re
 import typing as t
 
 from ..._backup.restoring.shares import Work
-from ..._common.errors import TaskError
-from ..._common.log import log_ignored_error
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.times import format_duration
 from ..._common.wording import pluralize
 from ..context.context import Context
-from ..plan import single_replica
-from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_certificates
-from ..plan.volumes import claims
 from ..run import connection_commands
-from ..run.result import classify_replication_state, list_standing_warnings, summarize_cluster, summarize_ranges
+from ..run.result import classify_replication_state, summarize_cluster
 from ..spec.operation_names import OperationName
 from ..state import backups, other_database, sleep, workers, zone_loss
-from ..state.damaged_stores import describe_cure
 from ..state.engine_health import EngineHealth
 from ..state.journal import Operation
-from ..state.lost_majority import explain_lost_majority
-from ..state.not_serving import describe_pods_that_lost_their_data
 from ..state.observed import Observed
 from ..state.way_back import describe_kube_node_remedy
 from .condition import judge_cluster_health
+from .finding import Finding
+from .finding_lines import format_damaged_store_lines, format_finding_lines
 
 NodeEntry = t.Mapping[str, t.Any]  # a node in the result of `kaiwudb_cluster_info`
 _NODE_COLUMNS = ("pod", "id", "kubernetes_node", "zone", "volume", "size", "build", "live", "replicas", "started_at")
 _NODE_TITLES = ("pod", "id", "kubernetes node", "zone", "volume", "size", "build", "live", "replicas", "started", "")
+_CHANGED_FIELDS: t.Mapping[str, str] = {
+    OperationName.UPGRADE: "image",
+    OperationName.SCALE_IN: "replicas",
+    OperationName.SCALE_OUT: "replicas",
+}
 
 
 def format_status_lines(
@@ -40,11 +39,11 @@ def format_status_lines(
     nodes: t.Sequence[NodeEntry],
     health: EngineHealth | None,
     drift: t.Sequence[str],
+    findings: t.Sequence[Finding],
     *,
     has_active_run: bool = True,
     backup: backups.BackupState = backups.BackupState(),  # noqa: B008 - it cannot change
     data_lines: t.Sequence[str] = (),
-    damaged_pods: t.Sequence[str] = (),
 ) -> list[str]:
     """Return the status of a cluster as lines of text.
 
@@ -54,30 +53,25 @@ def format_status_lines(
     """
     observed = ctx.observed
     remedies = {pod: describe_kube_node_remedy(observed, pod) for pod in observed.expected_pods()}
-    cure = describe_cure(observed, health, damaged_pods)
-    lost_majority = "" if cure else explain_lost_majority(observed, causes_known=True)
     lag = health.describe_lag(observed) if health else ""
     return [
         _format_headline(ctx, health),
         *_format_node_table(nodes),
         *_format_other_database(observed),
-        *(f"  {'' if number else 'damaged':<9}{line}" for number, line in enumerate(cure)),
-        *([f"  majority {lost_majority}"] if lost_majority else []),
+        *format_damaged_store_lines(findings),
+        *format_finding_lines(findings, "majority"),
         *(f"  pods     {pod}: {remedy}" for pod, remedy in remedies.items() if remedy),
-        *(f"  ranges   {item['why']}" for item in (summarize_ranges(health, observed) or {}).get("stuck", ())),
+        *format_finding_lines(findings, "ranges"),
         *([f"  behind   a node is catching up with {lag}"] if lag else []),
         _format_operations_and_drift(observed, ", ".join(drift) or "none", has_active_run=has_active_run),
-        *_format_unfinished_changes(observed),
-        # pylint: disable-next=used-before-assignment
-        *([f"  copies   {copies}"] if (copies := single_replica.describe_risks_of_single_copy(observed)) else []),
-        *(f"  lost     {what}" for what in describe_pods_that_lost_their_data(observed).values()),
+        *_format_stop(observed),
+        *format_finding_lines(findings, "paused", "version", "window", "replace", "copies", "lost"),
         *_format_zone_loss(ctx, nodes, health),
-        *_format_ca_replacement(ctx),
+        *format_finding_lines(findings, "CA"),
         *backups.format_backup_state(backup, observed.at.timestamp()),
         *backups.format_cost_of_loss(backup, observed.identity_fingerprint),
         *_format_loading(ctx),
-        *(f"  volume   {line}" for line in claims.list_terminating_volume_warnings(observed)),
-        *(f"  warning  {line}" for line in list_standing_warnings(ctx)),
+        *format_finding_lines(findings, "volume", "warning"),
         *data_lines,
         *(() if observed.stopped_since else connection_commands.format_connection_commands(ctx)),
     ]
@@ -173,29 +167,11 @@ def _format_operations_and_drift(observed: Observed, drift: str, *, has_active_r
     return f"  last     {last}     running  {running}     drift  {drift}"
 
 
-def _format_unfinished_changes(observed: Observed) -> t.Iterator[str]:
-    """Yield a status line for each change that was begun and not finished, such as a pause or a maintenance."""
-    held, window = observed.journal.unfinalized, observed.journal.window
-    if observed.stopped_since:
-        costs = sleep.describe_costs_of_stopped_cluster(observed)
-        yield f"  stopped  Run playbook start to start it with the same data. {costs}"
-    if observed.paused_by:
-        yield f"  paused   {observed.paused_by}. To allow changes again, run playbook pause with -e kaiwudb_pause=false"
-    if held and held.get("set", True):
-        image = held.get("image")
-        downgrade = f" A downgrade to {image} is possible until playbook finalize has run." if image else ""
-        yield f"  version  held at {held.get('version')} since {held.get('since') or '?'}.{downgrade}"
-    elif held:
-        version = held.get("version")
-        yield f"  version  {version} is no longer held. The database raises it when all nodes run the same release."
-    if window:
-        yield (
-            f"  window   {window.get('node')} in maintenance since {window.get('since')}, {window.get('who')}: "
-            f"server.time_until_store_dead {window.get('raised')}, was {window.get('was')}"
-        )
-    for pod, replacement in sorted(observed.journal.replacing.items()):
-        begun = f"{replacement.get('who')} began at {replacement.get('since')}"
-        yield f"  replace  {pod}: the replacement that {begun} is incomplete. Run playbook replace_node again."
+def _format_stop(observed: Observed) -> list[str]:
+    if not observed.stopped_since:
+        return []
+    costs = sleep.describe_costs_of_stopped_cluster(observed)
+    return [f"  stopped  Run playbook start to start it with the same data. {costs}"]
 
 
 def format_data_kept_after_removal(observed: Observed) -> list[str]:
@@ -211,26 +187,6 @@ def format_data_kept_after_removal(observed: Observed) -> list[str]:
     ]
 
 
-def _format_ca_replacement(ctx: Context) -> list[str]:
-    """Return the status line about the replacement of the CA; [] if no CA is being replaced."""
-    if not ctx.spec.is_secure or ctx.observed.secret_denied:
-        return []
-    try:
-        steps = plan_certificates(ctx.spec, ctx.observed, {})
-    except TaskError:  # the plan reports this error
-        log_ignored_error()
-        return []
-    waiting = {step.subject for step in steps if step.operation == OperationName.FINALIZE}
-    if "replace" in waiting:
-        is_trusted = all(step.subject != "trust" for step in steps)
-        day = f"{calculate_time_of_automatic_ca_switch(ctx.observed, is_new_ca_trusted=is_trusted):%Y-%m-%d}"
-        advice = "To use them at once, run playbook finalize"
-        return [f"  CA       deploy uses the certificates of the new CA from {day} on. {advice}"]
-    if "distrust" not in waiting:
-        return []
-    return ["  CA       the old one is still trusted. When all applications have the new ca.crt, run playbook finalize"]
-
-
 def _format_past_operation(operation: Operation) -> str:
     """Return a past operation as text: `upgrade 3.2.1 → 3.2.2 done, 41 s, 2026-11-23T09:12:00Z, ann`."""
     what = " ".join(filter(None, (operation.name, format_operation_change(operation), operation.outcome)))
@@ -240,7 +196,7 @@ def _format_past_operation(operation: Operation) -> str:
 
 def format_operation_change(operation: Operation) -> str:
     """Return the image or number of nodes before and after an operation, such as `3.2.1 → 3.2.2`; "" if equal."""
-    field = {"upgrade": "image", "scale_in": "replicas", "scale_out": "replicas"}.get(operation.name, "")
+    field = _CHANGED_FIELDS.get(operation.name, "")
     before, after = str(operation.was.get(field) or ""), str(getattr(operation, field, None) or "")
     if not before or not after or before == after:
         return ""

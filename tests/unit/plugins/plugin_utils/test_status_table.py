@@ -8,7 +8,7 @@ from datetime import datetime, timezone
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.tables import measure_display_width
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import document
-from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.status_table import format_status
+from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils import status_table
 
 from tests.support.cluster import pages
 
@@ -36,6 +36,11 @@ def cluster_info(name="kw", *, ready=3, operation=None, interrupted=False, **clu
         "drift": [],
         "status": [f"{name}   KaiwuDB V3.2.1", "  SQL"],
     }
+
+
+def format_status(results, *arguments):
+    with_findings = {host: pages.add_findings(item) if "exists" in item else item for host, item in results.items()}
+    return status_table.format_status(with_findings, *arguments)
 
 
 STOPPED = cluster_info(nodes_live=None, ranges=None, ready=0, stopped="2026-12-21T20:00:00Z by ann")

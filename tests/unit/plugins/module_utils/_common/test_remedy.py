@@ -27,7 +27,15 @@ def test_awx_gets_a_job_template_but_its_report_a_command(monkeypatch):
 
 @pytest.mark.parametrize(
     ("value", "read"),
-    [(False, "false"), (4, "4"), ("daily 02:30", "daily 02:30"), (["--a=b"], ["--a=b"]), ({"A": "b"}, {"A": "b"})],
+    [
+        ("SET a.b = 0", "SET a.b = 0"),
+        ("it's so", "it's so"),
+        (False, "false"),
+        (4, "4"),
+        ("daily 02:30", "daily 02:30"),
+        (["--a=b"], ["--a=b"]),
+        ({"A": "b"}, {"A": "b"}),
+    ],
 )
 def test_ansible_reads_the_value_from_the_command(value, read):
     argument = shlex.split(Remedy("deploy", {"x": value}).format_command())[-1]

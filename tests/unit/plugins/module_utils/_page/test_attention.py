@@ -4,7 +4,12 @@
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.finding import FindingKind
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.findings import (
+    list_remedies_to_continue,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import attention
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.words import WORDS
 
 from tests.support.cluster import pages
 
@@ -27,7 +32,6 @@ END_MAINTENANCE = "maintain_node -e kaiwudb_kubernetes_node=w1 -e kaiwudb_mainte
         ({"journal": {"unfinalized": {"version": "20.1", "set": False}}}, []),
         ({"journal": {"window": {"node": "w1"}}}, [("warning", "window", END_MAINTENANCE)]),
         ({"journal": {"replacing": {"kw-1": {}}}}, [("warning", "replacing", "replace_node -e kaiwudb_node=kw-1")]),
-        ({"status": ["kw", "  CA       old", "  volume   gone"]}, [("hint", "ca_before", "finalize"), ("hint", "volume", "")]),
         ({"disks": {"days_left": 29, "full_at": pages.NOW}}, [("warning", "disks_fill", SCALE_OUT)]),
         ({"disks": {"days_left": 30, "full_at": pages.NOW}}, []),
         ({"time_series": [SILENT | {"newest": None}]}, [("warning", "table_empty", "")]),
@@ -39,7 +43,7 @@ END_MAINTENANCE = "maintain_node -e kaiwudb_kubernetes_node=w1 -e kaiwudb_mainte
     ],
 )  # fmt: skip
 def test_each_concern_has_a_severity_and_a_playbook(cluster_info, concerns):
-    found = attention.find_problems_and_hints(cluster_info, [])
+    found = attention.list_concerns(pages.add_findings(cluster_info))
     assert [(item["state"], item["code"], item["remedy"]) for item in found] == concerns
 
 
@@ -61,14 +65,14 @@ def test_node_with_a_problem_gets_a_playbook_only_if_it_may_be_lost(changes, cod
 
 def test_attention_items_have_the_number_of_further_silent_tables_and_the_day_when_disks_are_full():
     info = {"time_series": [SILENT] * 7, "disks": {"days_left": 9, "full_at": "2026-12-30T10:00:00Z"}}
-    figures = {item["code"]: item["figures"] for item in attention.find_problems_and_hints(info, [])}
+    figures = {item["code"]: item["figures"] for item in attention.list_concerns(pages.add_findings(info))}
     assert (figures["tables_silent"], figures["disks_fill"]) == ({"tables": 2}, {"days": 9, "day": "2026-12-30"})
 
 
 @pytest.mark.parametrize(("tables", "listed"), [("abcde", "a, b, c, d, e"), ("abcdef", "a, b, c, d, e …")])
 def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables, listed):
-    stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "remedy": ""}
-    assert attention.find_problems_and_hints({"ranges": {"stuck": [stuck]}}, [])[0]["figures"]["tables"] == listed
+    stuck = {"tables": list(tables), "cause": "disks_full", "setting": "", "value": "", "why": ""}
+    assert attention.list_concerns(pages.add_findings({"ranges": {"stuck": [stuck]}}))[0]["figures"]["tables"] == listed
 
 
 @pytest.mark.parametrize(
@@ -85,4 +89,8 @@ def test_attention_item_for_stuck_ranges_lists_at_most_five_tables(tables, liste
 )
 def test_suggested_playbook_for_an_interrupted_operation_has_the_options_of_its_journal_entry(operation, playbook):
     """The cluster has five pods at present."""
-    assert attention.suggest_playbook_to_continue(operation, 5) == playbook
+    assert attention.format_first_remedy(list_remedies_to_continue(operation, 5)) == playbook
+
+
+def test_page_has_words_for_each_kind_of_finding_that_it_shows():
+    assert set(FindingKind) - attention.KINDS_WITHOUT_CONCERN <= set(WORDS)

@@ -245,11 +245,12 @@ def test_state_line_of_the_page_shows_the_worst_problem_and_the_number_of_others
 
 
 def test_problems_on_the_page_begin_with_overall_health_and_are_empty_if_healthy_or_stopped():
-    verdict, pod = health.describe_cluster_problems(pages.info(down=4, away=False))
+    verdict, pod = health.describe_cluster_problems(pages.add_findings(pages.info(down=4, away=False)))
     assert verdict.startswith("4 of 5 nodes live; 118 ranges ") and pod.startswith("orders-4 ")
     stopped = pages.info()
     stopped["cluster"]["stopped"] = "09:00 by ann"
-    assert health.describe_cluster_problems(stopped) == health.describe_cluster_problems(pages.info()) == []
+    assert health.describe_cluster_problems(pages.add_findings(stopped)) == []
+    assert health.describe_cluster_problems(pages.add_findings(pages.info())) == []
 
 
 def test_page_shows_the_image_as_version_if_no_node_reports_one():
@@ -291,7 +292,7 @@ def test_long_operation_shows_three_steps_around_the_current_one_and_folds_the_o
 def test_page_shows_the_command_that_continues_an_interrupted_operation():
     operation = {"name": "upgrade", "who": "ann", "since": pages.ago(900), "image": "kwdb/kwdb:3.2.2"}
     info = pages.info(journal={"operation": operation, "history": []})
-    command = "ansible-playbook -i fleet.yml kaiwudb.kubernetes.upgrade --limit eu -e kaiwudb_image=kwdb/kwdb:3.2.2"
+    command = "ansible-playbook -i fleet.yml --limit eu kaiwudb.kubernetes.upgrade -e kaiwudb_image=kwdb/kwdb:3.2.2"
     assert command in page_text(info, work=pages.running_upgrade(stopped=True))
 
 
@@ -337,7 +338,9 @@ def test_page_of_a_hundred_clusters_is_small_and_fast():
 def test_page_marks_the_bar_of_a_disk_that_is_85_percent_full_and_shows_the_scale_command():
     info = pages.info(nodes=3)
     info["stores"][0]["available"] = 75 * 1024**3  # of 500 GiB
-    assert "scale --limit eu -e kaiwudb_replicas=4 --check" in page_text(info) and '"bar full"' in page_html(info)
+    assert "--limit eu kaiwudb.kubernetes.scale -e kaiwudb_replicas=4 --check" in page_text(
+        info
+    ) and '"bar full"' in page_html(info)
 
 
 def test_page_shows_the_volume_size_and_no_node_id_for_a_pod_that_has_not_joined():

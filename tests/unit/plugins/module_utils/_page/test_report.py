@@ -20,8 +20,8 @@ def test_report_on_a_healthy_single_node_cluster_has_a_headline_in_the_singular(
 
 def test_report_warns_of_failed_and_overdue_backups():
     backup = pages.BACKUP | {"failed": pages.ago(6 * 3600), "why": "Access Denied.", "overdue": 18000}
-    report = pages.build_report(pages.info(backup=backup, status=["orders", "  backup   there is none yet"]))
-    assert report["backup"] == "there is none yet"
+    report = pages.build_report(pages.info(backup=backup))
+    assert report["backup"] == "there is none yet; A NEW ONE IS 5 h OVERDUE"
     failed, overdue = report["warnings"]
     assert failed.endswith(" 6 h ago: Access Denied.") and " 5 h overdue" in overdue
 

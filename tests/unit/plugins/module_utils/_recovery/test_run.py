@@ -18,10 +18,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     Rebuild,
     omit_options_that_wait,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.findings import list_findings_in_result
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.secrets import decode_secret
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.attention import find_problems_and_hints
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.logins import plan_logins
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.old_cluster import (
     refuse_answering_old_cluster,
@@ -101,7 +101,7 @@ def test_status_and_page_say_how_far_back_the_data_reaches(world, age, end, conc
     world.apply(replace(LOADING, recorded=time.time() - age).to_configmap(NAMES))
     info = read_cluster_info(world, KW, ModuleCall())
     assert f"40 % of the history is loaded, all values back to 2026-10-01T00:00:00Z; {end}" in "".join(info["status"])
-    assert {item["code"] for item in find_problems_and_hints(info, [])} >= {concern, "history_reaches"}
+    assert {item.kind for item in list_findings_in_result(info, {})} >= {concern, "history_reaches"}
 
 
 def test_deploy_during_a_rebuild_starts_no_backups_and_says_so(world):

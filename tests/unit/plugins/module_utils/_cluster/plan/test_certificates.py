@@ -16,11 +16,12 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.step_kinds import Kind
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import certificates, manifests, names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import Verdict
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status_lines import format_status_lines
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import certificates as steps
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import UTC_FORMAT
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.profiles import PROFILES
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube import secrets
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.attention import list_concerns
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language import Translator
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls import checks
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._tls.certificates import (
     CertificateError,
@@ -34,6 +35,7 @@ from tests.support.cluster.factories import NAMES, ids, live, observed, spec, sp
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import context, failure, refused
 from tests.support.cluster.single_steps import existing_objects
+from tests.support.cluster.statuses import build_status
 
 CA = certificates.CA
 NOW = datetime(2026, 12, 17, 9, 0, tzinfo=timezone.utc)
@@ -85,7 +87,7 @@ def app_user_steps(cluster, changes=None):
 
 
 def status_lines(cluster, **requested):
-    return format_status_lines(context(Client(Clock()), cluster, spec_for(cluster, **requested)), [], None, [])
+    return build_status(context(Client(Clock()), cluster, spec_for(cluster, **requested)))["status"]
 
 
 def test_certificate_step_creates_a_certificate_of_root_for_client_authentication_only():
@@ -291,6 +293,18 @@ def test_validity_of_generated_certificates_is_in_the_headline_of_the_status(day
 def test_status_names_the_day_from_which_the_new_ca_is_used(days, shown):
     lines = status_lines(cluster_with_provided_files(TRUSTING_BOTH, days, since=2), **PROVIDED)
     assert [shown in line for line in lines if line.startswith("  CA")] == [True]
+
+
+@pytest.mark.parametrize(("days", "code", "remedy"), [(30, "new_ca_waits", ""), (300, "ca_before", "finalize")])
+def test_report_offers_finalize_only_when_the_new_ca_is_in_use_and_names_its_condition(days, code, remedy):
+    cluster = cluster_with_provided_files(TRUSTING_BOTH, days, since=2)
+    info = build_status(context(Client(Clock()), cluster, spec_for(cluster, **PROVIDED)))
+    [concern] = [item for item in list_concerns(info) if item["code"] in ("new_ca_waits", "ca_before")]
+    assert (concern["code"], concern["remedy"]) == (code, remedy)
+    for language in ("en", "zh"):
+        sentence = Translator(language).translate_sentence(concern)
+        assert "ca.crt" in sentence
+        assert (f"{day(243):%Y-%m-%d}" in sentence) is (code == "new_ca_waits")
 
 
 # ---- steps

@@ -3,17 +3,21 @@
 """Nodes that crash on their own files are told from other crashes, and get the cure that keeps most data."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.damaged_stores import (
-    describe_cure,
-    has_damaged_store,
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.damaged_stores import has_damaged_store
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.finding_lines import (
+    format_damaged_store_lines,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.observed_findings import (
+    list_observed_findings,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import find_crash_cause
 
 from tests.support.cluster.factories import NEW, engine_health, live, pod, ranges, spec
+from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.living_world import LivingWorld
-from tests.support.cluster.runs import KW
+from tests.support.cluster.runs import KW, context
 
 # From KWDB 3.2.1, after a power failure.
 LOG = """panic: failed create tsEngine, err: open TSEngineImpl Error!
@@ -57,7 +61,8 @@ def test_store_counts_as_damaged_only_if_nothing_else_explains_repeated_crashes(
     ],
 )
 def test_cure_is_a_rebuild_only_if_a_range_has_lost_its_majority(cluster, health, damaged, playbooks):
-    commands = describe_cure(cluster, health, damaged)[1:]
+    findings = list_observed_findings(context(Client(Clock()), cluster), health, damaged)
+    commands = format_damaged_store_lines(findings)[1:]
     assert [command.split()[1].rpartition(".")[2] for command in commands] == playbooks
     assert all("kaiwudb_volumes=archive" in command for command in commands if "rebuild" not in command)
 

@@ -19,7 +19,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     find_stuck_ranges,
     list_tables_sharing_range,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission, wait_for_replicas
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page import attention
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language import Translator
@@ -27,6 +26,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.language 
 from tests.support.cluster.factories import Engine, engine_health, gate_sentence, live, range_row, row, store
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.runs import context, failure
+from tests.support.cluster.statuses import build_status
 
 TABLES = ("plant.states", "shop.events")
 UNSPLIT = {SPLIT_INTERVAL: "10", REPLACE_DEAD: "true"}
@@ -98,10 +98,11 @@ def test_cause_of_a_stuck_range_is_shown_by_status_gate_and_page():
     assert says.startswith("Range 75 (plant.states, shop.events) ") and f"{SPLIT_INTERVAL} is 10. " in says
     assert says.endswith(f" sql -e \"kaiwudb_query='SET CLUSTER SETTING {SPLIT_INTERVAL} = 0'\".")
     ctx = context(Client(Clock()), snapshot)
-    lines = status.format_status_lines(ctx, status.build_node_entries(snapshot, {}), STUCK, [])
+    info = build_status(ctx, STUCK)
+    lines = info["status"]
     assert f"  ranges   {says}" in lines and "1 under-replicated" in lines[0]
     assert says in gate_sentence(disruption.check_before_disruption(snapshot, STUCK, None), "ranges_underreplicated")
-    (concern,) = attention.find_problems_and_hints({"ranges": result.summarize_ranges(STUCK, snapshot)}, [])
+    concern = attention.list_concerns(info)[0]
     for code, word in (("en", "no further replicas"), ("zh", "不再创建更多副本")):
         sentence = Translator(code).translate_sentence(concern)
         assert word in sentence and "plant.states, shop.events" in sentence

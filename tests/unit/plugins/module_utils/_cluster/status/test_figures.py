@@ -156,7 +156,7 @@ def test_status_shows_disks_time_series_and_errors():
         "size": 42086, "kept_for": 30 * DAY, "silent": True, "asked": True,
     }  # fmt: skip
     assert result["disks"]["full_at"][:10] == "2027-03-15" and result["disks"]["days_left"] == 82
-    (problem,) = describe_cluster_problems(pages.info(**result))
+    (problem,) = describe_cluster_problems(pages.add_findings(pages.info(**result)))
     assert "plant.states" in problem
 
 

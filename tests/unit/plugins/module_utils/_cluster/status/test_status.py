@@ -18,7 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run.re
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import manifests, names, volume_manifests
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups, store_identity
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import observed_findings, status
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status import status_lines as status_text
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.figures import Figures
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
@@ -48,12 +48,13 @@ from tests.support.cluster.factories import (
 from tests.support.cluster.fakes import Client, Clock
 from tests.support.cluster.living_world import LivingWorld
 from tests.support.cluster.runs import KW, context, run_once
+from tests.support.cluster.statuses import build_status
 from tests.support.cluster.volume_factories import with_metadata
 
 
 def status_lines(cluster, health=None, drift=(), **requested):
     ctx = context(Client(Clock()), cluster, spec(**requested))
-    return status.format_status_lines(ctx, status.build_node_entries(cluster, {"w1": "a"}), health, drift)
+    return build_status(ctx, health, drift)["status"]
 
 
 def lines_beginning_with(word, cluster, **requested):
@@ -79,7 +80,7 @@ def test_commands_in_the_status_fit_ports_login_and_context_of_the_cluster():
     client = Client(Clock())
     client.context = "my lab"
     ctx = context(client, cluster, spec(**options))
-    lines = [line.strip() for line in status.format_status_lines(ctx, [], None, [])]
+    lines = [line.strip() for line in build_status(ctx)["status"]]
     kubectl = "kubectl --context 'my lab' -n db"
     shell = f"{kubectl} exec -it kw-1 -- /kaiwudb/bin/kwbase sql --certs-dir=/kaiwudb/certs --host=localhost:5432"
     assert shell in lines and f"{kubectl} port-forward service/kw-public 5432 9090" in lines
@@ -115,7 +116,7 @@ def test_status_shows_nodes_operations_and_connection_commands():
         removed_row(9, gossiped_replicas=3),
     ]
     cluster = live(nodes=rows, journal=working, pods=[pod(0), pod(1, ready=False), pod(2)])
-    lines = status_lines(cluster, engine_health(ranges((1, 2, 7), 4)), ["settle"])
+    lines = status_lines(cluster, engine_health(ranges((1, 7, 9), 4)), ["settle"])
     ranges_lack = "ranges 4, 0 unavailable, 4 under-replicated"
     assert lines[0] == f"kw   KaiwuDB V3.2.1 · 1 of 3 nodes live, plus 1 leaving · {ranges_lack} · insecure (!)"
     head, first, second, third, podless = (" ".join(line.split()) for line in lines[1:6])
@@ -273,9 +274,9 @@ def test_status_reads_the_log_of_a_crashed_pod_and_the_events_of_one_that_never_
 @pytest.mark.parametrize(("phases", "day"), [("replace distrust", "2027-01-01"), ("trust replace", "2027-01-08")])
 def test_status_names_a_later_day_for_the_new_ca_if_pods_do_not_trust_it_yet(monkeypatch, phases, day):
     steps = [SimpleNamespace(subject=phase, operation="finalize") for phase in phases.split()]
-    monkeypatch.setattr(status_text, "plan_certificates", lambda *_state: steps)
+    monkeypatch.setattr(observed_findings, "plan_certificates", lambda *_state: steps)
     monkeypatch.setattr(
-        status_text,
+        observed_findings,
         "calculate_time_of_automatic_ca_switch",
         lambda _observed, is_new_ca_trusted: date(2027, 1, 1 if is_new_ca_trusted else 8),
     )
