@@ -87,7 +87,19 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         if namesakes:
             explanation += f". Backups of other clusters with the same name do not count: {', '.join(namesakes)}"
         raise TaskError(explanation, Reason.BACKUP_TOO_OLD, "Check the backup schedule and its last job.", **result)
-    return result | {"msg": msg, "warnings": [*hidden, *unreadable.values()]}
+    overdue = _warn_of_overdue_backup_of_all_databases(complete, limits[0])
+    return result | {"msg": msg, "warnings": [*hidden, *overdue, *unreadable.values()]}
+
+
+def _warn_of_overdue_backup_of_all_databases(complete: t.Sequence[Summary], max_age: float | None) -> list[str]:
+    """Return a warning if only a backup of some databases meets `max_age`, where earlier backups had all of them."""
+    newest = backup_files.find_newest_backup_of_whole_databases(
+        backup for backup in complete if not backup.selected_databases_or_tables
+    )
+    if max_age is None or newest is None or time.time() - newest.seconds <= max_age:
+        return []
+    age = format_rounded_duration(time.time() - newest.seconds)
+    return [f"The newest backup of all databases is {age} old, and later ones have only some. Back up all databases."]
 
 
 def _warn_of_hidden_backups(

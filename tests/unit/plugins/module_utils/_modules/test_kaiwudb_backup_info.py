@@ -63,6 +63,21 @@ def test_module_fails_if_the_newest_backup_is_too_old_or_missing(tmp_path, optio
         run_module(tmp_path, **options)
 
 
+@pytest.mark.parametrize(
+    ("hours_since_full_backups", "max_age", "warns"),
+    [([72], "26h", True), ([72, 5], "26h", False), ([], "26h", False), ([72], None, False)],
+)
+def test_backup_of_one_database_does_not_hide_that_the_others_are_overdue(
+    tmp_path, hours_since_full_backups, max_age, warns
+):
+    directory, now = Directory(str(tmp_path)), int(time.time() / HOUR)
+    for hours in hours_since_full_backups:
+        create_backup(directory, now - hours)
+    create_backup(directory, now - 1, asked={"databases": ["shop"]})
+    warnings = run_module(tmp_path, cluster="orders", max_age=max_age)["warnings"]
+    assert ["all databases is 3 days old" in warning for warning in warnings] == [True] * warns
+
+
 def test_list_of_backups_names_the_other_clusters_if_the_location_has_none_of_this_one(tmp_path):
     create_backups(tmp_path)
     assert re.search("of crm.* of orders", run_module(tmp_path, cluster="crm")["msg"])
