@@ -80,7 +80,13 @@ def follow_page(plant, source):
     }.items():
         text = text.replace(theirs, str(ours))
     small = {"kaiwudb_resources": {}, "kaiwudb_cache": "256MiB", "kaiwudb_max_sql_memory": "512MiB"}
-    (place.home / "lab.json").write_text(json.dumps({"vault_backup_key": KEY, **small}))
+    certs = place.home / "certs"
+    vault = {
+        "vault_backup_key": KEY,
+        "vault_ca_certificate": (certs / "ca.crt").read_text(),
+        "vault_ca_key": (certs / "ca.key").read_text(),
+    }
+    (place.home / "lab.json").write_text(json.dumps(vault | small))
     blocks = BLOCK.findall(adapt_to_lab(text, place))
     for _language, title, block in blocks:
         if title:

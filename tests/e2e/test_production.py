@@ -2,13 +2,14 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Deploys the inventory of the production checklist, and runs the commands of that page."""
 
+import re
 import shlex
-import subprocess
 
 import pytest
 
 from tests.lab.apiserver.custom_kinds import PROMETHEUS_OPERATOR, custom_kinds
 from tests.lab.runner import database
+from tests.support.background import output_of
 from tests.support.backup.company_bucket import CompanyBucket
 from tests.support.kind.controller_image import build_python_image
 from tests.support.kind.kindlab import REPO, find_own_address, kubectl, until, workers
@@ -50,7 +51,7 @@ def read_blocks(place, bucket):
         "https://minio.example.com": bucket["s3_endpoint"],
         "YOUR-ACCESS-KEY": bucket["s3_access_key"],
         "YOUR-SECRET-KEY": bucket["s3_secret_key"],
-        "YOUR-KEY": KEY,
+        "openssl rand -base64 30": f"echo {KEY}",
     }.items():
         text = text.replace(theirs, ours)
     return BLOCK.findall(adapt_to_lab(text, place))
@@ -58,14 +59,14 @@ def read_blocks(place, bucket):
 
 def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(place, bucket):
     blocks = read_blocks(place, bucket)
-    (place.home / "host_vars").mkdir()
     for _language, title, block in blocks:
         if title:
             (place.home / title).write_text(block, encoding="utf-8")
-    (place.home / "password").write_text("of the vault")
-    password = "--vault-password-file=password"
-    subprocess.run(["ansible-vault", "encrypt", password, "host_vars/orders.yml"], cwd=place.home, check=True)
-    deployment, verification, daily_job = (block for language, _title, block in blocks if language == "bash")
+    (place.home / ".vault-password").write_text("of the vault")
+    password = "--vault-password-file=.vault-password"
+    commands = [block for language, _title, block in blocks if language == "bash"]
+    bucket_keys, backup_key, deployment, verification, _daily_job = commands  # test_daily_job.py runs the last
+    output_of("bash", "-ec", bucket_keys + backup_key, cwd=place.home, env=place.environment(HOME=str(place.home)))
     status = deployment.splitlines()[-1]
 
     def run(block):
@@ -85,4 +86,5 @@ def test_checklist_gives_a_durable_monitored_cluster_with_a_verified_backup(plac
     assert "using backup orders-" in output
     assert "kaiwudb_backup_key opens it" in output
     until("every range has its replicas", lambda: " 0 under-replicated" in run(status), 300, 2)
-    assert run(daily_job).count("changed=0") == 2
+    daily_job = re.findall(r'ansible-playbook "\$@" .*', (place.home / "kustomization.yml").read_text())
+    assert run("\n".join(daily_job).replace('"$@"', "-i inventory.yml")).count("changed=0") == 2
