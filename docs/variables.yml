@@ -207,7 +207,7 @@ sections:
       kaiwudb_single_node:
         zh: 单节点模式，没有副本。
       kaiwudb_single_replica:
-        zh: 多节点[单副本模式](sizing.md#单副本集群)：写入更快，但不能容错，也不能缩容。
+        zh: 多节点[单副本模式](limits.md#单副本集群)：写入更快，但不能容错，也不能缩容。
       kaiwudb_storage_size:
         zh: 每个节点的存储卷容量，如 `500Gi`。可以[扩容](disks.md#存储卷扩容)，动态卷也可以[换成更小的](disks.md#存储类迁移)。
       kaiwudb_storage_limit:
