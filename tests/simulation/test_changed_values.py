@@ -64,10 +64,10 @@ VALUES = {
     "outside_port": 30003, "outside_annotations": LABEL, "network_policy": False, "sql_clients": CLIENTS,
     "http_clients": CLIENTS, "monitoring": "annotations", "monitoring_labels": LABEL, "backup_schedule": "hourly",
     "backup_image": "python:3.12", "backup_claim": "backups", "backup_account_annotations": LABEL,
-    "backup_resources": {"limits": {"cpu": "1"}}, "paused": True,
+    "backup_resources": {"limits": {"cpu": "1"}}, "backup_options": BUCKET | {"keep": 3}, "paused": True,
 }  # fmt: skip
-# Each run compares these with the database or with the schedule; see test_sql_objects.py and test_backup_schedule.py.
-DECLARED = {"users", "databases", "grants", "settings", "zones", "streams", "backup_options"}
+# Each run compares these with the database. The tests of _sql/objects and the histories change their values.
+DECLARED = {"users", "databases", "grants", "settings", "zones", "streams"}
 # These say which cluster is meant, and what this run or a later one may do.
 NO_PROPERTY = {
     "name", "namespace", "create_namespace", "volumes", "deletion_protection", "operations", "defer", "confirm", "forget",
@@ -77,7 +77,8 @@ NO_PROPERTY = {
 
 # The options of each cluster, and the options that behave differently there than in the plain one.
 CLUSTERS = {
-    "plain": ({}, " ".join(name for name in VALUES if name != "backup_schedule")),
+    # A schedule needs a location. Without a schedule, the options of backups are for playbook backup.
+    "plain": ({}, " ".join(name for name in VALUES if name not in ("backup_schedule", "backup_options"))),
     "secure": (SECURE, "certificate_days ca_certificate ca_key outside_hosts network_policy sql_clients http_clients"),
     "own_ca": (SECURE | WITH_OWN_CA, "ca_key"),
     "provided": ({"security": "provided", "certificates_secret": "mine"}, "certificate_days ca_certificate ca_since"),
@@ -91,7 +92,8 @@ CLUSTERS = {
     }, "cpu memory locality priority_class"),
     "open": ({
         "outside": "loadbalancer", "ui": "nodeport", "backup_schedule": "daily 02:30", "backup_options": BUCKET,
-    }, "ui_node_port outside_sources outside_port outside_annotations backup_schedule backup_image backup_resources"),
+    }, "ui_node_port outside_sources outside_port outside_annotations backup_schedule backup_image backup_resources "
+       "backup_options backup_account_annotations"),
 }  # fmt: skip
 _states = {}
 
@@ -154,7 +156,17 @@ def test_changed_value_takes_effect_or_is_named(clock, cluster, option):
         assert list_naming(option, [error.msg])
         assert describe(world) == before
         return
-    assert list_naming(option, warnings) or describe(world) != before
+    is_explained = any(warning.startswith(f"kw: {option} ") for warning in warnings)
+    assert is_explained or describe(world) != before, warnings
+
+
+@pytest.mark.parametrize("cluster", CLUSTERS)
+def test_unchanged_values_have_no_effect_that_could_pass_for_that_of_a_changed_one(clock, cluster):
+    options = CLUSTERS[cluster][0]
+    world = create_cluster(clock, options)
+    before = describe(world)
+    deploy(world, options)
+    assert describe(world) == before
 
 
 def test_recorded_value_without_effect_is_named_only_once(clock):
