@@ -65,7 +65,7 @@ playbooks:
   sql:
     reads: [CLUSTER, query, database, sql_file, sql_csv_file, sql_unless, sql_transport, sql_single_transaction, sql_statement_timeout]
   start:
-    reads: [CLUSTER, WAITS, waive]
+    reads: [CLUSTER, WAITS, waive, durability]
     state: started
   status: {reads: [CLUSTER, DESCRIBING, SCHEDULE, s3_*, alert, details, max_silence]}
   stop:

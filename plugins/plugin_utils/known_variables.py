@@ -474,7 +474,7 @@ READ_BY = {
         sql_statement_timeout sql_transport sql_unless strict validate_certs
     """),
     "start": _add_prefix("""
-        api_key ca_cert client_cert client_key context expect_server host hosts in_cluster kubeconfig
+        api_key ca_cert client_cert client_key context durability expect_server host hosts in_cluster kubeconfig
         max_fail_percentage max_runtime name namespace proxy python serial strict validate_certs wait_timeout waive
     """),
     "status": _add_prefix("""

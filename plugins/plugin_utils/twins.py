@@ -19,7 +19,7 @@ _PLACE = tuple(f"kaiwudb_{name}" for name in ("namespace", "context", "kubeconfi
 def explain_twins(variables: Values, reader: VariableReader) -> list[str]:
     """Return a warning for each cluster that has several hosts. Only the first host looks, as it reads all others."""
     host = variables.get("inventory_hostname")
-    hosts = variables.get("ansible_play_hosts") or ()
+    hosts: list[str] = variables.get("ansible_play_hosts") or []
     if len(hosts) < 2 or host != hosts[0]:
         return []
     hostvars = variables["hostvars"]

@@ -27,7 +27,7 @@ def find_in_templates(value):
         return find_in_templates([item for key, item in value.items() if key != "name" or "{{" in item])
     if isinstance(value, list):
         return {name for item in value for name in find_in_templates(item)}
-    return set(re.findall(r"\bkaiwudb_\w+", str(value)))
+    return set(re.findall(r"\bkaiwudb_\w+\b(?!=)", str(value)))  # NAME=VALUE is advice in a message
 
 
 def find_in_module_call(task, module):
