@@ -34,6 +34,7 @@ from tests.support.cluster.living_world import LivingWorld, as_if_connected
 from tests.support.cluster.runs import KW, killed, refused, run_once
 from tests.support.cluster.stories import NEW, NEWER
 from tests.support.cluster.world import SERIES_DEFAULTS
+from tests.support.samples import sample_cases
 
 YESTERDAY = datetime.now(timezone.utc) - timedelta(days=1)
 OWN_CA, OTHER_CA = (create_ca(name, days=3650, now=YESTERDAY) for name in ("own", "other"))
@@ -143,9 +144,11 @@ def test_each_option_has_a_case():
     assert sorted([*VALUES, *DECLARED, *NO_PROPERTY]) == sorted(BY_NAME)
 
 
-@pytest.mark.parametrize(("cluster", "option"), [
-    (cluster, option) for cluster, (_options, names) in CLUSTERS.items() for option in names.split()
-])  # fmt: skip
+def list_cases():
+    return [pytest.param(cluster, option) for cluster, (_given, names) in CLUSTERS.items() for option in names.split()]
+
+
+@pytest.mark.parametrize(("cluster", "option"), sample_cases(list_cases(), 15))
 def test_changed_value_takes_effect_or_is_named(clock, cluster, option):
     options = CLUSTERS[cluster][0]
     world = create_cluster(clock, options)
@@ -160,6 +163,7 @@ def test_changed_value_takes_effect_or_is_named(clock, cluster, option):
     assert is_explained or describe(world) != before, warnings
 
 
+@pytest.mark.exhaustive
 @pytest.mark.parametrize("cluster", CLUSTERS)
 def test_unchanged_values_have_no_effect_that_could_pass_for_that_of_a_changed_one(clock, cluster):
     options = CLUSTERS[cluster][0]
