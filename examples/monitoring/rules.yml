@@ -4,11 +4,43 @@
 groups:
   - name: kaiwudb
     rules:
+      - alert: KaiwuDBDown
+        expr: (max by (cluster, namespace, app_kubernetes_io_instance) (last_over_time(up{app_kubernetes_io_name="kaiwudb"}[1h]))
+          or (max by (cluster, namespace, app_kubernetes_io_instance) (label_replace(kube_statefulset_replicas{},
+          "app_kubernetes_io_instance", "$1", "statefulset", "(.+)")) and on
+          (cluster, namespace, app_kubernetes_io_instance) last_over_time(up{app_kubernetes_io_name="kaiwudb"}[1d])))
+          unless on (cluster, namespace, app_kubernetes_io_instance) up{app_kubernetes_io_name="kaiwudb"}
+          == 1 unless (max by (cluster, namespace, app_kubernetes_io_instance)
+          (label_replace(max_over_time(timestamp(kube_statefulset_replicas{}
+          == 0)[10m:10s]) or kube_statefulset_created{} > time() - 600, "app_kubernetes_io_instance",
+          "$1", "statefulset", "(.+)")) unless max by (cluster, namespace, app_kubernetes_io_instance)
+          (label_replace(max_over_time(timestamp(kube_statefulset_replicas{}
+          == 0)[10m:10s]) or kube_statefulset_created{} > time() - 600, "app_kubernetes_io_instance",
+          "$1", "statefulset", "(.+)")) < max by (cluster, namespace, app_kubernetes_io_instance)
+          (max_over_time(timestamp(liveness_livenodes{app_kubernetes_io_name="kaiwudb"}
+          > 0)[10m:10s])))
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.app_kubernetes_io_instance }} in {{ $labels.namespace
+            }}{{ with $labels.cluster }} of {{ . }}{{ end }}: no node answers'
+          description: The database is down, or Prometheus cannot reach any of
+            its nodes. Playbook `status` says which pods are down, and why. Delete
+            no volume. If all nodes are live, look at the page Targets in Prometheus.
       - alert: KaiwuDBRangesUnavailable
         expr: ((max by (cluster, namespace, app_kubernetes_io_instance) (replicas{app_kubernetes_io_name="kaiwudb"})
           and max by (cluster, namespace, app_kubernetes_io_instance) (liveness_livenodes{app_kubernetes_io_name="kaiwudb"})
           == 0) or sum by (cluster, namespace, app_kubernetes_io_instance) (ranges_unavailable{app_kubernetes_io_name="kaiwudb"}))
-          > 0
+          > 0 unless (max by (cluster, namespace, app_kubernetes_io_instance)
+          (label_replace(max_over_time(timestamp(kube_statefulset_replicas{}
+          == 0)[10m:10s]) or kube_statefulset_created{} > time() - 600, "app_kubernetes_io_instance",
+          "$1", "statefulset", "(.+)")) unless max by (cluster, namespace, app_kubernetes_io_instance)
+          (label_replace(max_over_time(timestamp(kube_statefulset_replicas{}
+          == 0)[10m:10s]) or kube_statefulset_created{} > time() - 600, "app_kubernetes_io_instance",
+          "$1", "statefulset", "(.+)")) < max by (cluster, namespace, app_kubernetes_io_instance)
+          (max_over_time(timestamp(liveness_livenodes{app_kubernetes_io_name="kaiwudb"}
+          > 0)[10m:10s])))
         for: 1m
         labels:
           severity: critical
@@ -22,7 +54,15 @@ groups:
             before all ranges have their replicas again.
       - alert: KaiwuDBNoLeaseholder
         expr: sum by (cluster, namespace, app_kubernetes_io_instance) (requests_slow_lease{app_kubernetes_io_name="kaiwudb"})
-          > 0
+          > 0 unless (max by (cluster, namespace, app_kubernetes_io_instance)
+          (label_replace(max_over_time(timestamp(kube_statefulset_replicas{}
+          == 0)[10m:10s]) or kube_statefulset_created{} > time() - 600, "app_kubernetes_io_instance",
+          "$1", "statefulset", "(.+)")) unless max by (cluster, namespace, app_kubernetes_io_instance)
+          (label_replace(max_over_time(timestamp(kube_statefulset_replicas{}
+          == 0)[10m:10s]) or kube_statefulset_created{} > time() - 600, "app_kubernetes_io_instance",
+          "$1", "statefulset", "(.+)")) < max by (cluster, namespace, app_kubernetes_io_instance)
+          (max_over_time(timestamp(liveness_livenodes{app_kubernetes_io_name="kaiwudb"}
+          > 0)[10m:10s])))
         for: 1m
         labels:
           severity: critical
@@ -39,7 +79,9 @@ groups:
           "app_kubernetes_io_instance", "$1", "statefulset", "(.+)")) or count
           by (cluster, namespace, app_kubernetes_io_instance) (up{app_kubernetes_io_name="kaiwudb"}))
           - max by (cluster, namespace, app_kubernetes_io_instance) (liveness_livenodes{app_kubernetes_io_name="kaiwudb"}
-          or 0 * up{app_kubernetes_io_name="kaiwudb"}) > 0
+          or 0 * up{app_kubernetes_io_name="kaiwudb"}) > 0 and on (cluster, namespace,
+          app_kubernetes_io_instance) up{app_kubernetes_io_name="kaiwudb"} ==
+          1
         for: 5m
         labels:
           severity: warning

@@ -269,6 +269,10 @@ cluster:
     ranges_whole:
       description: Whether RV(cluster.ranges) is V(whole).
       type: bool
+    single_replica:
+      description: Whether several nodes keep only one copy of the data.
+      type: bool
+      version_added: 1.6.0
 did:
   description: Short summary of what was done.
   returned: success

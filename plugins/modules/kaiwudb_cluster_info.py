@@ -116,6 +116,10 @@ cluster:
     ranges_whole:
       description: Whether RV(cluster.ranges) is V(whole).
       type: bool
+    single_replica:
+      description: Whether several nodes keep only one copy of the data.
+      type: bool
+      version_added: 1.6.0
 nodes:
   description: >-
     One entry for each pod, then one for each database node without a pod. C(trouble) says why a pod does not start, and how often it was restarted.

@@ -144,7 +144,7 @@ def test_prometheus_scrapes_every_database_node_once_monitoring_is_enabled(opera
         instances = {item["metric"]["instance"] for item in prometheus.query(known)}
         assert way == "annotations" or instances == set(before)
         place.sql(NAME, "SELECT 1")
-        texts = [text for panel in monitoring.PANELS for text in panel.queries]
+        texts = [text for panel in monitoring.PANELS for text in panel.queries if "BACKUP" not in text]
         queries = [monitoring.fill_query_placeholders(text, place.namespace, NAME) for text in texts]
         until("every panel has figures", lambda: all(map(prometheus.query, queries)), 60)
     place.assert_settled(NAME)

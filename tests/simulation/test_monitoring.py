@@ -63,7 +63,7 @@ def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world
     result = run_once(world)
     assert "PrometheusRule/kw spec.groups[0].rules[0].for: 9h\n" in result["diff"]["before"]
     assert len(result["diff"]["after"]) < 1000  # the text of the dashboard is not shown
-    assert world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] == "1m"
+    assert world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] == monitoring.ALERTS[0].wait
     assert list(world["ConfigMap/kw-dashboard"]["data"]) == ["mine.json", "kaiwudb.db.kw.json"]
     assert list_monitoring_objects(world) == OBJECTS
 

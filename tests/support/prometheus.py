@@ -29,13 +29,20 @@ def target_labels(instance: str) -> dict[str, str]:
 
 
 @contextmanager
-def run_prometheus(directory: Path, job: Mapping[str, Any]) -> Iterator[Prometheus]:
-    """Run a Prometheus that scrapes one job and evaluates the alerts every second."""
+def run_prometheus(directory: Path, *jobs: Mapping[str, Any], short_wait: str = "") -> Iterator[Prometheus]:
+    """Run a Prometheus that scrapes these jobs and evaluates the alerts every second.
+
+    `short_wait` replaces the five minutes for which some alerts wait.
+    """
     directory.mkdir()
     rules, config = directory / "rules.yml", directory / "prometheus.yml"
-    rules.write_text(json.dumps(monitoring.build_alert_rules(NAMESPACE, NAME)))  # JSON is YAML
+    alerts = monitoring.build_alert_rules(NAMESPACE, NAME)
+    for rule in alerts["groups"][0]["rules"]:
+        if short_wait and rule["for"] == "5m":
+            rule["for"] = short_wait
+    rules.write_text(json.dumps(alerts))  # JSON is YAML
     often = {"scrape_interval": "1s", "evaluation_interval": "1s"}
-    config.write_text(json.dumps({"global": often, "rule_files": [str(rules)], "scrape_configs": [job]}))
+    config.write_text(json.dumps({"global": often, "rule_files": [str(rules)], "scrape_configs": jobs}))
     with reserve_port() as held:
         prometheus = Prometheus(f"127.0.0.1:{held.getsockname()[1]}")
         files = (f"--config.file={config}", f"--storage.tsdb.path={directory}/data")

@@ -66,9 +66,9 @@ def build_table_summaries(
     report, silent = figures.series_report, {item.name for item in figures.tables_without_new_rows}
     series_by_table = {(item.database, item.table): item for item in report.series}
     tables: list[Table] = []
-    for key in {**size_by_table, **ranges_by_table, **series_by_table}:
-        if report.tables is not None and key not in report.tables:
-            continue
+    # Only the catalogue has all tables, because several can share a range.
+    names = {*size_by_table, *ranges_by_table, *series_by_table} if report.tables is None else report.tables
+    for key in names:
         size, ranges, series = size_by_table.get(key), ranges_by_table.get(key, []), series_by_table.get(key)
         newest = series.newest if series else None
         newest_text = None if newest is None else format_utc(newest)

@@ -22,7 +22,7 @@ SIGNS = {State.GOOD: "✓", State.WARNING: "!", State.BAD: "✕", State.UNKNOWN:
 STATES_BY_URGENCY = (State.BAD, State.UNKNOWN, State.WARNING, State.WORK, State.GOOD, State.STOPPED)  # problems first
 CALM_STATES = (State.WORK, State.GOOD, State.STOPPED)  # states in which nobody has to do anything
 # Sentences that the overview leaves out, because live nodes and data have columns of their own.
-_CODES_WITH_COLUMNS = ("live", "data_whole", "all_whole", "one_whole")
+_CODES_WITH_COLUMNS = ("live", "data_whole", "data_one_copy", "all_whole", "one_whole")
 # Conditions that are normal for the pod of the current step.
 _TEMPORARY_CODES = (
     FindingKind.NOT_READY,

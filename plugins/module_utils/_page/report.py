@@ -102,8 +102,12 @@ def _build_condition_sentences(condition: Condition, cluster_info: ClusterInfo) 
         return [build_sentence(code)]
     if code == "stopped":
         return [build_sentence("stopped_since", why=cluster_info["cluster"]["stopped"])]
+    if code == "whole" and nodes == 1:
+        return [build_sentence("one_whole")]
+    if code in ("whole", "nodes_down") and (nodes == 1 or cluster_info["cluster"].get("single_replica")):
+        return [build_sentence("live", live=condition.live, wanted=nodes), build_sentence("data_one_copy")]
     if code == "whole":
-        return [build_sentence("all_whole", nodes=nodes) if nodes > 1 else build_sentence("one_whole")]
+        return [build_sentence("all_whole", nodes=nodes)]
     counted = {"ranges": condition.ranges} if code in ("no_majority", "stuck", "few_replicas") else {}
     data = build_sentence("data_whole" if code == "nodes_down" else code, **counted)
     return [build_sentence("live", live=condition.live, wanted=nodes), data]

@@ -41,7 +41,8 @@ WORDS: dict[str, tuple[str, str]] = {
     "few_replicas": ("{ranges:range} with too few replicas", "{ranges} 个 range 副本不足"),
     "data_whole": ("all data is fully replicated", "数据完整"),
     "all_whole": ("All {nodes:node} live, all data fully replicated", "{nodes} 个节点全部在线，数据完整"),
-    "one_whole": ("The node is live, all data fully replicated", "节点在线，数据完整"),
+    "one_whole": ("The node is live, with one copy of the data", "节点在线，数据只有一份副本"),
+    "data_one_copy": ("there is one copy of the data", "数据只有一份副本"),
     # the state of a node
     "leaving": ("leaving", "正在退出集群"),
     "waits": ("waits: {why}", "等待：{why}"),
@@ -285,7 +286,7 @@ WORDS: dict[str, tuple[str, str]] = {
     "table_bad_replicas": ("has damaged or suspect replicas", "有损坏或可疑的副本"),
     "table_underreplicated": ("{count:range} with too few replicas", "{count} 个 range 副本不足"),
     "further_tables": ("Smaller tables: {count}", "另外 {count} 张较小的表"),
-    "more_tables": ("and {count:table} more, all fully replicated", "另有 {count} 张表，全部完整"),
+    "more_tables": ("and {count:table} more", "另有 {count} 张表"),
     "slow": ("Slow statements", "慢语句"),
     "statement": ("Statement", "语句"),
     "database": ("Database", "数据库"),

@@ -12,7 +12,7 @@ from tests.support.prometheus import NAME, NAMESPACE, monitoring, run_prometheus
 pytestmark = [pytest.mark.subjects("monitoring"), pytest.mark.needs("prometheus")]
 
 # Metrics of Kubernetes, which do not exist here.
-OTHERS = ("kube_statefulset_replicas", "kube_lease_renew_time", "kube_cronjob_")
+OTHERS = ("kube_statefulset_", "kube_lease_renew_time", "kube_cronjob_")
 
 
 @pytest.fixture(scope="module")
@@ -34,7 +34,8 @@ def prometheus(kwbase, tmp_path_factory):
             yield prometheus
 
 
-QUERIES = [(panel.title, text) for panel in monitoring.PANELS for text in panel.queries]
+# The age of backups comes from Kubernetes; test_rules.py checks it.
+QUERIES = [(panel.title, text) for panel in monitoring.PANELS for text in panel.queries if "BACKUP" not in text]
 
 
 @pytest.mark.parametrize(("title", "text"), QUERIES)

@@ -47,8 +47,13 @@ def alert(name, summary, pod=None, labels=None):
 
 
 ONE_DOWN = alert("NodeDown", "1 nodes are down")
+DOWN = alert("Down", "no node answers")
+NO_METRICS = dict.fromkeys(HEALTHY)
+# The pods are deleted or Pending from minute 5 on.
+VANISHED = NO_METRICS | {"up": "1x4 stale", "liveness_livenodes": "3x4 stale"}
 OVERDUE = alert("BackupOverdue", "a new backup is 1h 0m 0s overdue")
 UNSEEN = "Prometheus does not see every live node"
+NO_TARGETS = alert("NotScraped", UNSEEN, labels={**CLUSTER, "app_kubernetes_io_name": "kaiwudb"})
 
 
 @dataclass(frozen=True)
@@ -91,7 +96,32 @@ SCENARIOS = {
     "a pod that does not answer, without kube-state-metrics": Scenario(
         ABSENT_POD | {("up", PODS[2]): 0, "kube_statefulset_replicas": None}, 6, [ONE_DOWN], not_at=4
     ),
-    "all nodes are down": Scenario({**dict.fromkeys(HEALTHY), "up": 0}, 6, [alert("NodeDown", "3 nodes are down")], 4),
+    "all nodes have just ended": Scenario(VANISHED | {"up": "1x4 0x20"}, 6, [DOWN], not_at=4),
+    "all nodes are down for long": Scenario(NO_METRICS | {"up": 0}, 480, [DOWN]),
+    "all nodes are down, without kube-state-metrics": Scenario(
+        NO_METRICS | {"up": 0, "kube_statefulset_replicas": None}, 6, [DOWN]
+    ),
+    "the targets vanish": Scenario(VANISHED, 6, [DOWN], not_at=4),
+    "the StatefulSet is deleted": Scenario(VANISHED | {"kube_statefulset_replicas": "3x4 stale"}, 6, [DOWN], not_at=4),
+    "the StatefulSet was deleted hours ago": Scenario(
+        VANISHED | {"kube_statefulset_replicas": "3x4 stale"}, 480, [DOWN, NO_TARGETS]
+    ),
+    "a stop whose last nodes wait for a majority": Scenario(
+        {"kube_statefulset_replicas": "3x4 0x20", "liveness_livenodes": "3x5 0x20", "requests_slow_lease": "0x5 4x20"},
+        9,
+    ),
+    "a start that takes minutes": Scenario(VANISHED | {"kube_statefulset_replicas": "3x3 0x4 3x30"}, 14),
+    "a start that never succeeds": Scenario(
+        NO_METRICS | {"kube_statefulset_replicas": "0x4 3x30", "up": "_x6 0x30"}, 16, [DOWN], not_at=13
+    ),
+    "an outage soon after a start": Scenario(
+        NO_METRICS
+        | {"kube_statefulset_replicas": "0x2 3x30", "up": "_x3 1 1 0x9", "liveness_livenodes": "_x3 3 3 stale"},
+        6,
+        [DOWN],
+        not_at=4,
+    ),
+    "a new cluster that is not initialised yet": Scenario(NO_METRICS | {"up": 0, "kube_statefulset_created": 0}, 8),
     "a node is down for long, and its replicas are not made anew": Scenario(
         {("ranges_underreplicated", PODS[0]): 7, "liveness_livenodes": 2, ("up", PODS[2]): 0},
         61,
@@ -169,14 +199,9 @@ SCENARIOS = {
     ),
     "a live node that Prometheus does not reach": Scenario({("up", PODS[1]): 0}, 11, [alert("NotScraped", UNSEEN)], 9),
     "a cluster that playbook stop has stopped, with an old backup": Scenario(
-        {**dict.fromkeys(HEALTHY), "kube_statefulset_replicas": 0, "kube_lease_renew_time": 60}, 480
+        {**NO_METRICS, "kube_statefulset_replicas": 0, "kube_lease_renew_time": 60}, 480
     ),
-    "no node that Prometheus knows of": Scenario(
-        dict.fromkeys(HEALTHY),
-        11,
-        [alert("NotScraped", UNSEEN, labels={**CLUSTER, "app_kubernetes_io_name": "kaiwudb"})],
-        not_at=9,
-    ),
+    "no node that Prometheus knows of": Scenario(NO_METRICS, 11, [DOWN, NO_TARGETS], not_at=0),
 }
 
 
@@ -189,7 +214,12 @@ def build_series(scenario):
     namespace.
     """
     wanted = scenario.changes.get("kube_statefulset_replicas", 3)
-    found = {f'kube_statefulset_replicas{{namespace="{NAMESPACE}",statefulset="{NAME}"}}': wanted}
+    statefulset = format_labels({"namespace": NAMESPACE, "statefulset": NAME})
+    found = {
+        f"kube_statefulset_replicas{statefulset}": wanted,
+        f"kube_statefulset_created{statefulset}": scenario.changes.get("kube_statefulset_created"),
+        'kube_statefulset_replicas{namespace="db",statefulset="no-database"}': 1,
+    }
     lease = f'kube_lease_renew_time{{namespace="{NAMESPACE}",lease="{NAME}-kaiwudb-backup"}}'
     found[lease] = scenario.changes.get("kube_lease_renew_time", 30 * DAY)
     schedule = {metric: value for metric, value in scenario.changes.items() if str(metric).startswith("kube_cronjob")}
@@ -223,7 +253,11 @@ def check_alerts(directory, rules, series, scenario, only=None):
         tests.append({"alertname": rule.name, "eval_time": f"{scenario.minutes}m", "exp_alerts": fired})
         if fired and scenario.not_at is not None:
             tests.append({"alertname": rule.name, "eval_time": f"{scenario.not_at}m", "exp_alerts": []})
-    test = {"interval": "1m", "input_series": series, "alert_rule_test": tests}
+    run_promtool(directory, rules, {"input_series": series, "alert_rule_test": tests})
+
+
+def run_promtool(directory, rules, test):
+    test = {"interval": "1m", **test}
     whole = {"rule_files": ["rules.yml"], "evaluation_interval": "1m", "tests": [test]}
     (directory / "rules.yml").write_text(json.dumps(rules), encoding="utf-8")  # JSON is YAML
     (directory / "test.yml").write_text(json.dumps(whole), encoding="utf-8")
@@ -250,6 +284,48 @@ def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path):
     theirs = (name, {**CLUSTER, "namespace": "other"}, "orders in other: 9 ranges have lost their majority")
     series = build_series(SCENARIOS["healthy"])
     check_alerts(tmp_path, monitoring.build_alert_rules(), series, Scenario({}, 2, [theirs]), name)
+
+
+@pytest.mark.parametrize(
+    ("changes", "minutes", "fires"),
+    [
+        ({}, 6, []),
+        (VANISHED, 6, [DOWN]),
+        (VANISHED, 180, [DOWN]),
+        (VANISHED | {"kube_statefulset_replicas": None}, 6, [DOWN]),
+        (VANISHED | {"kube_statefulset_replicas": "3x3 0x60"}, 30, []),
+        (VANISHED | {"kube_statefulset_replicas": "3x4 stale"}, 70, []),
+    ],
+    ids=["healthy", "vanished", "vanished for hours", "no kube-state-metrics", "stopped", "removed an hour ago"],
+)
+def test_shared_rule_file_remembers_a_cluster_whose_targets_vanish(tmp_path, changes, minutes, fires):
+    scenario = Scenario(changes, minutes, fires)
+    check_alerts(tmp_path, monitoring.build_alert_rules(), build_series(scenario), scenario, "KaiwuDBDown")
+
+
+@pytest.mark.parametrize(
+    ("changes", "minutes"),
+    [
+        ({"kube_lease_renew_time": None}, None),
+        ({}, None),
+        ({"kube_lease_renew_time": "_x30 90000x100"}, 90),
+        ({"kube_lease_renew_time": "90000x59 99000x100"}, 60),
+        ({"kube_cronjob_status_last_successful_time": 600}, 110),
+        ({"kube_cronjob_status_last_successful_time": 600, "kube_cronjob_annotations": 1}, None),
+        ({"kube_cronjob_status_last_successful_time": 600, "kube_lease_renew_time": "90000x59 99000x100"}, 60),
+        ({"kube_cronjob_status_last_successful_time": 6000, "kube_lease_renew_time": "90000x59 99000x100"}, 20),
+    ],
+    ids=["none", "before Prometheus", "first", "second", "scheduled", "partial", "manual is newer", "manual is older"],
+)
+def test_dashboard_shows_the_age_of_the_newest_backup(tmp_path, changes, minutes):
+    (query,) = next(panel.queries for panel in monitoring.PANELS if panel.title == "Age of the last backup")
+    check = {
+        "expr": monitoring.fill_query_placeholders(query, NAMESPACE, NAME),
+        "eval_time": "120m",
+        "exp_samples": [{"labels": "{}", "value": minutes * 60}] if minutes else [],
+    }
+    test = {"input_series": build_series(Scenario(changes, 120)), "promql_expr_test": [check]}
+    run_promtool(tmp_path, {"groups": []}, test)
 
 
 def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path):

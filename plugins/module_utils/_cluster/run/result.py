@@ -160,6 +160,7 @@ def summarize_cluster(ctx: Context, range_state: str | None) -> Result:
         "ui_node_port": find_service_port(ui, "http").get("nodePort") if ui else None,
         "ranges": range_state,
         "ranges_whole": None if range_state is None else range_state == "whole",
+        "single_replica": observed.keeps_single_copy,
     }
 
 

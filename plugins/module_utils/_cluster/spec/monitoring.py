@@ -6,7 +6,7 @@ The metrics are those of the database (KWDB/KWDB, kwbase/pkg), with the same nam
 placeholders, which `fill_query_placeholders` replaces. `SERIES` selects the database's own series. `SET`, `BACKUP` and
 `CRON` select series of kube-state-metrics: those of the StatefulSet, of the newest backup's Lease, and of the CronJob
 for backups. `CLUSTER` stands for the labels that identify a cluster. A PodMonitor and scraping by annotations both set
-these labels.
+these labels. `EXPECTED` is a query for the clusters that should have nodes.
 """
 
 from __future__ import annotations
@@ -25,8 +25,9 @@ _CLUSTER = "cluster, namespace, app_kubernetes_io_instance"
 
 # ---- queries that alerts and dashboard share
 
+_OF_SET = '"app_kubernetes_io_instance", "$1", "statefulset", "(.+)"'
 # The replicas of the StatefulSet, with the labels of the database's own series.
-_REPLICAS = 'max by (CLUSTER) (label_replace(kube_statefulset_replicas{SET}, "app_kubernetes_io_instance", "$1", "statefulset", "(.+)"))'
+_REPLICAS = f"max by (CLUSTER) (label_replace(kube_statefulset_replicas{{SET}}, {_OF_SET}))"
 # The number of nodes that should exist. Prometheus does not scrape Pending pods, so only kube-state-metrics can tell.
 _DESIRED_NODES = f"{_REPLICAS} or count by (CLUSTER) (up{{SERIES}})"
 # The number of live nodes. A node that is not live reports 0. If no node answers, there is no series, and the result is
@@ -45,7 +46,8 @@ _RANGES_UNAVAILABLE = (
 )
 _RANGES_UNDERREPLICATED = "sum by (CLUSTER) (ranges_underreplicated{SERIES}) > 0"
 # The time at which the next backup is due. Each backup records it in a Lease, which kube-state-metrics exports.
-_BACKUP_DUE = 'max by (CLUSTER) (label_replace(kube_lease_renew_time{BACKUP}, "app_kubernetes_io_instance", "$1", "lease", "(.+)-kaiwudb-backup"))'
+_OF_LEASE = '"app_kubernetes_io_instance", "$1", "lease", "(.+)-kaiwudb-backup"'
+_BACKUP_DUE = f"max by (CLUSTER) (label_replace(kube_lease_renew_time{{BACKUP}}, {_OF_LEASE}))"
 # The time of the scheduled backup that failed, or that should have begun more than an hour ago. CronJobs of other
 # applications may have the same name, so the alert also checks that there is such a cluster.
 _FAILED = (
@@ -62,7 +64,29 @@ _COMPLETE_BACKUPS = (
     'kube_cronjob_annotations{CRON, annotation_kaiwudb_kubernetes_excerpt!=""}'
 )
 _SCHEDULED = f"label_replace({_COMPLETE_BACKUPS}, {_OF_CRON})"
+# kube-state-metrics does not export the time of a manual backup, so this is the time at which its Lease changed. The
+# last line ignores a Lease that only seems new, because Prometheus or kube-state-metrics did not run before.
+_LEASE_CHANGED = (
+    "max(kube_lease_renew_time{BACKUP}) unless max(kube_lease_renew_time{BACKUP}) == max(kube_lease_renew_time{BACKUP} offset 5m)"
+    " unless on () absent(kube_statefulset_replicas{SET} offset 5m)"
+)
+_LAST_MANUAL_BACKUP = f"max_over_time(timestamp({_LEASE_CHANGED})[15d:5m])"
+_LAST_SCHEDULED_BACKUP = f"kube_cronjob_status_last_successful_time{{CRON}} and on () ({_COMPLETE_BACKUPS})"
 _STOPPED = f"{_REPLICAS} == 0"  # clusters that playbook stop has stopped
+# The last time within ten minutes at which a cluster was stopped or created, and at which it had a live node.
+_LAST_STOPPED = (
+    "max by (CLUSTER) (label_replace(max_over_time(timestamp(kube_statefulset_replicas{SET} == 0)[10m:10s])"
+    f" or kube_statefulset_created{{SET}} > time() - 600, {_OF_SET}))"
+)
+_LAST_LIVE = "max by (CLUSTER) (max_over_time(timestamp(liveness_livenodes{SERIES} > 0)[10m:10s]))"
+# Clusters that do not serve on purpose: they are stopping, stopped or starting.
+_PLANNED_OUTAGE = f"({_LAST_STOPPED} unless {_LAST_STOPPED} < {_LAST_LIVE})"
+_ANSWERS = "up{SERIES} == 1"
+# Prometheus has no target for a pod that is deleted or Pending. A cluster's own rules prove that it should exist. Rules
+# for all clusters remember its targets instead: for an hour, and for a day if its StatefulSet still exists.
+_HAD_TARGETS = "max by (CLUSTER) (last_over_time(up{SERIES}[1h]))"
+_THIS_CLUSTER = f"{_HAD_TARGETS} or {_REPLICAS} or on () max by (CLUSTER) (absent(up{{SERIES}}))"
+_ALL_CLUSTERS = f"{_HAD_TARGETS} or ({_REPLICAS} and on (CLUSTER) last_over_time(up{{SERIES}}[1d]))"
 _OFFSET = "clock_offset_meannanos{SERIES} / 1e9"
 # Successful writes within half an hour, including those of time series.
 _RECENT_WRITES = "sum by (CLUSTER) (increase(sql_insert_count{SERIES}[30m]))"
@@ -88,6 +112,9 @@ def fill_query_placeholders(query: str, namespace: str = "", name: str = "", kub
     if kubernetes:
         series = f'{series},cluster="{kubernetes}"'
         owner = f'{owner},cluster="{kubernetes}"'.lstrip(",")
+        backup = f'{backup},cluster="{kubernetes}"'
+        cron = f'{cron},cluster="{kubernetes}"'
+    query = query.replace("EXPECTED", _THIS_CLUSTER if name else _ALL_CLUSTERS)
     labels = {"SERIES": series, "{SET}": f"{{{owner}}}", "{BACKUP}": f"{{{backup}}}", "CRON": cron, "CLUSTER": _CLUSTER}
     for word, replacement in labels.items():
         query = query.replace(word, replacement)
@@ -117,9 +144,18 @@ _NODE = "{{ $labels.instance }} of " + _WHO
 
 ALERTS: tuple[Alert, ...] = (
     Alert(
+        "KaiwuDBDown",
+        "critical",
+        f"(EXPECTED) unless on (CLUSTER) {_ANSWERS} unless {_PLANNED_OUTAGE}",
+        "30s",  # Prometheus needs up to 90 seconds to notice that its targets have vanished
+        f"{_WHO}: no node answers",
+        "The database is down, or Prometheus cannot reach any of its nodes.",
+        "Playbook `status` says which pods are down, and why. Delete no volume. If all nodes are live, look at the page Targets in Prometheus.",
+    ),
+    Alert(
         "KaiwuDBRangesUnavailable",
         "critical",
-        f"({_RANGES_UNAVAILABLE}) > 0",
+        f"({_RANGES_UNAVAILABLE}) > 0 unless {_PLANNED_OUTAGE}",
         "1m",
         f"{_WHO}: {{{{ $value }}}} ranges have lost their majority",
         "Most replicas of some ranges are on nodes that are down, and statements that need these ranges hang.",
@@ -128,7 +164,7 @@ ALERTS: tuple[Alert, ...] = (
     Alert(
         "KaiwuDBNoLeaseholder",
         "critical",
-        "sum by (CLUSTER) (requests_slow_lease{SERIES}) > 0",
+        f"sum by (CLUSTER) (requests_slow_lease{{SERIES}}) > 0 unless {_PLANNED_OUTAGE}",
         "1m",
         f"{_WHO}: {{{{ $value }}}} requests find no leaseholder",
         "Clients hang, because their requests have waited for more than a minute for a range without a leaseholder.",
@@ -137,7 +173,7 @@ ALERTS: tuple[Alert, ...] = (
     Alert(
         "KaiwuDBNodeDown",
         "warning",
-        _NODES_DOWN,
+        f"{_NODES_DOWN} and on (CLUSTER) {_ANSWERS}",
         "5m",
         f"{_WHO}: {{{{ $value }}}} nodes are down",
         "The database keeps serving while its ranges have a majority of their replicas. If one more node fails, some data may be unavailable.",
@@ -296,6 +332,8 @@ class Panel:
 
 _BAD_ABOVE_0 = ((None, "green"), (1, "red"))
 _INSTANCE_LEGEND = "{{instance}}"
+# Without this mapping, Grafana gives a tile without data the colour of its lowest step.
+_NO_DATA = {"type": "special", "options": {"match": "null+nan", "result": {"text": "no data", "color": "orange"}}}
 
 PANELS: tuple[Panel, ...] = (
     Panel(
@@ -308,7 +346,8 @@ PANELS: tuple[Panel, ...] = (
     Panel("Ranges unavailable", {_RANGES_UNAVAILABLE: "ranges"}, stat=True, steps=_BAD_ABOVE_0),
     Panel(
         "Ranges under-replicated",
-        {"sum(ranges_underreplicated{SERIES})": "ranges"},
+        # Nodes without a majority report 0.
+        {"sum(ranges_underreplicated{SERIES}) and on () liveness_livenodes{SERIES} > 0": "ranges"},
         stat=True,
         steps=((None, "green"), (1, "orange")),
     ),
@@ -329,9 +368,17 @@ PANELS: tuple[Panel, ...] = (
     ),
     Panel(
         "Restarts in 24 h",
-        {"sum(resets(sys_uptime{SERIES}[24h]))": "restarts"},
+        {f"sum(resets(sys_uptime{{SERIES}}[24h])) and on () {_ANSWERS}": "restarts"},
         stat=True,
         text="An upgrade restarts every node once.",
+    ),
+    Panel(
+        "Age of the last backup",
+        {f"time() - max(({_LAST_SCHEDULED_BACKUP}) or {_LAST_MANUAL_BACKUP})": "age"},
+        unit="s",
+        stat=True,
+        steps=((None, "green"), (26 * 3600, "orange"), (8 * 86400, "red")),
+        text="Needs kube-state-metrics. Playbook backup only counts if it has a kaiwudb_backup_max_age, up to five minutes later.",
     ),
     Panel(
         "SQL statements per second",
@@ -353,6 +400,13 @@ PANELS: tuple[Panel, ...] = (
         unit="s",
         text="Writes of time series are not in this metric. It is empty while only devices write.",
     ),
+    Panel(
+        "Processors in use",
+        {
+            "(rate(sys_cpu_user_ns{SERIES}[$__rate_interval]) + rate(sys_cpu_sys_ns{SERIES}[$__rate_interval])) / 1e9": _INSTANCE_LEGEND
+        },
+    ),
+    Panel("Memory in use", {"sys_rss{SERIES}": _INSTANCE_LEGEND}, unit="bytes"),
     Panel("SQL connections", {"sql_conns{SERIES}": _INSTANCE_LEGEND}),
     Panel("Replicas", {"sum by (instance) (replicas{SERIES})": _INSTANCE_LEGEND}),
     Panel("Free disk", {_FREE_SHARE: _INSTANCE_LEGEND}, unit="percentunit"),
@@ -373,21 +427,24 @@ def calculate_panel_position(index: int) -> dict[str, int]:
     """
     stat_count = sum(panel.stat for panel in PANELS)
     if index < stat_count:
-        return {"x": index * 24 // stat_count, "y": 0, "w": 24 // stat_count, "h": 4}
+        left = index * 24 // stat_count
+        right = (index + 1) * 24 // stat_count
+        return {"x": left, "y": 0, "w": right - left, "h": 4}
     row, column = divmod(index - stat_count, 2)
     return {"x": column * 12, "y": 4 + row * 7, "w": 12, "h": 7}
 
 
 def _build_panel(index: int, panel: Panel, namespace: str, name: str) -> dict[str, t.Any]:
     source = {"type": "prometheus", "uid": "${datasource}"}
-    defaults = {
+    defaults: dict[str, t.Any] = {
         "unit": panel.unit,
         "min": panel.low,
         "color": {"mode": "thresholds" if panel.stat else "palette-classic"},
         "thresholds": {"mode": "absolute", "steps": [{"value": value, "color": color} for value, color in panel.steps]},
     }
     if panel.stat:
-        options = {"reduceOptions": {"calcs": ["lastNotNull"]}, "colorMode": "background", "graphMode": "none"}
+        defaults["mappings"] = [_NO_DATA]
+        options = {"reduceOptions": {"calcs": ["last"]}, "colorMode": "background", "graphMode": "none"}
     else:
         options = {
             "legend": {"displayMode": "list", "placement": "bottom"},
@@ -408,6 +465,8 @@ def _build_panel(index: int, panel: Panel, namespace: str, name: str) -> dict[st
                 "datasource": source,
                 "expr": fill_query_placeholders(expr, namespace, name, "$kubernetes"),
                 "legendFormat": legend,
+                "instant": panel.stat,  # over a range of time, a tile would keep the last value before an outage
+                "range": not panel.stat,
             }
             for number, (expr, legend) in enumerate(panel.queries.items())
         ],

@@ -136,6 +136,7 @@ func (n *Node) vars(w http.ResponseWriter, _ *http.Request) {
 	// Not simulated: nothing waits for a disk here.
 	gauge("raft_process_applycommitted_latency_sum", store, "Time spent applying committed Raft commands", 0)
 	gauge("sys_cpu_user_ns", "", "Total user cpu time", 0)
+	gauge("sys_cpu_sys_ns", "", "Total system cpu time", 0)
 	gauge("sys_uptime", "", "Process uptime", float64(int(up)))
 	gauge("sys_rss", "", "Current process RSS", float64(mem.Sys))
 	gauge("sys_goroutines", "", "Current number of goroutines", float64(runtime.NumGoroutine()))

@@ -178,6 +178,13 @@ def test_table_data_of_the_live_page_counts_the_ranges_that_lack_replicas(replic
     assert (table["ranges"], table["unavailable"], table["underreplicated"]) == (1, unavailable, underreplicated)
 
 
+def test_live_page_lists_tables_that_share_the_range_of_another():
+    health = engine_health(ranges(name="plant.meters", count=1))
+    report = SeriesReport(AT, (), frozenset({("plant", "meters"), ("restored", "orders")}))
+    tables, _left_out = database.build_table_summaries(None, health, observed(), Figures(report))
+    assert [(item["name"], item["ranges"]) for item in tables] == [("meters", 1), ("orders", 0)]
+
+
 def test_tables_omit_dropped_ones_and_have_the_compressed_size_of_time_series():
     """The database lists the ranges of a dropped table for another day, and reports their size before compression."""
     names = ("orders", "dropped", "meters", "states")

@@ -304,6 +304,13 @@ def test_charts_and_tables_without_values_say_why_they_have_none():
     assert text.count("UTC no answer") == 5, "once in each chart"
 
 
+@pytest.mark.parametrize(("down", "state"), [(None, "whole"), (2, "–")])
+def test_table_without_a_range_of_its_own_is_whole_only_if_all_ranges_are(down, state):
+    table = {**pages.insight()["tables"][0], "name": "guest", "size": None, "ranges": 0, "underreplicated": 0}
+    text = page_text(pages.info(down=down), insight={**pages.insight(), "tables": [table]})
+    assert f"guest––{state}" in text.replace(" ", "")
+
+
 def test_tables_that_lack_replicas_are_never_folded_and_plain_tables_have_no_columns_of_time_series():
     table = pages.insight()["tables"][0]
     tables = [{**table, "underreplicated": 1}] * 5 + [{**table, "unavailable": 1}] * 5 + [table] * 3

@@ -18,6 +18,20 @@ def test_report_on_a_healthy_single_node_cluster_has_a_headline_in_the_singular(
     assert [sentence["code"] for sentence in pages.build_report(pages.info(nodes=nodes))["verdict"]] == [code]
 
 
+@pytest.mark.parametrize(
+    ("nodes", "single_replica", "headline"),
+    [
+        (1, False, "The node is live, with one copy of the data"),
+        (3, True, "3 of 3 nodes live; there is one copy of the data"),
+        (3, False, "All 3 nodes live, all data fully replicated"),
+    ],
+)
+def test_headline_never_calls_one_copy_replicated(nodes, single_replica, headline):
+    info = pages.info(nodes=nodes)
+    info["cluster"]["single_replica"] = single_replica
+    assert pages.build_report(info)["headline"] == headline
+
+
 def test_report_warns_of_failed_and_overdue_backups():
     backup = pages.BACKUP | {"failed": pages.ago(6 * 3600), "why": "Access Denied.", "overdue": 18000}
     report = pages.build_report(pages.info(backup=backup))

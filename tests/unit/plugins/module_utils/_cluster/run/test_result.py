@@ -32,7 +32,7 @@ def test_result_has_requests_and_seconds_of_all_calls_and_a_summary_of_the_clust
     assert " exec -it kw-0 " in result["sql_shell"] and result["cluster"] == {
         "name": "kw", "namespace": "db", "replicas": 1, "image": OLD, "ready": 1, "nodes_live": 1, "version": "V3.2.1",
         "initialized": True, "cluster_id": ID, "security": "insecure", "certificate_days": None, "ui_node_port": 30080,
-        "ranges": "whole", "ranges_whole": True, "other_database": None,
+        "ranges": "whole", "ranges_whole": True, "other_database": None, "single_replica": False,
     }  # fmt: skip
 
 
