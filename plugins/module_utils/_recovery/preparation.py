@@ -141,19 +141,26 @@ def _check_files(run: RebuildRun) -> None:
         run.call.show(change)
 
 
-def _describe(run: RebuildRun, verb: str) -> Result:
-    """Return the fields of the result that check mode and the real run share."""
+def _describe_content(run: RebuildRun) -> str:
+    return f"{pluralize(len(run.plan.tables), 'table')}, {pluralize(run.plan.backup.row_count, 'row')}"
+
+
+def _summarize(run: RebuildRun, verb: str) -> str:
     backup = run.plan.backup
-    content = f"{pluralize(len(run.plan.tables), 'table')}, {pluralize(backup.row_count, 'row')}"
     unchanged = "clients keep their logins" if "address" in backup.cluster else "clients need no change"
     clients = "some logins change" if run.logins.changes else unchanged
+    return f"{verb} from backup {backup.folder}, as of {backup.formatted_time}: {_describe_content(run)}; {clients}"
+
+
+def _describe(run: RebuildRun, verb: str) -> Result:
+    """Return the fields of the result that check mode and the real run share."""
     return {
-        "backup": backup_to_dict(backup.summary),
+        "backup": backup_to_dict(run.plan.backup.summary),
         "changed": True,
-        "did": content,
+        "did": _describe_content(run),
         "left_out": run.left_out,
         "logins": run.logins.changes,
-        "msg": f"{run.names.name}: {verb} from backup {backup.folder}, as of {backup.formatted_time}: {content}; {clients}",
+        "msg": f"{run.names.name}: {_summarize(run, verb)}",
     }
 
 
@@ -176,12 +183,11 @@ def _run_phases(run: RebuildRun, warn: t.Callable[[str], None]) -> Result:
         for warning in restore.format_not_restored_warnings(run.left_out):
             warn(warning)
     result = _describe(run, "rebuilt")
-    prefix = f"{run.names.name}: "
-    run.call.show(result["msg"].removeprefix(prefix))
+    run.call.show(_summarize(run, "rebuilt"))
     return result | {
         "cluster": deployed["cluster"],
         "took": format_duration(time.time() - run.call.handover.began),
-        "warnings": [*deployed["warnings"], *(prefix + change for change in run.logins.changes)],
+        "warnings": [*deployed["warnings"], *(f"{run.names.name}: {change}" for change in run.logins.changes)],
     }
 
 

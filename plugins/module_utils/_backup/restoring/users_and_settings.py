@@ -112,7 +112,7 @@ def _apply_cluster_settings(session: RetryingSession, desired: t.Sequence[Settin
     """
     refused: dict[str, str] = {}
     for change in settings.plan_setting_changes(desired, session.query_as_text):
-        with catch_and_record_refusal(refused, change.id.removeprefix("setting/")):
+        with catch_and_record_refusal(refused, change.setting):
             session.apply_change(change)
     if refused and len(refused) < len(desired):
         return _apply_cluster_settings(session, [setting for setting in desired if setting.name in refused])

@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from ..._common.errors import Reason
 from ..._kube.errors import fallback_if_forbidden
-from ..state.verdict import Verdict
+from ..state.verdict import Cause, Verdict
 from .context import Context
 from .stuck_pods import read_events
 
@@ -26,7 +26,7 @@ def judge_unschedulable_pod(ctx: Context, verdict: Verdict) -> Verdict:
     """Return the verdict as a mere delay if a machine is on its way; else with enough patience for an autoscaler."""
     if verdict.never != Reason.UNSCHEDULABLE or ctx.spec.storage != "dynamic":
         return verdict
-    if "PersistentVolumeClaim" in verdict.why:  # no machine helps a claim without a volume
+    if Cause.CLAIM in verdict.cause:  # no machine helps a claim without a volume
         return verdict
     event = fallback_if_forbidden(lambda: _read_scale_up_event(ctx, verdict.pod), "")
     if not event:

@@ -10,7 +10,7 @@ from ..._common.types import Object
 from ..._kube.errors import fallback_if_forbidden
 from ..spec.names import annotations_of
 from ..state.pods import claim_names_of
-from ..state.verdict import Verdict
+from ..state.verdict import Cause, Verdict
 from ..state.volumes import DRIVER, is_bound
 from .context import Context
 from .stuck_pods import read_events
@@ -18,7 +18,7 @@ from .stuck_pods import read_events
 
 def judge_pod_without_volume(ctx: Context, verdict: Verdict) -> Verdict:
     """Return the verdict as a mere delay if a driver has been asked for the pod's volume, which can take minutes."""
-    if not verdict.pod or not ("PersistentVolumeClaim" in verdict.why or verdict.why.endswith("is Pending")):
+    if not verdict.pod or not verdict.cause & (Cause.CLAIM | Cause.PENDING):
         return verdict
     pod = ctx.observed.pods.get(verdict.pod) or ctx.read_object("Pod", verdict.pod)
     if pod is None or pod["spec"].get("nodeName"):
@@ -26,7 +26,9 @@ def judge_pod_without_volume(ctx: Context, verdict: Verdict) -> Verdict:
     for name in claim_names_of(pod):
         claim = ctx.read_object("PersistentVolumeClaim", name)
         if claim and not is_bound(claim) and DRIVER in annotations_of(claim):
-            return replace(verdict, why=describe_pending_claim(ctx, claim), never="", kind=f"volume for {name}")
+            return replace(
+                verdict, why=describe_pending_claim(ctx, claim), never="", kind=f"volume for {name}", cause=Cause.OTHER
+            )
     return verdict
 
 

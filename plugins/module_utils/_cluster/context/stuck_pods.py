@@ -11,7 +11,7 @@ from ..._common.types import Object
 from ..._kube.errors import KubeError
 from ..spec.names import REMINDER
 from ..state.pods import claim_names_of
-from ..state.verdict import Verdict
+from ..state.verdict import Cause, Verdict
 from ..state.volumes import is_bound
 from .context import Context
 from .deletion import delete_object
@@ -48,7 +48,7 @@ def recreate_pod_overlooked_by_scheduler(ctx: Context, verdict: Verdict) -> bool
     The scheduler may miss that a claim was bound, and then retries only after five minutes (seen on Kubernetes 1.34).
     The pod has never run on a Kubernetes node, so nothing is lost.
     """
-    if verdict.never != Reason.UNSCHEDULABLE or "PersistentVolumeClaim" not in verdict.why:
+    if verdict.never != Reason.UNSCHEDULABLE or Cause.CLAIM not in verdict.cause:
         return False
     pod = ctx.client.get("Pod", verdict.pod, ctx.spec.namespace)
     if pod is None or pod["spec"].get("nodeName"):

@@ -22,7 +22,7 @@ from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_ma
 from ..state.not_serving import describe_kube_node_problem, find_kube_node_and_problem
 from ..state.pods import extract_cause_from_kubelet_message
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
-from ..state.verdict import Verdict
+from ..state.verdict import Cause, Verdict
 from ..state.way_back import describe_kube_node_remedy
 from . import autoscaler, locality, pending_claims, stalled_drain, stuck_pods
 from .context import POLL_SECONDS, CallTimeOver, Context
@@ -194,7 +194,7 @@ def _raise_if_failure_is_permanent(ctx: Context, verdict: Verdict, step_id: str)
         ctx.handover.timers.hopeless.clear()
         return
     lasted = ctx.handover.timers.hopeless.count_seconds_true(f"{step_id}/{verdict.never}/{verdict.pod}")
-    may_bind_late = verdict.never == Reason.UNSCHEDULABLE and ctx.spec.storage == "local" and "unbound" in verdict.why
+    may_bind_late = ctx.spec.storage == "local" and Cause.UNBOUND_CLAIM in verdict.cause
     if lasted < max(verdict.patience, BINDING_PATIENCE if may_bind_late else 0.0):
         return
     if stuck_pods.recreate_pod_that_failed_before_run(ctx, verdict):
@@ -226,10 +226,10 @@ def _build_permanent_failure_error(
         remedy = "Its store is probably damaged. Playbook status shows what to do once it has crashed three times."
     elif verdict.never == Reason.IMAGE_PULL:
         verdict = _add_pull_error_to_verdict(verdict, evidence["events"])
-        remedy = _advise_on_image(ctx, verdict.why)
+        remedy = _advise_on_image(ctx, verdict.reported)
     elif verdict.never == Reason.VOLUME_MOUNT:
         remedy = missing_directories.describe_missing_directory_remedy(ctx.spec, ctx.observed, verdict.pod)
-    elif is_unschedulable and "Insufficient" in verdict.why:
+    elif Cause.FEW_RESOURCES in verdict.cause:
         remedy = _advise_less_cpu_or_memory(ctx) or _describe_remedy_for_reason(verdict.never)
     elif node_problem:
         remedy = describe_kube_node_remedy(ctx.observed, verdict.pod)
@@ -254,9 +254,10 @@ def _format_new_events(verdict: Verdict, events: t.Sequence[str]) -> str:
 def _add_pull_error_to_verdict(verdict: Verdict, events: t.Sequence[str]) -> Verdict:
     """Add the registry's answer from the events if the pod's status has only the back-off."""
     failures = [event.removeprefix("Failed: ") for event in events if event.startswith("Failed: Failed to pull")]
-    if not failures or not verdict.why.endswith("ImagePullBackOff"):
+    if not failures or Cause.PULL_BACK_OFF not in verdict.cause:
         return verdict
-    return replace(verdict, why=f"{verdict.why}: {extract_cause_from_kubelet_message(failures[-1])}")
+    answer = extract_cause_from_kubelet_message(failures[-1])
+    return replace(verdict, why=f"{verdict.why}: {answer}", reported=answer)
 
 
 def _advise_on_image(ctx: Context, error: str) -> str:

@@ -15,7 +15,7 @@ from ..state.lost_majority import check_majority, explain_lost_majority
 from ..state.not_serving import explain_pod_outage, find_pod_that_lost_its_data, format_node_with_pod
 from ..state.observed import Observed
 from ..state.pods import is_being_deleted, may_database_be_running
-from ..state.scheduling import CORDONED, NOT_READY, TAINTED
+from ..state.scheduling import CORDONED, NOT_READY, Tainted
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.transfers import calculate_long_wait_seconds
 from ..state.volumes import has_lost_volume
@@ -285,7 +285,7 @@ def _describe_remedy_for_obstacle(kube_node: str, obstacle: str, causing_option:
     if not kube_node:
         return "Raise the quota (kubectl describe quota), or request less for the cluster."
     alternative = "or give the database node another Kubernetes node (playbook decommission, then replace_node)"
-    if obstacle == CORDONED or obstacle.startswith(TAINTED):
+    if obstacle == CORDONED or isinstance(obstacle, Tainted):
         return f"{describe_how_to_make_node_schedulable(kube_node, obstacle)}, {alternative}."
     return f"Make {kube_node} accept the pod again, {alternative}."
 

@@ -16,7 +16,7 @@ from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pause import build_pause_refusal
 from . import kept_options
-from .step import Changes, Step, VolumeStep
+from .step import Changes, Step, VolumeStep, name_changed_object, select_changes_of_objects
 from .step_kinds import Kind, Trait
 
 if t.TYPE_CHECKING:
@@ -197,17 +197,12 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
         raise _build_prerequisite_refusal(spec, requested_step, initialization)
     allowed = tuple(step for step in plan.steps[:end] if step not in disallowed_steps)
     excluded = [step for step in plan.steps if step not in allowed]
-    untouched = {_name_changed_object(step, spec) for step in excluded}
-    untouched -= {_name_changed_object(step, spec) for step in allowed}
+    untouched = {name_changed_object(step, spec.names) for step in excluded}
+    untouched -= {name_changed_object(step, spec.names) for step in allowed}
     untouched.discard(f"StatefulSet/{spec.name}")  # steps for pods change it, too
-    changes = {path: change for path, change in plan.changes.items() if path.partition(" ")[0] not in untouched}
+    omitted = select_changes_of_objects(plan.changes, untouched)
+    changes = {path: change for path, change in plan.changes.items() if path not in omitted}
     return replace(plan, steps=allowed, changes=changes, remaining=(*excluded, *plan.remaining))
-
-
-def _name_changed_object(step: Step, spec: Spec) -> str:
-    """Return the name under which the diff shows the step's object."""
-    secrets = {Kind.ACCOUNT: spec.names.app, Kind.LOGIN: step.subject}
-    return f"Secret/{secrets[step.kind]}" if step.kind in secrets else step.subject
 
 
 def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:

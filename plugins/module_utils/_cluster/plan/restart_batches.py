@@ -174,6 +174,5 @@ def _merge_restart_steps(steps: t.Sequence[RestartStep], common_trait: str) -> R
     first = steps[0]
     title = first.title
     if len(steps) > 1:
-        _node, _colon, summary = title.partition(": ")
-        title = f"together with {', '.join(step.pod for step in steps[1:])} ({common_trait}): {summary}"
+        title = f"together with {', '.join(step.pod for step in steps[1:])} ({common_trait}): {first.summary}"
     return replace(first, title=title, batch=tuple(step.pod for step in steps))

@@ -205,7 +205,7 @@ def plan_rollout(
             summary = f"{image_by_pod.get(pod, 'no pod')} → {new_image}" + "".join(f", {name}" for name in options)
         title = f"node {node.id if node else 'unknown'}: {summary}"
         step = RestartStep(kind, pod, title=title, operation=operation, requested=requested, pod=pod)
-        steps.append(replace(step, options=tuple(options), pre_pull=nodes_to_pull))
+        steps.append(replace(step, summary=summary, options=tuple(options), pre_pull=nodes_to_pull))
     is_stuck = upgrade and releases.is_upgrade_stuck(observed)
     if spec.single_replica or (upgrade and spec.upgrades_offline) or is_full_restart_interrupted or is_stuck:
         restarts = single_replica.plan_restart_of_all_pods_at_once(spec, observed, steps, operation)

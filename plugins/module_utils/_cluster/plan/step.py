@@ -12,10 +12,12 @@ import typing as t
 from dataclasses import KW_ONLY, dataclass, field
 
 from ..._common.types import Object
+from ..._engine.durability import SYNC_FILES
 from ..._engine.profiles import RequiredSetting
-from ..spec.names import ordinal_in_name
+from ..spec.names import Names, ordinal_in_name
 from ..spec.operation_names import OperationName
 from ..state.snapshot import Snapshot
+from ..state.stuck_ranges import SPLIT_INTERVAL
 from .step_kinds import STEP_KINDS, Kind, StepKind, Trait
 
 if t.TYPE_CHECKING:
@@ -71,6 +73,22 @@ class Step:
     def to_module_result(self) -> dict[str, t.Any]:
         result = {"id": self.id, "title": self.title, "operation": str(self.operation), "pod": self.pod}
         return {**result, "update": True} if self.is_update else result
+
+
+def name_changed_object(step: Step, names: Names) -> str:
+    """Return the name under which `Changes` has the step's object."""
+    objects = {
+        Kind.ACCOUNT: f"Secret/{names.app}",
+        Kind.LOGIN: f"Secret/{step.subject}",
+        Kind.SPREAD: f"setting/{SPLIT_INTERVAL}",
+        Kind.DURABILITY: f"setting/{SYNC_FILES}",
+    }
+    return objects.get(step.kind, step.subject)
+
+
+def select_changes_of_objects(changes: Changes, objects: t.Container[str]) -> set[str]:
+    """Return the keys of `changes` that belong to these objects."""
+    return {key for key in changes if key.partition(" ")[0] in objects}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -238,6 +256,7 @@ class RestartStep(Step):
     """A step that restarts a pod, or all pods together, with a new image or new options."""
 
     options: tuple[str, ...] = ()  # names of the options that changed
+    summary: str = field(default="", compare=False)  # what changes, as the title says it after the node
     later_pods: tuple[str, ...] = field(default=(), compare=False)  # the pods that the same run restarts after it
     pre_pull: tuple[str, ...] = ()  # Kubernetes nodes on which the image must have run
     # With the option `restart_together`: the pods that restart at the same time, `pod` first. They do not go from the highest

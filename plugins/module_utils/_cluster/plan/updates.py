@@ -21,9 +21,8 @@ from ..spec.images import is_same_image
 from ..spec.names import IDENTITY, KEPT_BY_ARGO, MANAGER, PROGRAM, annotations_of
 from ..spec.spec import Spec
 from ..state.observed import Observed
-from ..state.stuck_ranges import SPLIT_INTERVAL
 from .backup_schedule import fingerprint_identity_to_save
-from .step import Changes, LoginStep, ObjectStep, Step
+from .step import Changes, LoginStep, ObjectStep, Step, name_changed_object, select_changes_of_objects
 from .step_kinds import Kind
 
 # For each earlier form of the Secrets with logins, the keys that it lacks.
@@ -37,7 +36,7 @@ def mark_updates(
     marked: list[Step] = []
     all_updated: set[str] = set()
     for step in steps:
-        paths = {path for path in changes if path.partition(" ")[0] == _name_object(step)}
+        paths = select_changes_of_objects(changes, {name_changed_object(step, spec.names)})
         updated = {path for path in paths if _is_update(spec, observed, step, path, changes[path])}
         all_updated |= updated
         if step.kind == Kind.SCHEDULE:
@@ -46,16 +45,6 @@ def mark_updates(
             is_update = bool(paths) and updated == paths
         marked.append(replace(step, is_update=True) if is_update else step)
     return marked, frozenset(all_updated)
-
-
-def _name_object(step: Step) -> str:
-    """Return the name under which `changes` has the step's object."""
-    names = {
-        Kind.LOGIN: f"Secret/{step.subject}",
-        Kind.SPREAD: f"setting/{SPLIT_INTERVAL}",
-        Kind.DURABILITY: f"setting/{SYNC_FILES}",
-    }
-    return names.get(step.kind, step.subject)
 
 
 def _is_update(spec: Spec, observed: Observed, step: Step, path: str, values: tuple[t.Any, t.Any]) -> bool:

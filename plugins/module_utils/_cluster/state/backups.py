@@ -275,9 +275,15 @@ def explain_why_pod_waits(pod: Object) -> str:
             f"the backup has ended, but container {others or 'unknown'} of pod {pod['metadata']['name']} still runs "
             "and blocks the next backup. Exclude this container with kaiwudb_pod_annotations or kaiwudb_pod_labels"
         )
+    return ": ".join(filter(None, find_waiting_reason_and_message(pod)))
+
+
+def find_waiting_reason_and_message(pod: Object) -> tuple[str, str]:
+    """Return what the kubelet or the scheduler says about a pod that has not started; "" for what is not known."""
+    statuses = pod.get("status", {}).get("containerStatuses") or ()
     reasons = [item.get("state", {}).get("waiting") or {} for item in statuses]
     scheduled = find_condition(pod, "PodScheduled")
     reasons += [scheduled] if scheduled.get("status") == "False" else []
     problems = (item for item in reasons if item.get("reason") not in (None, "ContainerCreating", "PodInitializing"))
     reason = next(problems, {})
-    return ": ".join(filter(None, (reason.get("reason"), reason.get("message"))))
+    return reason.get("reason") or "", reason.get("message") or ""

@@ -51,7 +51,7 @@ def explain_pod_outage(observed: Observed, pod: str) -> str:
     start_failure = pods.find_start_failure(live_pod)
     if start_failure and (claim := _describe_unbound_claim(observed, pod)):
         return f"{pod} has no volume, because {claim}"
-    return start_failure.why.removeprefix("pod ") if start_failure else f"{pod} is not ready{on_node}"
+    return f"{pod} {start_failure.predicate}" if start_failure else f"{pod} is not ready{on_node}"
 
 
 def _describe_unbound_claim(observed: Observed, pod: str) -> str:
@@ -74,7 +74,7 @@ def describe_start_failure_and_restarts(observed: Observed, pod: str, other_find
     has_own_cause = start_failure is not None and start_failure.never != Reason.UNSCHEDULABLE
     cause = "" if live_pod else "does not exist"
     if start_failure:
-        cause = start_failure.why.removeprefix(f"pod {pod} ")
+        cause = start_failure.predicate
     if not has_own_cause and (claim or find_kube_node_and_problem(observed, pod)):
         cause = ""  # the node or the claim explains it better than the scheduler does
     restarts = ""

@@ -10,6 +10,9 @@ from __future__ import annotations
 
 import re
 import typing as t
+from dataclasses import replace
+from functools import reduce
+from operator import or_
 
 from ..._common.errors import Reason
 from ..._common.times import to_unix_time
@@ -18,7 +21,7 @@ from ..._engine.start_command import (  # pylint: disable=useless-import-alias
     find_database_container as find_database_container,  # other modules import it from here
 )
 from ..spec.names import CLAIM_TEMPLATE_NAME
-from .verdict import DONE, Verdict
+from .verdict import DONE, Cause, Verdict
 
 
 def data_mount_path(pod: Object | None) -> str:
@@ -164,15 +167,33 @@ def find_start_failure(pod: Object, container_name: str = "") -> Verdict | None:
     scheduled = find_condition(pod, "PodScheduled")
     if scheduled.get("reason") == "Unschedulable":
         text = scheduled.get("message", "")
+        cause = _parse_scheduler_message(text)
         # The scheduler may need up to ten seconds to retry a pod whose claim was bound.
-        patience = 14.0 if "PersistentVolumeClaim" in text else 8.0
-        return Verdict.stuck(
-            f"pod {name} cannot be scheduled: {text}", reason=Reason.UNSCHEDULABLE, patience=patience, pod=name
-        )
+        patience = 14.0 if Cause.CLAIM in cause else 8.0
+        failure = _build_start_failure(name, f"cannot be scheduled: {text}", Reason.UNSCHEDULABLE, patience)
+        return replace(failure, cause=cause, reported=text)
     if _container_state(pod, "running", container_name):
         return None
     init_statuses = pod.get("status", {}).get("initContainerStatuses") or ()
     return _find_container_that_cannot_start(pod, [*init_statuses, _container_status(pod, container_name)])
+
+
+def _parse_scheduler_message(text: str) -> Cause:
+    causes = {"PersistentVolumeClaim": Cause.CLAIM, "unbound": Cause.UNBOUND_CLAIM, "Insufficient": Cause.FEW_RESOURCES}
+    return reduce(or_, (cause for word, cause in causes.items() if word in text), Cause.OTHER)
+
+
+def _build_start_failure(pod: str, predicate: str, reason: str, patience: float, container: str = "") -> Verdict:
+    failure = Verdict.stuck(f"pod {pod} {predicate}", reason=reason, patience=patience, pod=pod, container=container)
+    return replace(failure, predicate=predicate)
+
+
+def _build_delay(pod: str, phase: str, waiting_reason: str | None = None) -> Verdict:
+    """Return the verdict on a pod that does not run yet, without any sign of a failure."""
+    if waiting_reason:
+        return Verdict.not_yet(f"pod {pod} is {phase} ({waiting_reason})", pod=pod)
+    cause = Cause.PENDING if phase == "Pending" else Cause.OTHER
+    return replace(Verdict.not_yet(f"pod {pod} is {phase}", pod=pod), cause=cause)
 
 
 # Parts of a kubelet's message that only name its internal calls, or repeat the image or the pod.
@@ -204,13 +225,14 @@ def _find_container_that_cannot_start(pod: Object, statuses: t.Iterable[Object])
         if reason in _HOPELESS:
             code, patience = _HOPELESS[reason]
             detail = f"image {_image_in_pod_spec(pod, status)}: " if code == "image_pull" else ""
-            why = f"pod {name} cannot start: {detail}{reason}: {extract_cause_from_kubelet_message(waiting.get('message', ''))}".rstrip(
-                ": "
-            )
-            return Verdict.stuck(why, reason=code, patience=patience, pod=name, container=status["name"])
+            explanation = extract_cause_from_kubelet_message(waiting.get("message", ""))
+            reported = f"{reason}: {explanation}".rstrip(": ")
+            failure = _build_start_failure(name, f"cannot start: {detail}{reported}", code, patience, status["name"])
+            cause = Cause.PULL_BACK_OFF if reason == "ImagePullBackOff" and not explanation else Cause.OTHER
+            return replace(failure, cause=cause, reported=reported)
         if ended.get("exitCode") and status.get("restartCount"):
-            why = f"pod {name} crashes: exit code {ended['exitCode']}"
-            return Verdict.stuck(why, reason=Reason.CONTAINER_CRASH, patience=3.0, pod=name, container=status["name"])
+            predicate = f"crashes: exit code {ended['exitCode']}"
+            return _build_start_failure(name, predicate, Reason.CONTAINER_CRASH, 3.0, status["name"])
     return None
 
 
@@ -226,7 +248,7 @@ def check_database_container_running(pod: Object | None, name: str) -> Verdict:
         return DONE
     waiting = _container_state(pod, "waiting").get("reason")
     phase = pod.get("status", {}).get("phase", "Pending")
-    return Verdict.not_yet(f"pod {name} is {phase}" + (f" ({waiting})" if waiting else ""), pod=name)
+    return _build_delay(name, phase, waiting)
 
 
 def check_pod_ready(pod: Object | None, name: str, revision: str | None = None) -> Verdict:
@@ -298,7 +320,7 @@ def _check_helper_pod_result(
         return DONE, None, ""
     phase = status.get("phase", "Pending")
     if not ended and phase not in ("Succeeded", "Failed"):
-        return find_start_failure(pod, container_name) or Verdict.not_yet(f"pod {name} is {phase}", pod=name), None, ""
+        return find_start_failure(pod, container_name) or _build_delay(name, phase), None, ""
     message = termination_message(pod, container_name) or str(status.get("message") or "").strip()
     return None, ended.get("exitCode"), message or ("" if ended else _explain_why_container_never_ran(pod))
 

@@ -28,7 +28,18 @@ ResourceAmounts = t.Mapping[str, Decimal]
 CORDONED = "is cordoned"
 NOT_READY = "is not ready"
 GONE = "does not exist any more"
-TAINTED = "has the taint "  # followed by the taint
+
+
+class Tainted(str):
+    """The obstacle of a taint: a clause like the other obstacles, which also has the taint's key."""
+
+    key: str
+
+    @classmethod
+    def by(cls, taint: Object) -> Tainted:
+        obstacle = cls(f"has the taint {taint['key']}:{taint['effect']}")
+        obstacle.key = taint["key"]
+        return obstacle
 
 
 def find_scheduling_obstacle(node: Object, pod: Object, used_resources: ResourceAmounts | None = None) -> str | None:
@@ -43,7 +54,7 @@ def find_scheduling_obstacle(node: Object, pod: Object, used_resources: Resource
         return NOT_READY
     for taint in node["spec"].get("taints") or ():
         if taint["effect"] in ("NoSchedule", "NoExecute") and not _is_taint_tolerated(taint, pod):
-            return f"{TAINTED}{taint['key']}:{taint['effect']}"
+            return Tainted.by(taint)
     for key, value in (_spec_of(pod).get("nodeSelector") or {}).items():
         if labels.get(key) != value:
             return f"lacks the label {key}={value}"

@@ -5,10 +5,22 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from enum import Flag, auto
 
 from ..._common.remedy import Remedy
 from ..._common.types import Object
+
+
+class Cause(Flag):
+    """Why a pod does not run, where waits treat that differently. The scheduler may report several at once."""
+
+    OTHER = 0
+    PENDING = auto()  # Kubernetes gives no reason yet
+    CLAIM = auto()  # the scheduler names a claim
+    UNBOUND_CLAIM = auto()
+    FEW_RESOURCES = auto()  # no Kubernetes node has enough CPU or memory
+    PULL_BACK_OFF = auto()  # the pod's status lacks the registry's answer, which only its events have
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -26,6 +38,10 @@ class Verdict:
     kind: str = ""  # an identifier of the cause, if `why` contains text that varies
     may_last: float = 0.0  # seconds for which the cause may stay the same, if that is longer than the wait's own limit
     remedies: tuple[Remedy, ...] = ()  # for the failure, if the wait ends with this verdict
+    # The parts of which `why` is made, for a pod that does not run.
+    cause: Cause = field(default=Cause.OTHER, compare=False)
+    predicate: str = field(default="", compare=False)  # what it says about the pod, such as `crashes: exit code 1`
+    reported: str = field(default="", compare=False)  # what Kubernetes has said, in its own words
 
     @classmethod
     def not_yet(cls, why: str, *, pod: str = "", progress: str = "", kind: str = "", may_last: float = 0.0) -> Verdict:

@@ -7,7 +7,7 @@ from __future__ import annotations
 from ..._common.wording import user_option_name
 from .not_serving import find_kube_node_and_problem
 from .observed import Observed
-from .scheduling import CORDONED, GONE, NOT_READY, TAINTED
+from .scheduling import CORDONED, GONE, NOT_READY, Tainted
 
 
 def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
@@ -30,7 +30,7 @@ def describe_how_to_make_node_schedulable(node: str, problem: str) -> str:
     """Return how to make a ready Kubernetes node accept the pod again, as the beginning of a sentence."""
     if problem == CORDONED:
         return f"Uncordon it (kubectl uncordon {node})"
-    if problem.startswith(TAINTED):
-        taint, option = problem.removeprefix(TAINTED).rpartition(":")[0], user_option_name("tolerations")
-        return f"Remove the taint (kubectl taint node {node} {taint}-), or tolerate it ({option})"
+    if isinstance(problem, Tainted):
+        option = user_option_name("tolerations")
+        return f"Remove the taint (kubectl taint node {node} {problem.key}-), or tolerate it ({option})"
     return f"Correct this on Kubernetes node {node}"

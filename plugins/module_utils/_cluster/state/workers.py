@@ -135,14 +135,15 @@ def _has_ended(job: Object, order: WorkOrder, whole: frozenset[int], failing: se
 def _explain_pending_pod(client: Client, names: Names, pod: Object) -> tuple[str, bool]:
     """Return why a pod waits, with the cure, and whether it would wait in vain."""
     why = backups.explain_why_pod_waits(pod).rstrip(".")
-    if why.startswith(_IMAGE_REASONS):
+    reason, _message = backups.find_waiting_reason_and_message(pod)
+    if reason.startswith(_IMAGE_REASONS):
         return f"{why}. Set kaiwudb_backup_image to a Python image that the nodes can pull, and run deploy", True
-    if why.startswith("Unschedulable"):  # an autoscaler may add a node
+    if reason == "Unschedulable":  # an autoscaler may add a node
         return f"{why}. Make room, or lower kaiwudb_backup_resources and run deploy", False
     events = fallback_if_forbidden(lambda: client.events(names.namespace, pod["metadata"]["name"]), ())
     why = why or next((event["message"] for event in reversed(events) if event.get("type") == "Warning"), "")
     advice = f"See kubectl describe pod -n {names.namespace} {pod['metadata']['name']}"
-    return why and f"{why}. {advice}", why.startswith("CreateContainer")
+    return why and f"{why}. {advice}", reason.startswith("CreateContainer")
 
 
 def _parse_indexes(text: str) -> frozenset[int]:

@@ -221,7 +221,11 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
         f"node {node_id} ({step.pod or 'no pod'}) still has {remaining} replicas, and none has moved for "
         f"{format_rounded_duration(limit)}. {details}"
     )
-    facts = {"waited": round(limit), "ranges": [item.id for item in unmoved_ranges], "undone": is_rollback}
+    facts: dict[str, t.Any] = {
+        "waited": round(limit),
+        "ranges": [item.id for item in unmoved_ranges],
+        "undone": is_rollback,
+    }
     raise TaskError(cause, Reason.STALLED, remedy, node=step.pod, **facts)
 
 

@@ -29,6 +29,7 @@ class Change:
     diff: Diff = field(default_factory=dict, hash=False)  # what it changes
     deletes_in: str = ""  # name of the database if the change deletes values, otherwise empty
     hint: str = ""  # a sentence for users who do not want to delete values
+    setting: str = ""  # the cluster setting that it changes
 
 
 def quote_identifier(*names: str) -> str:

@@ -78,13 +78,13 @@ def plan_setting_changes(desired: Sequence[Setting], run_query: RunQuery) -> lis
     if changes and (rows := run_query("SHOW ALL CLUSTER SETTINGS")):  # a cluster that is only planned returns no rows
         known = {row["variable"] for row in rows}
         for change in changes:
-            refuse_unknown_name("setting", change.id.partition("/")[2], known, "settings")
+            refuse_unknown_name("setting", change.setting, known, "settings")
     return changes
 
 
 def refuse_values_of_wrong_type(desired: Sequence[Setting], changes: Sequence[Change], run_query: RunQuery) -> None:
     """Raise Refusal if the engine cannot read a new value. It checks the limits of a value only when it stores it."""
-    statements = {change.id.partition("/")[2]: change.statement for change in changes}
+    statements = {change.setting: change.statement for change in changes}
     rows = {row["variable"]: row for row in run_query("SHOW ALL CLUSTER SETTINGS")} if changes else {}
     for setting in desired:
         if setting.name not in statements or setting.value is None or setting.is_secret:  # errors show the value
@@ -117,7 +117,7 @@ def _build_set_or_reset(setting: Setting, stored: str | None) -> Change:
     else:  # a literal works for all types, an argument not for enumerations
         title = f"{name} = {' '.join(value.split())[:60]}"
         statement = f"SET CLUSTER SETTING {name} = {quote_literal(value)}"
-    return Change(f"setting/{name}", title, statement, arguments, {f"setting/{name}": (before, after)})
+    return Change(f"setting/{name}", title, statement, arguments, {f"setting/{name}": (before, after)}, setting=name)
 
 
 def _is_same_value(setting: Setting, stored: str, type_letter: str, run_query: RunQuery) -> bool:

@@ -23,7 +23,7 @@ from ...spec.names import ARCHIVED, STORE_IDENTITY, Manifest
 from ...state import store_identity, volumes
 from ...state.not_serving import describe_pods_that_lost_their_data
 from ...state.pods import is_being_deleted
-from ...state.verdict import DONE, Verdict
+from ...state.verdict import DONE, Cause, Verdict
 from .. import health
 from ..additions import remember_additions
 from ..objects import wait_until_deleted
@@ -108,7 +108,7 @@ def wait_until_claims_bind_and_pods_serve(ctx: Context, step_id: str) -> None:
 
     def check_pods_serve() -> Verdict:
         verdict = health.check_pods_serve(ctx)
-        is_unbound = verdict.never == Reason.UNSCHEDULABLE and "PersistentVolumeClaim" in verdict.why
+        is_unbound = verdict.never == Reason.UNSCHEDULABLE and Cause.CLAIM in verdict.cause
         return replace(verdict, patience=math.inf) if is_unbound else verdict
 
     wait_until_done(ctx, check_pods_serve, step_id)

@@ -14,12 +14,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.contex
     wait_until_done,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal, Operation
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.pods import find_start_failure
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Cause, Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Timers
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.errors import EngineError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
-from tests.support.cluster.factories import ID, kube_node, live, uninitialized, unready_pods, without_engine
+from tests.support.cluster.factories import ID, kube_node, live, pod, uninitialized, unready_pods, without_engine
 from tests.support.cluster.runs import failure, refused
 from tests.support.cluster.single_steps import NOT_YET, context, in_turn, wait
 
@@ -95,12 +96,12 @@ BAD_PORT = '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "sta
 @pytest.mark.parametrize(
     ("verdict", "log", "requested", "advice"),
     [
-        (replace(UNSCHEDULABLE, why="4 Insufficient memory"), "", {}, "memory=64Gi. .* forget=memory"),
+        (replace(UNSCHEDULABLE, cause=Cause.FEW_RESOURCES), "", {}, "memory=64Gi. .* forget=memory"),
         (UNSCHEDULABLE, "", {}, "anti_affinity"),
         (CRASH, BAD_PORT, {}, ": port not specified[.]$"),
         (CRASH, "ERROR: permission denied", {}, "run_as"),
         (CRASH, "sh: 1: exec: /kaiwudb/bin/kwbase: Permission denied", {}, "run_as"),
-        (replace(PULL, why="ImageInspectError"), "", {}, "CRI-O .* docker.io/kwdb/kwdb:3.2.1"),
+        (replace(PULL, reported="ImageInspectError"), "", {}, "CRI-O .* docker.io/kwdb/kwdb:3.2.1"),
         (PULL, "", {}, "aliyuncs.com/kwdb/kwdb:3.2.1.*ghcr.io/kwdb/kwdb:3.2.1"),
         (PULL, "", {"image": "registry.example/kwdb:3.2.1"}, "back to the old value.$"),
         (CRASH, "ERROR: permission denied", {"container_security_context": {"runAsUser": 7}}, "log line"),
@@ -116,8 +117,8 @@ def test_remedy_for_a_permanent_pod_failure_names_the_log_error_or_the_option(cl
 def test_run_waits_longer_for_an_unbound_claim_of_a_local_volume(clock, storage, until):
     """If the volume controller has missed the claim, its next resync binds it."""
     ctx, _client = context(clock, storage=storage)
-    text = "pod kw-2 cannot be scheduled: 0/5 nodes are available: pod has unbound immediate PersistentVolumeClaims"
-    error = failure(wait, ctx, Verdict.stuck(text, reason="unschedulable", patience=14.0, pod="kw-2"))
+    text = "0/5 nodes are available: pod has unbound immediate PersistentVolumeClaims"
+    error = failure(wait, ctx, find_start_failure(pod(2, phase="Pending", unschedulable=text)))
     assert error.reason == "unschedulable" and until - 1 <= clock.now - 1000.0 <= until
 
 
@@ -295,7 +296,13 @@ def test_wait_reports_the_progress_of_several_pods_when_it_changes(ctx):
 def test_missing_image_is_explained_once(ctx, status):
     failed = 'Failed to pull image "kwdb/kwdb:9": rpc error: code = NotFound: docker.io/kwdb/kwdb:9: not found'
     ctx.client.event_list = [{"reason": "Failed", "message": text} for text in (failed, "Error: ErrImagePull", failed)]
-    message = failure(wait, ctx, replace(PULL, why=status)).msg
+    reason, _colon, detail = status.partition(": ")
+    stuck = pod(2, ready=False)
+    stuck["status"]["containerStatuses"][0] |= {
+        "image": "kwdb/kwdb:9",
+        "state": {"waiting": {"reason": reason, "message": detail}},
+    }
+    message = failure(wait, ctx, find_start_failure(stuck)).msg
     assert message.count("not found") == 1
     assert not re.search("CRI-O|rpc error|Failed", message)
 

@@ -20,7 +20,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     find_start_failure,
     was_database_ever_started,
 )
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Verdict
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import DONE, Cause, Verdict
 
 from tests.support.cluster.factories import OLD, pod
 
@@ -262,3 +262,15 @@ def test_pod_stuck_terminating_is_described_with_its_kubernetes_node_and_a_remed
 )
 def test_database_was_started_if_its_container_runs_has_ended_or_was_restarted(found, was_started):
     assert was_database_ever_started(found) is was_started
+
+
+@pytest.mark.parametrize(
+    ("message", "cause"),
+    [
+        ("0/5 nodes are available: 5 node(s) had untolerated taint", Cause.OTHER),
+        ("pod has unbound immediate PersistentVolumeClaims", Cause.CLAIM | Cause.UNBOUND_CLAIM),
+        ("0/3 nodes are available: 3 Insufficient memory", Cause.FEW_RESOURCES),
+    ],
+)
+def test_message_of_the_scheduler_becomes_the_cause_of_the_verdict(message, cause):
+    assert find_start_failure(pod(2, phase="Pending", unschedulable=message)).cause == cause
