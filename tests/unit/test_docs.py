@@ -152,6 +152,13 @@ def test_reference_lists_every_variable(language):
     assert KNOWN - INTERNAL - listed == set(), "add them to docs/variables.yml"
 
 
+def test_pages_keep_secrets_in_one_file_that_ansible_and_awx_read():
+    """Ansible ignores host_vars/NAME.yml beside a folder of that name, and AWX imports no encrypted file."""
+    text = "\n".join(read(path) for path in TEXTS if path.name != "update.md")
+    assert set(re.findall(r"host_vars/\w+([\w/-]*\.yml)", text)) == {"/secrets.yml"}
+    assert not re.search(r"ansible-vault (create|encrypt)\b", text)
+
+
 def test_images_in_commands_and_inventories_name_their_registry():
     """CRI-O refuses short names."""
     assert [path.name for path in TEXTS if re.search(r"kaiwudb_image[:=] ?kwdb/", read(path))] == []
