@@ -106,6 +106,11 @@ def test_empty_successor_is_refused_until_its_id_is_confirmed(single):
     single.delete_pods()
     new_id = single.world.cluster_id
     assert "ANOTHER DATABASE" in single.read_status()["msg"]
+    finding = single.read_status()["findings"][0]
+    assert (finding["kind"], [item["playbook"] for item in finding["remedies"]]) == (
+        "other_id",
+        ["", "remove", "deploy"],
+    )
     with refused("cluster_id", new_id, untouched=single.world):
         single.deploy()
     assert single.deploy(confirm=new_id)["changed"]

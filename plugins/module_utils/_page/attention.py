@@ -63,6 +63,8 @@ def _format_remedy_of_finding(finding: Finding) -> str:
     A problem may pass, so a command that gives something up only shows its plan. A hint is no reason to run anything
     but its best remedy.
     """
+    if finding.kind is FindingKind.OTHER_DATABASE:
+        return "status"  # the user must first learn where the old data may be
     is_hint = finding.severity is State.HINT
     candidates = finding.remedies[:1] if is_hint else finding.remedies
     remedy = next((item for item in candidates if item.playbook), None)

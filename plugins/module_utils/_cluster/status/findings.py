@@ -67,8 +67,6 @@ def _find_cluster_problems(cluster: Data) -> t.Iterator[Finding]:
         yield Finding(FindingKind.ASLEEP, State.HINT, remedies=[Remedy("start")])
     elif cluster.get("initialized") is False:
         yield Finding(FindingKind.UNINITIALISED, State.WARNING, remedies=[Remedy("deploy")])
-    if other_id := cluster.get("other_database"):
-        yield Finding(FindingKind.OTHER_DATABASE, State.BAD, facts={"id": other_id}, remedies=[Remedy("status")])
     for pod in cluster.get("deleted_claims") or ():
         yield Finding(FindingKind.CLAIM_DELETED, State.BAD, about=pod, remedies=[Remedy("deploy")])
     if cluster.get("upgrade_stuck"):

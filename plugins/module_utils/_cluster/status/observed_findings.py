@@ -15,6 +15,7 @@ from ..plan.certificates import calculate_time_of_automatic_ca_switch, plan_cert
 from ..plan.volumes import claims
 from ..run.result import list_standing_warnings
 from ..spec.operation_names import OperationName
+from ..state import other_database
 from ..state.damaged_stores import is_majority_damaged
 from ..state.engine_health import EngineHealth
 from ..state.lost_majority import check_majority, explain_lost_majority
@@ -30,6 +31,7 @@ def list_observed_findings(ctx: Context, health: EngineHealth | None, damaged_po
     """Return the problems and hints. `damaged_pods` are those that crash on their own files."""
     observed = ctx.observed
     return [
+        *_find_other_database(observed),
         *(_find_damaged_stores(observed, health, damaged_pods) if damaged_pods else _find_lost_majority(observed)),
         *_find_single_copy(observed),
         *_find_ca_replacement(ctx),
@@ -57,6 +59,12 @@ def _build_hint(kind: FindingKind, text: str) -> Finding:
 def _build_removal_before_rebuild(observed: Observed) -> Remedy:
     variables = {"confirm": observed.names.name, "volumes": "archive", "deletion_protection": False}
     return Remedy("remove", variables, is_decision=True)
+
+
+def _find_other_database(observed: Observed) -> t.Iterator[Finding]:
+    if other_database.serves_other_database(observed):
+        remedies = other_database.list_ways_on(observed)
+        yield Finding(FindingKind.OTHER_DATABASE, State.BAD, facts={"id": observed.served_id}, remedies=remedies)
 
 
 def _find_damaged_stores(observed: Observed, health: EngineHealth | None, pods: t.Sequence[str]) -> t.Iterator[Finding]:
