@@ -13,11 +13,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.engine_queries import QueryRunner
 
 from tests.support.accidents import NAMESPACE, ORPHANING, judge_accident, play_accident
 from tests.support.cluster import stories
 from tests.support.cluster.accident_world import POLICY, AccidentWorld
 from tests.support.cluster.factories import ID, NAMES, NEW, OLD
+from tests.support.cluster.living_world import as_if_connected
 from tests.support.cluster.runs import KW, refused, run_once
 from tests.support.failures import Killed
 
@@ -28,10 +30,10 @@ CLAIM = "PersistentVolumeClaim/datadir-kw-0"
 class SimulatedScene:
     """A cluster that was created with the old release and upgraded. An earlier run has given it `KEPT_OPTION`."""
 
-    def __init__(self, clock, nodes, storage):
+    def __init__(self, clock, nodes, storage, **options):
         self.world = AccidentWorld(clock, provisions=storage == "dynamic")
         self.inventory = {**stories.NEW, "replicas": nodes, "single_node": nodes == 1, "storage": storage}
-        self.inventory |= {"create_namespace": True, "wait_timeout": 30, "image": NEW}
+        self.inventory |= {"create_namespace": True, "wait_timeout": 30, "image": NEW, **options}
         self.deploy(image=OLD, **KEPT_OPTION)
         self.deploy(upgrade_offline=True)
         self.world.write_rows()
@@ -78,22 +80,31 @@ class SimulatedScene:
         return KEPT_OPTION.items() <= self.read_status()["cluster"]["options"].items()
 
 
-@pytest.mark.parametrize("count", [1, pytest.param(2, marks=pytest.mark.exhaustive)])
-@pytest.mark.parametrize("is_outdated", [True, pytest.param(False, marks=pytest.mark.exhaustive)])
-@pytest.mark.parametrize("storage", ["local", "dynamic"])
-@pytest.mark.parametrize("nodes", [1, 3])
-def test_rows_survive_or_the_first_run_fails(clock, nodes, storage, is_outdated, count):
-    healthy = SimulatedScene(clock, nodes, storage)
+def play_all_accidents(healthy, count, is_outdated):
     accidents = [*itertools.combinations([ORPHANING, *healthy.list_objects()], count), (NAMESPACE,)]
     faults = []
     for deleted in accidents:
         scene = healthy.copy()
         runs = play_accident(scene, deleted, is_outdated=is_outdated)
         try:
-            judge_accident(scene, deleted, runs, class_deletes=storage == "dynamic")
+            judge_accident(scene, deleted, runs, class_deletes=scene.world.provisions)
         except AssertionError as fault:
             faults.append(str(fault))
-    assert not faults, "\n".join(faults)
+    return faults
+
+
+@pytest.mark.parametrize("count", [1, pytest.param(2, marks=pytest.mark.exhaustive)])
+@pytest.mark.parametrize("is_outdated", [True, pytest.param(False, marks=pytest.mark.exhaustive)])
+@pytest.mark.parametrize("storage", ["local", "dynamic"])
+@pytest.mark.parametrize("nodes", [1, pytest.param(3, marks=pytest.mark.exhaustive)])
+def test_rows_survive_or_the_first_run_fails(clock, nodes, storage, is_outdated, count):
+    assert play_all_accidents(SimulatedScene(clock, nodes, storage), count, is_outdated) == []
+
+
+@pytest.mark.exhaustive
+def test_rows_of_a_secure_cluster_survive_or_the_first_run_fails(clock, monkeypatch):
+    monkeypatch.setattr(QueryRunner, "__call__", as_if_connected(QueryRunner.__call__))
+    assert play_all_accidents(SimulatedScene(clock, 3, "local", security="generated"), 1, is_outdated=False) == []
 
 
 @pytest.fixture
