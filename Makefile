@@ -16,6 +16,7 @@
 #   make bench                      times and costs as ratios of one run beside their targets; ROWS="settled fleet" chooses (tests/bench/README.md)
 #   make lab-up / lab-images        the kind cluster / the database's images in it
 #   make style | lint | exhaustive | workflows | typing | units | histories | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
+#   make core-sanity CORE=2.16      all of ansible-test sanity on one ansible-core, from 2.16 to 2.22; core-units runs ansible-test units
 #   make docs                       the documentation as a site: open .lab/site/index.html
 #   make snapshot                   what users of the coming release may rely on, for the tests of all later ones (CONTRIBUTING.md, A release)
 #   make install                    the collection from its tarball into .lab/collections
@@ -27,7 +28,7 @@
 
 PART ?= all
 run = python3 -m tests.lab.runner.run
-stages = style lint exhaustive workflows typing units histories sanity engine conformance modules behaviour behaviour-nodes harness backup
+stages = style lint exhaustive workflows typing units histories sanity core-sanity core-units engine conformance modules behaviour behaviour-nodes harness backup
 
 .PHONY: test checks e2e bench demo crowd devices pair docs snapshot thorough parts faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
 .DEFAULT_GOAL := test

@@ -3,7 +3,7 @@
 name: Test
 "on":
   pull_request:
-  push: {branches: [main]}
+  push: {branches: [main], tags: ["[0-9]+.[0-9]+.[0-9]+"]}
   schedule: [{cron: "0 3 * * 0"}]
 permissions: {contents: read}
 defaults: {run: {shell: bash, working-directory: ansible_collections/kaiwudb/kubernetes}} # where ansible-test needs it
@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         python: ["3.11", "3.13"] # tests/requirements.txt gives them ansible-core 2.19 and the newest
-        command: [pytest -n auto --part=local, ruff check, mypy, ansible-lint, ansible-test sanity --local, nox]
+        command: [pytest -n auto --part=local, ruff check, ruff format --check, mypy, ansible-lint, nox]
     steps:
       - uses: actions/checkout@v4
         with: {path: ansible_collections/kaiwudb/kubernetes, fetch-depth: 0}
@@ -23,6 +23,46 @@ jobs:
         with: {python-version: "${{ matrix.python }}"}
       - run: pip install -r tests/requirements.txt
       - run: ${{ matrix.command }}
+
+  cores:
+    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        core: ["2.16", "2.17", "2.18", "2.19", "2.20", "2.21", "2.22"]
+        tests: [sanity, units]
+    steps:
+      - uses: actions/checkout@v4
+        with: {path: ansible_collections/kaiwudb/kubernetes, fetch-depth: 0}
+      - uses: actions/setup-python@v5
+        with:
+          python-version: |
+            3.12
+            3.13
+      - run: make core-${{ matrix.tests }} CORE=${{ matrix.core }}
+
+  archive: # what a publisher uploads to Ansible Galaxy
+    if: github.ref_type == 'tag'
+    needs: [checks, cores]
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+        with: {path: ansible_collections/kaiwudb/kubernetes}
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.13"}
+      - run: pip install galaxy-importer==0.4.44
+      - name: Check that the tag is the version, and that the changelog has it
+        run: |
+          grep -Fx "version: $GITHUB_REF_NAME" galaxy.yml
+          grep -Fx "v$GITHUB_REF_NAME" CHANGELOG.rst
+      - run: ansible-galaxy collection build
+      - name: Run galaxy-importer, which exits with 0 after some errors
+        env: {GALAXY_IMPORTER_CONFIG: tests/galaxy-importer.cfg}
+        run: |
+          python -m galaxy_importer.main "kaiwudb-kubernetes-$GITHUB_REF_NAME.tar.gz" 2>&1 | tee importer.log
+          if grep ^ERROR importer.log; then exit 1; fi
+      - uses: actions/upload-artifact@v4
+        with: {name: archive, path: ansible_collections/kaiwudb/kubernetes/*.tar.gz, if-no-files-found: error}
 
   plan: # a commit runs the long tests that concern it, Sunday all that need no AWX
     runs-on: ubuntu-24.04
@@ -38,7 +78,7 @@ jobs:
   cluster: # demo, molecule and the parts that need it pull the product's image, kwdb/kwdb; the others inject faults into the stand-in
     needs: plan
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 240 # the runner ends each part earlier
     strategy:
       fail-fast: false
       matrix: {target: "${{ fromJSON(needs.plan.outputs.targets) }}"}

@@ -118,6 +118,7 @@ options:
       - Cannot change later.
       - 'Default for a new cluster: V(false).'
     type: str
+    version_added: 1.2.0
   storage_size:
     description:
       - Size of each node's volume, a Kubernetes quantity such as V(500Gi). A smaller size replaces the volumes,
@@ -136,6 +137,7 @@ options:
       - Only for O(storage=dynamic), with a storage class that expands volumes. By default volumes only grow with
         O(storage_size).
     type: str
+    version_added: 1.2.0
   storage:
     description:
       - 'V(local): a directory on a Kubernetes node, with one PersistentVolume for each pod.'
@@ -206,6 +208,7 @@ options:
       - One of V(sync), V(fast), V(journal), V(auto).
       - 'Default for a new cluster: V(auto).'
     type: str
+    version_added: 1.4.0
   cache:
     description:
       - 'C(--cache) of the database: a size such as V(2GiB), or a share of the memory such as V(.25) or V(25%).'
@@ -360,6 +363,7 @@ options:
     description:
       - More labels for all Services of the cluster.
     type: raw
+    version_added: 1.6.0
   service_annotations:
     description:
       - Annotations of the public Service.
@@ -388,6 +392,7 @@ options:
       - One of V(none), V(nodeport), V(loadbalancer).
       - 'Default for a new cluster: V(none).'
     type: str
+    version_added: 1.2.0
   outside_hosts:
     description:
       - Names and IP addresses under which clients outside Kubernetes reach the cluster. On a secure cluster, the
@@ -395,6 +400,7 @@ options:
         begin with C(*.).
     type: list
     elements: str
+    version_added: 1.2.0
   outside_sources:
     description:
       - 'Addresses from which clients may use O(outside): up to 1000 ranges such as V(203.0.113.0/24). Default:
@@ -404,15 +410,18 @@ options:
         the O(network_policy) of a secure cluster.
     type: list
     elements: str
+    version_added: 1.3.0
   outside_port:
     description:
       - 'The node port of O(outside=nodeport), or the port of O(outside=loadbalancer). Default: Kubernetes chooses
         the node port; a load balancer has O(sql_port).'
     type: str
+    version_added: 1.2.0
   outside_annotations:
     description:
       - Annotations of the Service C(NAME-outside), with which cloud providers configure load balancers.
     type: raw
+    version_added: 1.2.0
   network_policy:
     description:
       - On a secure cluster a NetworkPolicy protects the ports. Nodes can reach each other, O(sql_clients) the SQL
@@ -455,6 +464,7 @@ options:
       - Without a time zone a time is UTC. An empty value ends the schedule; its backups stay.
       - The roles take location and other options from the variables of the playbook C(backup).
     type: str
+    version_added: 1.1.0
   backup_image:
     description:
       - Image for scheduled backups and workers. It needs Python 3.10 or later and C(libpq), like the official C(python)
@@ -462,21 +472,25 @@ options:
       - 'Default: V(docker.io/library/python:3.13). Without access to public registries, copy this image into your
         own registry.'
     type: str
+    version_added: 1.1.0
   backup_claim:
     description:
       - A PersistentVolumeClaim for scheduled backups, if there is no bucket. It must exist, best on other storage
         than the database's.
     type: str
+    version_added: 1.1.0
   backup_account_annotations:
     description:
       - 'Annotations of the ServiceAccount C(NAME-backups) of scheduled backups. With them a cloud gives the pods
         a role for the bucket, instead of keys: on Amazon EKS V({eks.amazonaws.com/role-arn: ARN}).'
     type: raw
+    version_added: 1.2.0
   backup_resources:
     description:
       - Resources of the container that makes scheduled backups, as in Kubernetes.
       - 'Default: it requests 0.1 cores and 256Mi. If the database has limits, it may use up to 2 cores and 1Gi.'
     type: raw
+    version_added: 1.2.0
 """
 
     THIS_RUN = r"""
@@ -530,6 +544,7 @@ options:
         Kept in the Secret C(NAME-backups).
       - A rollback to a snapshot writes its backup to the same location.
     type: raw
+    version_added: 1.1.0
   users:
     description:
       - 'Users and roles in the database: for each of them a name, or C(name) and other options of M(kaiwudb.kubernetes.kaiwudb_user).'
@@ -562,6 +577,7 @@ options:
         of M(kaiwudb.kubernetes.kaiwudb_stream). If the tables of a stream do not exist yet, a later run creates
         it.'
     type: raw
+    version_added: 1.2.0
   operations:
     description:
       - What this run may do. If the cluster needs another operation, the run refuses before it changes anything.
@@ -581,6 +597,7 @@ options:
         one play.
       - 'Default: V(false).'
     type: str
+    version_added: 1.3.0
   confirm:
     description:
       - The cluster's name, to confirm a run that removes nodes, replaces volumes, stops all nodes, rolls back to
@@ -646,6 +663,7 @@ options:
         restart one by one.
       - 'Default: V(1).'
     type: str
+    version_added: 1.2.0
   pre_pull:
     description:
       - Run the new image once on every Kubernetes node that needs it, before the first pod restarts.
@@ -660,6 +678,7 @@ options:
         unless the two releases are proven to run together.
       - 'Default: V(false).'
     type: str
+    version_added: 1.2.0
   upgrade_snapshot:
     description:
       - 'Upgrade offline, and take a snapshot of all stores while the nodes are stopped: with reflinks, with VolumeSnapshots,
@@ -668,6 +687,7 @@ options:
         rows of time series. The operation V(finalize) and the next upgrade delete the snapshot.
       - 'Default: V(false).'
     type: str
+    version_added: 1.4.0
   upgrade_snapshot_method:
     description:
       - How O(upgrade_snapshot) keeps the stores. V(auto) takes the first of V(reflinks), V(volume_snapshots) and
@@ -676,11 +696,13 @@ options:
       - One of V(auto), V(reflinks), V(volume_snapshots), V(copy).
       - 'Default: V(auto).'
     type: str
+    version_added: 1.5.0
   upgrade_snapshot_class:
     description:
       - The VolumeSnapshotClass for O(upgrade_snapshot). With it, the method V(auto) means VolumeSnapshots.
       - 'Default: a class of the volumes'' driver, if possible one with the deletion policy C(Delete).'
     type: str
+    version_added: 1.5.0
   on_failure:
     description:
       - What a run does if a leaving node stalls, or a pod cannot start with the new image or options.

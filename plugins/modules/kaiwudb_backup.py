@@ -159,12 +159,14 @@ backup:
     added:
       description: Bytes that this backup itself has stored. Unchanged data is stored with older backups.
       type: int
+      version_added: 1.1.0
     left_out:
       description: What the backup does not contain, each with the reason.
       type: dict
     only:
       description: Databases or tables that it was limited to; empty if it has everything.
       type: list
+      version_added: 1.1.0
       elements: str
     reaches:
       description: The time before which it lacks values of time series, because the next backups save them. V(null) if it has all.

@@ -64,10 +64,12 @@ location:
   description: Where the backups are stored.
   returned: always
   type: str
+  version_added: 1.1.0
 table:
   description: The list RV(backups) as a table to read, line by line. The module also prints it.
   returned: always
   type: list
+  version_added: 1.1.0
   elements: str
 backups:
   description: All backups, the newest first.
@@ -103,6 +105,7 @@ backups:
     added:
       description: Bytes that this backup itself has stored. Unchanged data is stored with older backups.
       type: int
+      version_added: 1.1.0
     left_out:
       description: What the backup does not contain, each with the reason.
       type: dict
@@ -114,6 +117,7 @@ backups:
     only:
       description: Databases or tables that it was limited to; empty if it has everything.
       type: list
+      version_added: 1.1.0
       elements: str
     reaches:
       description: The time before which it lacks values of time series, because the next backups save them. V(null) if it has all.
@@ -128,20 +132,24 @@ schedule:
     does not answer.
   returned: always
   type: dict
+  version_added: 1.1.0
 said:
   description: Problems of the scheduled backups, and a backup that is running, as lines to read.
   returned: always
   type: list
+  version_added: 1.1.0
   elements: str
 others:
   description: Other clusters with the name O(cluster) whose backups RV(backups) contains, by the names that M(kaiwudb.kubernetes.kaiwudb_restore) accepts.
   returned: always
   type: list
+  version_added: 1.2.0
   elements: str
 unreadable:
   description: Folders of backups that have damaged, missing or archived files, or come from a newer release of this collection, each with what to do.
   returned: always
   type: dict
+  version_added: 1.1.0
 newest:
   description: The newest complete backup. V(null) if there is none.
   returned: always

@@ -311,12 +311,14 @@ sql_shell:
   description: The command that opens a SQL shell. V(null) if the cluster is not initialised.
   returned: success
   type: str
+  version_added: 1.1.0
 inventory:
   description:
     - Variables that C(-e) set to another value (C(wanted)) than the inventory has (C(inventory)).
     - Write the new values into the inventory. Otherwise the next run asks for the old ones.
   returned: success
   type: dict
+  version_added: 1.1.0
 reason:
   description: Code of the failure, such as V(nodes_needed), V(image_pull), V(locked) or V(invalid_option). Codes do not change in later releases.
   returned: failure

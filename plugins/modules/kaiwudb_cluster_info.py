@@ -235,6 +235,7 @@ disks:
     tables of time series get at present, and from their retention and partition interval.
   returned: success
   type: dict
+  version_added: 1.2.0
   contains:
     capacity:
       description: Size of all disks.
@@ -268,6 +269,7 @@ time_series:
     O(healthy_for).
   returned: success
   type: list
+  version_added: 1.2.0
   elements: dict
   contains:
     database:
@@ -381,11 +383,13 @@ errors:
     database's metric C(sql_failure_count) leaves them out. Each node sets these counters to 0 every hour, unless the database's diagnostics are off.
   returned: success
   type: dict
+  version_added: 1.2.0
   sample: {by_sqlstate: {"42703": 300}, a_second: 0.0}
 problems:
   description: What is wrong with the cluster, as sentences, the worst first. Empty if nobody has to do anything.
   returned: when O(healthy_for) is not given
   type: list
+  version_added: 1.2.0
   elements: str
   sample: ["plant.meters receives nothing; its newest value is from 2 h ago"]
 journal:
@@ -418,6 +422,7 @@ backup:
     number of seconds by which the next backup is late. C(hides) describes the backups of an earlier cluster, whose place this empty one has taken.
   returned: success
   type: dict
+  version_added: 1.1.0
 plan:
   description: What a run with the given options would do now.
   returned: success

@@ -54,7 +54,7 @@ options:
     description:
       - Confirms that values are deleted because O(retentions) is shorter than before. Repeat the name of the database or of the cluster.
     type: str
-    version_added: 1.1.0
+    version_added: 1.2.0
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
   - kaiwudb.kubernetes.run.named

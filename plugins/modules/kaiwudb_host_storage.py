@@ -184,6 +184,7 @@ host:
     max_map_count:
       description: The value of C(vm.max_map_count) after the run.
       type: int
+      version_added: 1.2.0
 reason:
   description: Code of the failure, such as V(device_signature), V(device_in_use), V(device_missing), V(too_small) or V(clock).
   returned: failure

@@ -63,6 +63,7 @@ options:
       - What to do if a restored table differs from the backup.
       - V(true) gives the table its name. V(false) keeps its temporary name, restores everything else, and then fails with RV(reason=differs).
     type: bool
+    version_added: 1.1.0
     default: false
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
@@ -147,12 +148,14 @@ backup:
     added:
       description: Bytes that this backup itself has stored. Unchanged data is stored with older backups.
       type: int
+      version_added: 1.1.0
     left_out:
       description: What the backup does not contain, each with the reason.
       type: dict
     only:
       description: Databases or tables that it was limited to; empty if it has everything.
       type: list
+      version_added: 1.1.0
       elements: str
     verified:
       description: Result of the last restore of the whole backup, with C(good), C(at), C(cluster) and C(tables). V(null) if there was none.
@@ -178,9 +181,11 @@ tables:
     whole:
       description: Whether the table has every row of the backup. It may also have other rows.
       type: bool
+      version_added: 1.1.0
     differences:
       description: The differences as text. Empty if there are none.
       type: str
+      version_added: 1.1.0
 left_out:
   description: What was not restored, each with the reason.
   returned: success

@@ -86,12 +86,14 @@ options:
       - SQL user. By default V(root).
       - Before 1.5.0, this option had only the name O(user).
     type: str
+    version_added: 1.5.0
     aliases: [user]
   login_password:
     description:
       - Password of O(login_user). An insecure cluster has no passwords and refuses this option.
       - Before 1.5.0, this option had only the name O(password).
     type: str
+    version_added: 1.5.0
     aliases: [password]
   tls:
     description:

@@ -53,11 +53,13 @@ options:
     description:
       - Inventory (C(-i)) in the commands that the report shows. By default the one of this run.
     type: str
+    version_added: 1.1.0
     default: ""
   inventory_host:
     description:
       - Name of the cluster's host in that inventory. By default the host of the task.
     type: str
+    version_added: 1.1.0
 extends_documentation_fragment:
   - kaiwudb.kubernetes.connection
   - kaiwudb.kubernetes.run.named

@@ -12,6 +12,8 @@ fragment with the connection options, plugins/doc_fragments/connection.py:
 
 Other sources:
 
+- tests/fixtures/released: `version_added` of the options
+- roles/*/README.md: the example in each role's argument_specs.yml
 - plugins/modules/kaiwudb_host_storage.py: the variables of the role prepare_node
 - plugins/module_utils/_cluster/spec/gate_catalog.py: the table of gates in docs/en/gates.md
 - plugins/module_utils/_cluster/spec/monitoring.py: the table of alerts in docs/en/monitoring.md, and the files in
@@ -90,6 +92,7 @@ GATES = import_file(f"{UTILS}._cluster.spec.gate_catalog")
 SCHEDULE_OPTIONS = import_file(f"{UTILS}._cluster.spec.backup_schedule").OPTIONS
 OPTIONS = import_file(f"{UTILS}._cluster.spec.options")
 MONITORING = import_file(f"{UTILS}._cluster.spec.monitoring")
+VERSIONS_ADDED = import_file("tests.tools.interface").find_versions_added(OPTIONS.BY_NAME)
 CONNECTION: Entries = yaml.safe_load(import_file("plugins.doc_fragments.connection").ModuleDocFragment.DOCUMENTATION)[
     "options"
 ]
@@ -234,8 +237,11 @@ ROLES: dict[str, Role] = {
         delegates_to_cluster=True,
     ),
     "upgrade": Role(
-        "Upgrade a cluster, pod by pod",
-        ("Changes the image of a running cluster, one pod at a time, each after its gates.",),
+        "Upgrade a cluster to another image",
+        (
+            "Changes the image of a running cluster, one pod at a time, each after its gates.",
+            "A cluster with time series needs O(upgrade_snapshot), which stops all pods and allows a rollback.",
+        ),
         (
             "name",
             "namespace",
@@ -393,6 +399,8 @@ def build_doc_fragment() -> str:
                 ],
                 **shown,
             }
+            if name in VERSIONS_ADDED:
+                found[name]["version_added"] = VERSIONS_ADDED[name]
         return dump_yaml({"options": found})
 
     run_options = tuple(name for name in OPTIONS.BY_NAME if name not in OPTIONS.DESCRIBING)
@@ -492,8 +500,8 @@ def describe_host_variable(option: Entry) -> Entry:
     return {"description": text, **kind, "shown_default": "" if default in (None, []) else format_default(default)}
 
 
-def build_argument_specs(role: Role) -> str:
-    """Return the content of roles/NAME/meta/argument_specs.yml."""
+def build_argument_specs(role: Role, readme: str) -> str:
+    """Return the content of roles/NAME/meta/argument_specs.yml. Its example is the first one of the role's README."""
     options = {
         name: {key: value for key, value in entry.items() if key != "shown_default"}
         for name, entry in describe_variables(role).items()
@@ -508,7 +516,9 @@ def build_argument_specs(role: Role) -> str:
         + (["All other variables of the role C(cluster) work here, too."] if role.delegates_to_cluster else []),
         "options": options,
     }
-    return SPDX + BANNER + "---\n" + dump_yaml({"argument_specs": {"main": main}})
+    example = re.findall(r"(?ms)^```yaml\n(.*?)^```$", readme)[0]
+    examples = "    examples: |\n" + textwrap.indent(example, " " * 6)
+    return SPDX + BANNER + "---\n" + dump_yaml({"argument_specs": {"main": main}}) + examples
 
 
 AUTOMATIC_OPTIONS = ("cache", "max_sql_memory", "durability")  # the plan of a new production cluster sets them to auto
@@ -639,7 +649,7 @@ def build_all_files() -> dict[Path, str]:
     files = {Path("plugins/doc_fragments/cluster.py"): build_doc_fragment()}
     for name, role in ROLES.items():
         folder = Path("roles") / name
-        files[folder / "meta/argument_specs.yml"] = build_argument_specs(role)
+        files[folder / "meta/argument_specs.yml"] = build_argument_specs(role, read(folder / "README.md"))
         files[folder / "README.md"] = update_readme(role, read(folder / "README.md"))
     declared_variables = import_file("tests.tools.declared_variables")
     files[Path("plugins/plugin_utils/known_variables.py")] = declared_variables.build_known_variables()

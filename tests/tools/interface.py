@@ -18,7 +18,7 @@ import json
 import re
 import subprocess
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import asdict
 from datetime import datetime, timezone
 from pathlib import Path
@@ -29,6 +29,7 @@ import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASED = ROOT / "tests/fixtures/released"
+ADDED_OPTIONS = RELEASED / "added_options.yml"  # older snapshots keep only what has changed, so they cannot tell this
 Facts = dict[str, Any]
 Interface = dict[str, Facts]
 
@@ -299,6 +300,7 @@ def write_snapshot(root: Path, name: str) -> Path:
     )
     released = git_log.stdout.strip() or datetime.now(timezone.utc).isoformat(timespec="seconds")
     found: Interface = json.loads(json.dumps(read_interface(root), default=str))
+    _record_added_options(root, found)
     for earlier in set(RELEASED.glob("*.json")) - {RELEASED / f"{name}.json"}:
         snapshot = read_snapshot(earlier)
         _save_snapshot(earlier, {**snapshot, "interface": outdated_entries(snapshot["interface"], found)})
@@ -308,6 +310,27 @@ def write_snapshot(root: Path, name: str) -> Path:
         path, {"version": _read_yaml(root / "galaxy.yml")["version"], "released": released, "interface": found}
     )
     return path
+
+
+def list_cluster_options(interface: Interface) -> set[str]:
+    return {entry.rpartition(" ")[2] for entry in interface if entry.startswith("module kaiwudb_cluster option ")}
+
+
+def find_versions_added(options: Iterable[str], root: Path = ROOT) -> dict[str, str]:
+    """Return the release that added each option of a cluster. Those of the first release are left out."""
+    newest = max(RELEASED.glob("*.json"), key=lambda path: parse_version(path.stem.partition("-")[0]))
+    unreleased = set(options) - list_cluster_options(read_snapshot(newest)["interface"])
+    recorded = {name: version for version, names in _read_yaml(ADDED_OPTIONS).items() for name in names}
+    return dict.fromkeys(unreleased, _read_yaml(root / "galaxy.yml")["version"]) | recorded
+
+
+def _record_added_options(root: Path, interface: Interface) -> None:
+    version = _read_yaml(root / "galaxy.yml")["version"]
+    versions = find_versions_added(list_cluster_options(interface), root)
+    added = sorted(name for name in versions if versions[name] == version)
+    head, separator, _releases = ADDED_OPTIONS.read_text(encoding="utf-8").partition("---\n")
+    releases = yaml.safe_dump(_read_yaml(ADDED_OPTIONS) | {version: added}, sort_keys=False)
+    ADDED_OPTIONS.write_text(head + separator + releases.replace("\n- ", "\n  - "), encoding="utf-8")
 
 
 def outdated_entries(old: Interface, new: Interface) -> Interface:

@@ -17,6 +17,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils import _modules
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import options
 
 from tests import REPO
+from tests.lab.runner.workspace import CORES
 from tests.tools import interface
 
 RELEASES = sorted(interface.RELEASED.glob("*.json"))
@@ -34,6 +35,23 @@ def test_every_breaking_change_since_an_earlier_release_is_declared(release, now
     If the change is intended, add it to breaking_changes in a changelog fragment. See "A release" in CONTRIBUTING.md.
     """
     assert interface.find_unannounced_changes(release, now) == []
+
+
+def test_option_has_the_version_of_the_first_release_with_it():
+    coming = yaml.safe_load((REPO / "galaxy.yml").read_text())["version"]
+    versions = interface.find_versions_added(["replicas", "durability", "unreleased"])
+    assert "replicas" not in versions
+    assert versions["durability"] == "1.4.0"
+    assert versions["unreleased"] == coming
+
+
+def test_workflow_and_ignore_files_cover_each_supported_ansible_core():
+    cores = yaml.safe_load((REPO / ".github/workflows/test.yml").read_text())["jobs"]["cores"]["strategy"]["matrix"][
+        "core"
+    ]
+    assert cores == list(CORES)
+    assert cores == sorted(path.stem.removeprefix("ignore-") for path in (REPO / "tests/sanity").glob("ignore-*.txt"))
+    assert yaml.safe_load((REPO / "meta/runtime.yml").read_text())["requires_ansible"] == f">={cores[0]}.0"
 
 
 # Options whose values Ansible must never print. Those of HARMLESS only have a name that Ansible would warn about.

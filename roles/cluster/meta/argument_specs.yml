@@ -763,3 +763,17 @@ argument_specs:
           - URL of the API server that you expect. If the connection leads to another one, the task fails before
             any request.
         type: str
+    examples: |
+      - name: A cluster of three
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.cluster
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_create_namespace: true
+              kaiwudb_image: docker.io/kwdb/kwdb:3.2.2
+              kaiwudb_security: generated

@@ -29,3 +29,14 @@ argument_specs:
           - Seconds that a run waits without any progress before it fails.
           - 'Default: V(600).'
         type: str
+    examples: |
+      - name: The first initialisation
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.init
+            vars:
+              kaiwudb_namespace: orders

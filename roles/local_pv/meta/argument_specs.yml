@@ -225,3 +225,19 @@ argument_specs:
           - URL of the API server that you expect. If the connection leads to another one, the task fails before
             any request.
         type: str
+    examples: |
+      - name: Volumes for three database nodes
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.local_pv
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_replicas: 3
+              kaiwudb_storage_size: 500Gi
+              kaiwudb_local_path: /data/kaiwudb
+              kaiwudb_local_nodes: [w1, w2, w3]
+              kaiwudb_image: docker.io/kwdb/kwdb:3.2.2  # runs the short-lived pod that makes the directories

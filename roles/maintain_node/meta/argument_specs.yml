@@ -112,3 +112,21 @@ argument_specs:
           - URL of the API server that you expect. If the connection leads to another one, the task fails before
             any request.
         type: str
+    examples: |
+      - name: Drain
+        ansible.builtin.import_playbook: kaiwudb.kubernetes.maintain_node
+        vars:
+          kaiwudb_kubernetes_node: worker3
+          kaiwudb_maintenance_state: drained
+
+      - name: The work itself
+        hosts: worker3
+        tasks:
+          - name: Restart
+            ansible.builtin.reboot:
+
+      - name: Take it back
+        ansible.builtin.import_playbook: kaiwudb.kubernetes.maintain_node
+        vars:
+          kaiwudb_kubernetes_node: worker3
+          kaiwudb_maintenance_state: ready

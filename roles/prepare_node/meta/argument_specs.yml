@@ -90,3 +90,13 @@ argument_specs:
           - A lower value is raised at once, and in C(/etc/sysctl.d/90-kaiwudb.conf) for the next start of the machine.
             By default it stays as it is.
         type: str
+    examples: |
+      # nodes.yml: the names are those of the Kubernetes nodes (else kaiwudb_kubernetes_node says it)
+      kaiwudb_kubernetes_nodes:
+        vars:
+          kaiwudb_local_path: /data/kaiwudb
+          kaiwudb_local_min_free: 500Gi
+        hosts:
+          w1: {ansible_host: 10.0.0.11, kaiwudb_local_device: /dev/disk/by-id/nvme-eui.0025388b71b0a1c1}
+          w2: {ansible_host: 10.0.0.12, kaiwudb_local_device: /dev/disk/by-id/nvme-eui.0025388b71b0a1c2}
+          w3: {ansible_host: 10.0.0.13, kaiwudb_local_device: /dev/disk/by-id/nvme-eui.0025388b71b0a1c3}

@@ -125,3 +125,16 @@ argument_specs:
           - URL of the API server that you expect. If the connection leads to another one, the task fails before
             any request.
         type: str
+    examples: |
+      - name: Remove, data and all
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.remove
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_confirm: "{{ inventory_hostname }}"
+              kaiwudb_volumes: wipe

@@ -132,3 +132,15 @@ argument_specs:
           - URL of the API server that you expect. If the connection leads to another one, the task fails before
             any request.
         type: str
+    examples: |
+      - name: Another worker takes orders-2
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.replace_node
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_node: orders-2

@@ -57,3 +57,15 @@ argument_specs:
           - V(0) means no limit.
           - 'Default: V(0).'
         type: str
+    examples: |
+      - name: Four nodes
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.scale
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_replicas: 4

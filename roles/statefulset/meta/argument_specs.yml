@@ -66,3 +66,17 @@ argument_specs:
             leaves in turn and comes back with an empty volume.'
           - 'Default for a new cluster: V(10Gi).'
         type: str
+    examples: |
+      - name: Pods, not yet initialised
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.statefulset
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_image: docker.io/kwdb/kwdb:3.2.2
+              kaiwudb_security: generated
+              kaiwudb_replicas: 3

@@ -109,3 +109,16 @@ argument_specs:
           - URL of the API server that you expect. If the connection leads to another one, the task fails before
             any request.
         type: str
+    examples: |
+      - name: The HTTP port, for ten minutes, on this machine
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.ui
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_ui_forward_seconds: 600
+              kaiwudb_ui_port: 8080

@@ -3,9 +3,10 @@
 ---
 argument_specs:
   main:
-    short_description: Upgrade a cluster, pod by pod
+    short_description: Upgrade a cluster to another image
     description:
       - Changes the image of a running cluster, one pod at a time, each after its gates.
+      - A cluster with time series needs O(kaiwudb_upgrade_snapshot), which stops all pods and allows a rollback.
       - All other variables of the role C(cluster) work here, too.
     options:
       kaiwudb_name:
@@ -111,3 +112,15 @@ argument_specs:
           - V(0) means no limit.
           - 'Default: V(0).'
         type: str
+    examples: |
+      - name: Upgrade
+        hosts: orders
+        connection: local
+        gather_facts: false
+        vars:
+          ansible_python_interpreter: "{{ ansible_playbook_python }}"
+        roles:
+          - role: kaiwudb.kubernetes.upgrade
+            vars:
+              kaiwudb_namespace: orders
+              kaiwudb_image: docker.io/kwdb/kwdb:3.2.2

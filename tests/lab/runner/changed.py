@@ -30,6 +30,8 @@ def _git(*arguments: str) -> list[str]:
 
 def list_changed_files(base: str) -> list[str]:
     """Return the files that differ from ``base``. Without one: what is not pushed yet, or else the last commit."""
+    if not base.strip("0"):  # GitHub names forty zeros as the commit before a first push
+        base = ""
     if base and not _git("merge-base", base, "HEAD"):
         raise ws.StageError(f"BASE={base} is no commit of this clone; name one, such as BASE=origin/main")
     untracked = _git("ls-files", "--others", "--exclude-standard")

@@ -16,6 +16,7 @@ from xml.etree import ElementTree
 from tests.lab.runner import workspace as ws
 
 OUTCOMES = PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
+BEGUN = "begun"  # what outcomes.py records before a test
 
 
 class Check(NamedTuple):
@@ -49,7 +50,8 @@ class Job:
     echo: bool = False  # whether to show the output of its commands
     nice: int = 0  # how far their priority is lowered
     has_cluster: bool = False  # whether an earlier stage has created it
-    end: float = math.inf  # tests that still run at this time.monotonic() are left out, and do not fail
+    end: float = math.inf  # tests that still run at this time.monotonic() count as skipped, and do not fail
+    least_seconds: float = 0.0  # raises the time limit of each command, for a part that is known to take long
     seconds: float = 0.0
     checks: list[Check] = field(default_factory=list)
 
@@ -73,9 +75,10 @@ class Job:
             print(f"--- end of {self.log.relative_to(ws.REPO)}\n{ws.tail_of(self.log)}\n---")
         print(f"{self.name}: {format_counts(self)} in {format_duration(self.seconds)}", flush=True)
 
-    def run(self, *argv: object, **options: Any) -> int:
+    def run(self, *argv: object, seconds: float = 1800, **options: Any) -> int:
         """Run a command and return its exit code."""
-        return ws.run(["nice", "-n", self.nice, *argv], self.log, echo=self.echo, **options)
+        limit = max(seconds, self.least_seconds)
+        return ws.run(["nice", "-n", self.nice, *argv], self.log, echo=self.echo, seconds=limit, **options)
 
     def check(self, name: str, *argv: object, **options: Any) -> None:
         """Run a command as one check, which passes if its exit code is 0."""
@@ -118,9 +121,11 @@ class Job:
         options = ["-v", "--color=no", "--durations=10", "-p", "tests.lab.runner.outcomes", f"--outcomes={outcomes}"]
         code = self.run(python.bin / "python", "-m", "pytest", *options, *arguments, env=variables, seconds=seconds)
         lines = outcomes.read_text(encoding="utf-8").splitlines() if outcomes.exists() else []
-        checks = [Check(**json.loads(line)) for line in lines]
+        records = [Check(**json.loads(line)) for line in lines]
+        checks = [check for check in records if check.outcome != BEGUN]
         if code == ws.TIMED_OUT and time.monotonic() >= self.end:
             self.checks += [check for check in checks if check.ended < self.end]
+            self.checks += _list_unfinished_tests(records, self.end)
         else:
             self._add_checks("pytest", code, checks)
         if code not in (0, 1):  # pytest may not have come to its own report
@@ -143,6 +148,16 @@ class Job:
     def _explain(self, code: int) -> str:
         cause = "it took too long" if code == ws.TIMED_OUT else f"exit code {code}"
         return f"{cause}: {ws.tail_of(self.log, 6)}"
+
+
+def _list_unfinished_tests(records: Iterable[Check], end: float) -> list[Check]:
+    """Return a skipped check for each test that was running at the time ``end``."""
+    last_records = {check.name: check for check in records if check.ended < end}
+    return [
+        Check(check.name, SKIPPED, f"begun, but unfinished after {format_duration(end - check.ended)}; it may hang")
+        for check in last_records.values()
+        if check.outcome == BEGUN
+    ]
 
 
 def format_duration(seconds: float) -> str:

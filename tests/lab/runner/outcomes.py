@@ -15,6 +15,9 @@ class Recorder:
     def __init__(self, path: Path) -> None:
         self.path = path
 
+    def pytest_runtest_logstart(self, nodeid: str) -> None:
+        self.write(name=nodeid, outcome="begun")
+
     def pytest_runtest_logreport(self, report: pytest.TestReport | pytest.CollectReport) -> None:
         if report.passed and report.when != "call":
             return
@@ -24,11 +27,13 @@ class Recorder:
         elif crash := getattr(report.longrepr, "reprcrash", None):
             why = crash.message
         text = f"{report.longreprtext}\n{report.capstdout}{report.capstderr}" if report.failed else ""
-        check = {"name": report.nodeid, "outcome": report.outcome, "why": why, "text": text, "ended": time.monotonic()}
-        with self.path.open("a", encoding="utf-8") as file:
-            print(json.dumps(check), file=file)
+        self.write(name=report.nodeid, outcome=report.outcome, why=why, text=text)
 
     pytest_collectreport = pytest_runtest_logreport
+
+    def write(self, **check: str) -> None:
+        with self.path.open("a", encoding="utf-8") as file:
+            print(json.dumps({**check, "ended": time.monotonic()}), file=file)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""The long tests, in parts that should take 20 minutes at most. The marker ``part`` says which tests a part has."""
+"""The long tests, in parts. The marker ``part`` says which tests a part has."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ COMPILES = "the first run compiles for 10 to 30 minutes"
 REAL = "on the real database"
 NEEDS_AWX = "on the real database; needs a running AWX"
 # Of a whole run on two cores, with the cluster and the programs in place. Other tests ran beside most of them.
+# A part may take twice as long before it is ended.
 MINUTES = {
     "ansible-test-sanity": 27, "ansible-test-units": 22, "automation": 30, "backups-others": 25, "backups-restores": 75, "cert-manager": 7,
     "cloud-services": 8, "cloud-walk": 19, "cloud-zones": 9, "conformance": 2, "crowd": 16, "faults-api-server": 6, "faults-control": 23,
@@ -41,6 +42,7 @@ class Part:
 
     def __call__(self, job: Job) -> None:
         image = os.environ.get("KAIWUDB_IMAGE") or (database.PRODUCT[0] if self.note.startswith(REAL) else "")
+        job.least_seconds = 2 * 60 * MINUTES.get(self.name, 0)
         with mock.patch.dict(os.environ, KAIWUDB_IMAGE=image):
             print(f"{self.name}: {database.describe()}", flush=True)
             for step in self.steps:

@@ -8,6 +8,7 @@ are in .lab/log. The exit code is 1 if anything failed.
 
 from __future__ import annotations
 
+import os
 import signal
 import sys
 import threading
@@ -88,7 +89,8 @@ def print_report(jobs: Sequence[Job], seconds: float, may_use_cluster: bool) -> 
     print(f"\n{'stage':<28}{''.join(f'{outcome:>9}' for outcome in OUTCOMES)}   took")
     for job in jobs:
         print(f"{job.name:<28}{''.join(f'{job.count(each):>9}' for each in OUTCOMES)}   {format_duration(job.seconds)}")
-    print(f"\nran on {ws.first()}")
+    core = os.environ.get("CORE")
+    print(f"\nran on {ws.python_with_core(core) if core else ws.first()}")
     if any(job.name in ("units", "part-modules", "part-local") for job in jobs):
         print(f"units and part-modules ran on {ws.python('newer') or 'the same: no newer Python was found'}")
     if may_use_cluster and (version := ws.kubernetes_version()):

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import shutil
 from collections.abc import Callable, Mapping, Sequence
@@ -16,7 +17,7 @@ from tests.lab.runner.job import FAILED, PASSED, SKIPPED, Check, Job
 SCENARIOS = sorted({path.parent.name for path in ws.REPO.glob("extensions/molecule/*/molecule.yml")} - {"default"})
 ROLE_SCENARIOS = ("local_pv", "statefulset", "init", "scale", "upgrade")  # `make e2e` runs these
 LONG_FOLDERS = ("tests/integration", "tests/e2e", "tests/simulation/histories")  # the cheaper tests first
-PART_SECONDS = 1800  # a part takes 20 minutes at most, unless the machine is busy
+PART_SECONDS = 1800  # parts.py gives more to the parts that are known to take long
 FILE_BY_FILE = ("--dist", "loadfile", "--no-loadscope-reorder")
 # Long test files begin first, so that none of them runs alone at the end.
 LONG_FILES = re.compile(
@@ -53,6 +54,7 @@ def style(job: Job) -> None:
     """Run the linters that take only seconds."""
     tool = ws.first().bin
     job.check("ruff", tool / "ruff", "check")
+    job.check("ruff format", tool / "ruff", "format", "--check")
     job.check("generated files are current", tool / "python", "tests/tools/generate.py", "--check")
 
 
@@ -109,14 +111,17 @@ def histories(job: Job) -> None:
 
 
 def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
-    python, output = ws.python(which), ws.sync_tree() / "tests" / "output"
+    """Run ansible-test in the environment ``which``, or on the ansible-core that the variable CORE names."""
+    core = os.environ.get("CORE")
+    python = ws.python_with_core(core) if core else ws.python(which)
+    output = ws.sync_tree() / "tests" / "output"
     if python is None:
         job.checks.append(Check("ansible-test", SKIPPED, "no second, newer Python was found"))
         return
     shutil.rmtree(output, ignore_errors=True)
-    options = ["--local", f"--python={python.venv.name.removeprefix('venv-')}", "--color=no"]
+    options = ["--local", f"--python={python.python.rpartition('.')[0]}", "--color=no"]
     env = ws.own_home_env(python, "ansible-test")
-    code = job.run(python.bin / "ansible-test", *arguments.split(), *options, cwd=ws.COLLECTION, env=env)
+    code = job.run(python.bin / "ansible-test", *arguments.split(), *options, cwd=ws.COLLECTION, env=env, seconds=3600)
     job.add_junit_results("ansible-test", code, output.glob("junit/*.xml"))
     shutil.rmtree(output, ignore_errors=True)  # old files would make the next run fail
 
@@ -213,5 +218,7 @@ STAGES: dict[str, Callable[[Job], None]] = {
     "install": lambda job: job.checks.append(Check(str(ws.install(ws.first(), job.log)), PASSED)),
     "lab": needs.create_cluster,
     "lab-images": needs.load_images,
+    "core-sanity": partial(ansible_test, arguments="sanity --junit"),
+    "core-units": partial(ansible_test, arguments="units"),
     "sanity": partial(ansible_test, arguments="sanity --junit --skip-test=import --skip-test=pylint"),
 }

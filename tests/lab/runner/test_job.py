@@ -50,13 +50,15 @@ def test_stage_that_times_out_keeps_its_counts_and_the_texts_of_its_failures(tmp
     assert "what the pod said" in job.log.read_text()
 
 
-def test_test_that_outlasts_the_time_for_a_change_is_left_out_but_earlier_failures_count(tmp_path, monkeypatch):
+def test_test_that_outlasts_the_time_for_a_change_is_named_and_earlier_failures_count(tmp_path, monkeypatch):
     monkeypatch.setattr(workspace, "LOGS", tmp_path)
     monkeypatch.setattr(workspace, "GRACE", 0)
     (tmp_path / "test_it.py").write_text(STUCK)
     job = Job("trial", end=time.monotonic() + 30)
     job.pytest(tmp_path / "test_it.py", from_source=True, seconds=30)
-    assert [check.outcome for check in job.checks] == ["passed", "skipped", "failed"]
+    assert [check.outcome for check in job.checks] == ["passed", "skipped", "failed", "skipped"]
+    assert job.checks[3].name.endswith("::test_stuck")
+    assert job.checks[3].why.startswith("begun, but unfinished")
 
 
 def test_report_sums_up_skipped_tests_and_names_failed_ones_last(capsys):

@@ -31,6 +31,14 @@ def test_unknown_part_is_refused_with_the_list_of_parts(word):
         parts.select(word)
 
 
+@pytest.mark.parametrize("name", ["backups-restores", "migrations"])
+def test_part_is_not_ended_before_twice_its_measured_time(name, monkeypatch):
+    limits = []
+    monkeypatch.setattr(ws, "run", lambda *_arguments, seconds, **_options: limits.append(seconds))
+    parts.Part(name, [lambda job: job.run("true", seconds=60)])(Job(name))
+    assert limits == [2 * 60 * parts.MINUTES[name]]
+
+
 def test_markers_and_tables_agree(tests):
     with_tests = {name for test in tests for part in test.parts for name in parts.select(part)}
     without = {*parts.select("ansible-test"), "oldest-kubernetes", "newest-kubernetes"}
@@ -86,5 +94,6 @@ def test_change_is_what_is_not_pushed_or_else_the_last_commit(tmp_path, monkeypa
     assert list_after("git init; commit a; commit b; git branch pushed; git branch -u pushed") == ["b"]
     assert list_after("commit c; commit d; echo 2 > a; touch e") == ["a", "c", "d", "e"]
     assert list_after("rm e", base="HEAD") == ["a"]
+    assert changed.list_changed_files("0" * 40) == changed.list_changed_files("")
     with pytest.raises(ws.StageError, match="BASE=nothing"):
         changed.list_changed_files("nothing")

@@ -45,6 +45,16 @@ _BYTECODE = "__pycache__"  # kept, so that the next run of the unit tests is fas
 PYTHONS = ("3.11", "3.12", "3.13", "3.14")
 NO_PYTHON = f"Python {PYTHONS[0]} to {PYTHONS[-1]} with its module venv is missing. Install it (Debian's package: python3-venv)."
 REQUIREMENTS = {"first": "tests/requirements.txt", "newer": "tests/requirements-newer.txt"}
+# Each supported ansible-core, with the Pythons on which it and the tests run.
+CORES = {
+    "2.16": ("3.11", "3.12"),
+    "2.17": ("3.11", "3.12"),
+    "2.18": ("3.11", "3.12", "3.13"),
+    "2.19": ("3.11", "3.12", "3.13"),
+    "2.20": ("3.12", "3.13", "3.14"),
+    "2.21": ("3.12", "3.13", "3.14"),
+    "2.22": ("3.13", "3.14"),
+}
 TIMED_OUT = 124  # exit code, as that of timeout(1)
 GRACE = 60  # seconds that a command gets to clean up after its time
 _INSTALLED = "KAIWUDB_LAB_INSTALLED"  # environment variable that tells child processes that it is installed
@@ -103,7 +113,7 @@ def find_pythons() -> dict[str, str]:
     return found
 
 
-def _make_venv(venv: Path, interpreter: str, requirements: str) -> None:
+def _make_venv(venv: Path, interpreter: str, requirements: str, *packages: str) -> None:
     """Create a virtual environment, unless it was made from the same Python and requirements."""
     stamp = venv / "inputs"
     inputs = subprocess.check_output([interpreter, "-VV"]) + (REPO / requirements).read_bytes()
@@ -112,7 +122,7 @@ def _make_venv(venv: Path, interpreter: str, requirements: str) -> None:
     print(f"lab: installing {requirements} (with pip, into .lab/{venv.name})", file=sys.stderr, flush=True)
     log = LOGS / f"{venv.name}.log"
     require([interpreter, "-m", "venv", "--clear", venv], log)
-    require([venv / "bin" / "pip", "install", "--no-compile", "-r", requirements], log)
+    require([venv / "bin" / "pip", "install", "--no-compile", "-r", requirements, *packages], log)
     stamp.write_bytes(inputs)
 
 
@@ -128,6 +138,23 @@ def python(which: str = "first") -> Python | None:
     venv = LAB / f"venv-{version}"
     with locked(venv.name):
         _make_venv(venv, interpreters[version], REQUIREMENTS[which])
+    return _describe_venv(venv)
+
+
+def python_with_core(core: str) -> Python:
+    """Return an environment for ansible-test with this release of ansible-core, and create it if it is missing."""
+    if core not in CORES:
+        raise StageError(f"CORE={core} is no supported ansible-core; write one of {', '.join(CORES)}")
+    interpreters = [program for version, program in find_pythons().items() if version in CORES[core]]
+    if not interpreters:
+        raise StageError(f"ansible-core {core} needs Python {' or '.join(CORES[core])}. Install one of them.")
+    venv = LAB / f"core-{core}"
+    with locked(venv.name):
+        _make_venv(venv, interpreters[0], "tests/unit/requirements.txt", f"ansible-core~={core}.0")
+    return _describe_venv(venv)
+
+
+def _describe_venv(venv: Path) -> Python:
     ask = "import platform, importlib.metadata as m; print(platform.python_version(), m.version('ansible-core'))"
     return Python(venv, *subprocess.check_output([venv / "bin" / "python", "-c", ask], text=True).split())
 
