@@ -101,7 +101,7 @@ def test_rows_survive_each_deletion_or_the_first_run_fails(tmp_path, nodes, stor
         for name in (ORPHANING, *scene.list_objects(), NAMESPACE):
             runs = play_accident(scene, (name,), is_outdated=True)
             print(f"ACCIDENT {nodes} {storage} {name}:", *(run.outcome for run in runs))
-            judge_accident(scene, (name,), runs, class_deletes=storage == "dynamic")
+            assert judge_accident(scene, (name,), runs, class_deletes=storage == "dynamic") == []
 
 
 def test_printed_commands_rescue_a_claim_and_an_empty_successor_is_noticed(tmp_path):

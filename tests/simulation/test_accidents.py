@@ -86,10 +86,7 @@ def play_all_accidents(healthy, count, is_outdated):
     for deleted in accidents:
         scene = healthy.copy()
         runs = play_accident(scene, deleted, is_outdated=is_outdated)
-        try:
-            judge_accident(scene, deleted, runs, class_deletes=scene.world.provisions)
-        except AssertionError as fault:
-            faults.append(str(fault))
+        faults += judge_accident(scene, deleted, runs, class_deletes=scene.world.provisions)
     return faults
 
 

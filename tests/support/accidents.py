@@ -62,15 +62,14 @@ def play_accident(scene: Scene, deleted: tuple[str, ...], *, is_outdated: bool) 
     return runs
 
 
-def judge_accident(scene: Scene, deleted: tuple[str, ...], runs: list[Run], *, class_deletes: bool) -> None:
-    story = f"after the deletion of {' and '.join(deleted)}: {runs}"
-    leaves_nothing = class_deletes and deleted == (NAMESPACE,)
-    if not runs[-1].had_rows:
-        assert runs[0].failure, f"status was green, and the rows are lost {story}"
-    if leaves_nothing:  # deploy cannot know that this cluster is not the first of its name
-        return
-    assert all(run.had_rows for run in runs if not run.failure), f"a run was green without the rows {story}"
-    if len(deleted) == 1:
-        assert runs[-1].had_rows, f"the rows could have been saved {story}"
-    if len(deleted) == 1 and deleted != (NAMESPACE,):
-        assert scene.has_kept_option(), f"an option was forgotten {story}"
+def judge_accident(scene: Scene, deleted: tuple[str, ...], runs: list[Run], *, class_deletes: bool) -> list[str]:
+    """Return what went wrong."""
+    is_lost = not runs[-1].had_rows
+    is_single = len(deleted) == 1
+    faults = {"status was green, and the rows are lost": is_lost and not runs[0].failure}
+    # If nothing is left, deploy cannot know that this cluster is not the first of its name.
+    if not (class_deletes and deleted == (NAMESPACE,)):
+        faults["a run was green without the rows"] = any(not (run.failure or run.had_rows) for run in runs)
+        faults["the rows could have been saved"] = is_single and is_lost
+        faults["an option was forgotten"] = is_single and deleted != (NAMESPACE,) and not scene.has_kept_option()
+    return [f"{' and '.join(deleted)} deleted: {fault}: {runs}" for fault, happened in faults.items() if happened]
