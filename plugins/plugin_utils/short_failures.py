@@ -38,8 +38,20 @@ def shorten_for_terminal(result: Result) -> Result:
 
 def _format_new_commands(result: Result) -> str:
     """Return the commands of the failure's remedies that its message lacks."""
-    commands = [remedy["command"] for remedy in result.get("remedies", ()) if remedy["command"] not in result["msg"]]
-    return f"Command: {'   Or: '.join(commands)}" if commands else ""
+    return "   ".join(
+        _format_with_conditions(remedy, "Or" if number else "Command", result["msg"])
+        for number, remedy in enumerate(result.get("remedies", ()))
+        if remedy["command"] not in result["msg"]
+    )
+
+
+def _format_with_conditions(remedy: Result, label: str, message: str) -> str:
+    if remedy["is_decision"]:
+        label += ", if you decide so"
+    sentences = [remedy["first"]] if remedy["first"] not in message else []
+    if remedy["changes_inventory"]:
+        sentences.append("Keep its values in the inventory.")
+    return " ".join((f"{label}:", *sentences, remedy["command"]))
 
 
 def fail_once(result: Result) -> Result:

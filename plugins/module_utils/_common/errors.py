@@ -174,7 +174,7 @@ class TaskError(Exception):
         explanation: what failed and why, as one sentence.
         reason: a stable code for programs, such as `nodes_needed` or `image_pull`.
         remedy: what the user can do, as full sentences.
-        remedies: the same for programs, and for the command to paste.
+        remedies: the same for programs, and for the command to paste. By default: do what `remedy` says, and run again.
         facts: further fields of the module's result, such as `step`, `node`, `waited`, `evidence`, `resumable`.
     """
 
@@ -185,7 +185,7 @@ class TaskError(Exception):
         self.why = explanation
         self.reason = reason
         self.remedy = remedy
-        self.remedies = tuple(remedies)
+        self.remedies = tuple(remedies) or (Remedy(first=remedy or f"Correct the cause: {explanation}"),)
         self.facts = facts
 
     @property
@@ -244,3 +244,4 @@ class InputError(TaskError):
 
     def __init__(self, name: str, problem: str) -> None:
         super().__init__(f"{user_option_name(name)}: {problem}", Reason.INVALID_OPTION, option=name, resumable=False)
+        self.remedies = (Remedy(first=f"Correct {user_option_name(name)}."),)

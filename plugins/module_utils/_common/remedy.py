@@ -92,6 +92,11 @@ def _quote_for_shell(setting: str) -> str:
     return f'"{setting}"' if has_plain_words else quote(setting)
 
 
+def build_confirmation(answer: str | int) -> Remedy:
+    """Return the remedy that repeats the run with this value of the option `confirm`."""
+    return Remedy("", {"confirm": answer}, is_decision=True)
+
+
 def _format_setting(variable: str, value: t.Any) -> str:
     """Return `variable=value`, or JSON where Ansible would cut that form or read another value from it."""
     if isinstance(value, bool):

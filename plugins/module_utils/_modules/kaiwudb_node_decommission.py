@@ -22,6 +22,8 @@ from .._cluster.spec.operation_names import OperationName
 from .._cluster.spec.options import Options, argument_spec
 from .._cluster.state.engine_health import may_hold_replicas
 from .._cluster.state.journal import NODE_OPERATIONS
+from .._cluster.state.lost_majority import list_remedies_for_lost_majority
+from .._cluster.state.way_back import list_remedies_for_down_pod
 from .._common import values
 from .._common.errors import InputError, Reason, Refusal
 from .._common.wording import user_option_name
@@ -68,7 +70,12 @@ class DecommissionTask(Task):
         observed = ctx.observed
         if observed.nodes is None:
             explanation = f"no database node answers: {observed.engine_silence}"
-            raise Refusal(explanation, Reason.ENGINE_ANSWERS, "Look at the pods' logs first.")
+            raise Refusal(
+                explanation,
+                Reason.ENGINE_ANSWERS,
+                "Look at the pods' logs first.",
+                remedies=list_remedies_for_lost_majority(observed),
+            )
         if self._by_id:
             row = next((node for node in observed.nodes if node.id == self._number), None)
         else:
@@ -85,7 +92,12 @@ class DecommissionTask(Task):
         if self.state == "active":
             if row.is_decommissioning and not row.is_live:
                 explanation = f"node {row.id} has left and no longer runs; only a running node can become active again"
-                raise Refusal(explanation, Reason.NODE_GONE, resumable=False)
+                raise Refusal(
+                    explanation,
+                    Reason.NODE_GONE,
+                    remedies=list_remedies_for_down_pod(ctx.observed, pod) if pod else (),
+                    resumable=False,
+                )
             if not row.is_decommissioning:
                 return Plan(f"{name}: node {row.id} stays", self._plan_closing_earlier_operation(ctx, row, pod))
             title, changes = "accepts replicas again", {f"node/{row.id}": ("decommissioning", "active")}

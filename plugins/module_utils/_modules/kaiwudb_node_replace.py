@@ -123,9 +123,12 @@ class ReplaceTask(Task):
         if ctx.spec.single_node:
             explanation = f"{ctx.spec.name} is a single node, so no other node has its data"
             remedy = "Bring its volume back, or restore a backup."
+            remedies = []
             if (check := repair.check_replicas_before_replacement(ctx, self.pod)).findings:
-                remedy = " ".join(describe_repair(check, ctx.observed))
-            raise Refusal(explanation, Reason.SINGLE_NODE, remedy, resumable=False)
+                sentence, repair_run = describe_repair(check, ctx.observed)
+                remedy = f"{sentence} {repair_run.format_command()}"
+                remedies = [repair_run]
+            raise Refusal(explanation, Reason.SINGLE_NODE, remedy, remedies=remedies, resumable=False)
         if ctx.observed.keeps_single_copy:
             raise single_replica.build_replacement_refusal(ctx.observed, self.pod)
         if self.pod not in ctx.observed.expected_pods():

@@ -76,4 +76,5 @@ def _format_remedy_of_finding(finding: Finding) -> str:
 
 
 def format_first_remedy(remedies: t.Sequence[Remedy]) -> str:
-    return remedies[0].format_arguments() if remedies else ""
+    """Return the arguments of the best remedy that is a playbook; "" if there is none."""
+    return next((remedy.format_arguments() for remedy in remedies if remedy.playbook), "")

@@ -193,8 +193,8 @@ class Site:
             return {name: value, "backup_options": bucket | key}
         return {name: self.next_second() if value == NOW else value}
 
-    def run(self, arguments, *, check=False, kill_at=0):
-        """Run the module kaiwudb_cluster."""
+    def run(self, arguments, *, check=False, kill_at=0, create_task=create_task):
+        """Run a module, by default kaiwudb_cluster."""
         module = SimpleNamespace(
             params={"state": "present", "waive": WAIVED, **self._build_params(arguments)}, warn=print
         )

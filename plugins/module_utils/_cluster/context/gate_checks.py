@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.log import log_ignored_error
+from ..._common.remedy import Remedy
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import Step
 from ..state.revisions import is_processed_by_controller
@@ -70,6 +71,17 @@ def _is_statefulset_controller_behind(ctx: Context) -> bool:
     return ctx.observed.statefulset is not None and not is_processed_by_controller(ctx.observed.statefulset)
 
 
+def _list_remedies(ctx: Context, gate: Gate) -> list[Remedy]:
+    """Return the remedies of a failed gate. Those that waive it keep the waivers of this run."""
+    remedies = [
+        replace(remedy, variables={**remedy.variables, "waive": [*ctx.spec.waive, *remedy.variables["waive"]]})
+        if "waive" in remedy.variables
+        else remedy
+        for remedy in gate.remedies
+    ]
+    return remedies or [Remedy(first=gate.sentence)]
+
+
 def refuse_failed_gates(ctx: Context, gates: t.Sequence[Gate], step: Step) -> None:
     """Raise a Refusal if a gate neither holds nor is waived."""
     judged = mark_waived_gates(gates, ctx.spec.waive)
@@ -81,7 +93,7 @@ def refuse_failed_gates(ctx: Context, gates: t.Sequence[Gate], step: Step) -> No
         f"refused {step.id}: gate {gate.name}: {gate.sentence}",
         gate.name,
         gate.remedy,
-        remedies=gate.remedies,
+        remedies=_list_remedies(ctx, gate),
         step=step.id,
         node=step.pod,
         gates=[item.to_module_result() for item in judged],

@@ -24,7 +24,7 @@ from ..state.pods import extract_cause_from_kubelet_message
 from ..state.releases import explain_stuck_upgrade, is_upgrade_stuck
 from ..state.verdict import Cause, Verdict
 from ..state.way_back import describe_kube_node_remedy
-from . import autoscaler, locality, pending_claims, stalled_drain, stuck_pods
+from . import autoscaler, locality, pending_claims, pod_remedies, stalled_drain, stuck_pods
 from .context import POLL_SECONDS, CallTimeOver, Context
 from .countdown import REPORT_INTERVAL
 
@@ -124,7 +124,7 @@ def _build_timeout_error(ctx: Context, verdict: Verdict, step_id: str, seconds: 
         f"{cause}, unchanged for {format_rounded_duration(seconds)}{kube_node_problem}",
         Reason.TIMEOUT,
         f"The run has stopped. Run it again to continue.{hints}",
-        remedies=verdict.remedies,
+        remedies=verdict.remedies or pod_remedies.list_remedies_after_timeout(ctx, verdict),
         step=step_id,
         node=verdict.pod,
         waited=round(seconds),
@@ -235,6 +235,7 @@ def _build_permanent_failure_error(
         remedy = describe_kube_node_remedy(ctx.observed, verdict.pod)
     else:
         remedy = _describe_remedy_for_reason(verdict.never)
+    remedies = verdict.remedies or pod_remedies.list_remedies_for_stuck_pod(ctx, verdict, remedy, evidence["log"])
     if verdict.never != Reason.IMAGE_PULL:
         remedy += _format_new_events(verdict, evidence["events"])
     remedy += f" Last log: {crash_cause.rstrip('.')}." if evidence["log"] else ""
@@ -242,7 +243,7 @@ def _build_permanent_failure_error(
     facts: dict[str, t.Any] = {"step": step_id, "node": verdict.pod, "waited": round(lasted), "evidence": evidence}
     if verdict.never == Reason.STORE_RETIRED:  # as where the plan refuses such a store
         facts["resumable"] = False
-    return TaskError(f"{what_is_stuck} (for {lasted:.0f} s)", verdict.never, remedy, remedies=verdict.remedies, **facts)
+    return TaskError(f"{what_is_stuck} (for {lasted:.0f} s)", verdict.never, remedy, remedies=remedies, **facts)
 
 
 def _format_new_events(verdict: Verdict, events: t.Sequence[str]) -> str:
@@ -271,8 +272,9 @@ def _advise_on_image(ctx: Context, error: str) -> str:
 def _describe_remedy_for_reason(reason_code: str) -> str:
     clear_volume = f"set {user_option_name('volumes')} to archive or wipe"
     return {
-        "unschedulable": "Provide a Kubernetes node for the pod (volume, taints, resources), or set "
-        f"{user_option_name('anti_affinity')} to preferred if there are too few, and run again.",
+        "unschedulable": "Provide a Kubernetes node for the pod (volume, taints, resources), or correct "
+        f"{user_option_name('node_selector')}. If there are too few, lower {user_option_name('replicas')}, or set "
+        f"{user_option_name('anti_affinity')} to preferred. Then run again.",
         "container_crash": "Correct the error that the last log line shows, and run again.",
         "container_config": f"Correct the pod's configuration (env, {user_option_name('pod_overrides')}, secrets) and "
         "run again.",

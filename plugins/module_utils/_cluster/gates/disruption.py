@@ -7,20 +7,30 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..._engine.parse import NodeRow
+from ..spec.names import ordinal_in_name
 from ..state import ranges
 from ..state.engine_health import EngineHealth
-from ..state.lost_majority import check_majority, explain_lost_majority
+from ..state.lost_majority import check_majority, explain_lost_majority, list_remedies_for_lost_majority
 from ..state.not_serving import explain_pod_outage, find_pod_that_lost_its_data, format_node_with_pod
 from ..state.observed import Observed
 from ..state.pods import is_being_deleted, may_database_be_running
 from ..state.scheduling import CORDONED, NOT_READY, Tainted
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.transfers import calculate_long_wait_seconds
+from ..state.unfinished_change import build_undoing_remedy, find_earlier_values
 from ..state.volumes import has_lost_volume
-from ..state.way_back import describe_how_to_make_node_schedulable, describe_kube_node_remedy
+from ..state.way_back import (
+    describe_how_to_make_node_schedulable,
+    describe_kube_node_remedy,
+    list_remedies_for_down_pod,
+    list_remedies_for_leaving_node,
+)
 from .gate import UNKNOWN, Gate, build_gate_that_fails_if_any, build_minimum_duration_gate
+
+_WITHOUT_DOWN_NODE = Remedy("", {"waive": ["nodes_live"]}, is_decision=True)
 
 
 def _describe_remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[NodeRow]) -> str:
@@ -36,6 +46,44 @@ def _describe_remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[N
     if pod := next(iter(pods), ""):
         return f"Bring it back first, or replace it if its data is lost (playbook replace_node, kaiwudb_node={pod})."
     return "Bring it back first, or decommission it as dead (playbook decommission)."
+
+
+def _list_remedies_for_down_nodes(observed: Observed, down_nodes: t.Sequence[NodeRow]) -> tuple[Remedy, ...]:
+    """Return the remedies for the first of these nodes."""
+    for node in down_nodes:
+        if pod := find_pod_that_lost_its_data(observed, node):
+            return (Remedy("replace_node", {"node": pod}),)
+        if pod := observed.pod_of_database_node(node):
+            return tuple(list_remedies_for_down_pod(observed, pod))
+        removal = Remedy("decommission", {"node": f"id={node.id}"}, is_decision=True)
+        return Remedy(first=f"Bring node {node.id} back."), removal
+    return ()
+
+
+def _check_nodes_settled(observed: Observed, members: t.Sequence[NodeRow], exempt_pod: str) -> Gate:
+    """Return the gate that fails while nodes are leaving or starting.
+
+    A decommissioned node counts as leaving until its pod is removed, which only another run can do.
+    """
+    leaving = [node for node in members if node.is_decommissioning or node.is_draining]
+    missing_pods = [name for name in observed.expected_pods() if name not in observed.pods and name != exempt_pod]
+    unsettled = [*(f"node {format_node_with_pod(observed, node)}" for node in leaving), *missing_pods]
+    explanation = (
+        f"Database nodes are still leaving or starting: {', '.join(unsettled)}. Wait until they have finished, or "
+        "cancel the change."
+    )
+    gate = build_gate_that_fails_if_any("nodes_settled", unsettled, explanation)
+    for node in leaving:
+        if node.is_decommissioning and (pod := observed.pod_of_database_node(node)):
+            explanation = (
+                f"A decommissioned node still has its pod: node {node.id} ({pod}). Remove or replace the pod, or keep "
+                "the node (playbook decommission, kaiwudb_node_state=active)."
+            )
+            # Otherwise the database may only be late in reporting that the node is active again.
+            is_intended = observed.journal.was_decommissioned(pod) or pod in observed.journal.leaving_pods
+            remedies = tuple(list_remedies_for_leaving_node(observed, node))
+            return replace(gate, sentence=explanation, hopeless=is_intended, remedies=remedies)
+    return gate
 
 
 def _explain_dead_node(observed: Observed, node: NodeRow) -> str:
@@ -83,14 +131,12 @@ def check_before_disruption(
             explain_lost_majority(observed)
             or f"No database node answers ({cause}), so nothing can be checked. Look at the pods' logs first."
         )
-        return [Gate("engine_answers", UNKNOWN if may_answer else "no", "yes", False, explanation)]
+        remedies = tuple(list_remedies_for_lost_majority(observed))
+        return [Gate("engine_answers", UNKNOWN if may_answer else "no", "yes", False, explanation, remedies=remedies)]
     members = [node for node in observed.member_nodes() if node.id != node_id]
     down = [node for node in members if not node.is_up]
     nodes_that_are_not_live = "; ".join(_explain_dead_node(observed, node) for node in down)
     others_suffix = " others" if len(members) < len(observed.member_nodes()) else ""
-    leaving = [node for node in members if node.is_decommissioning or node.is_draining]
-    unsettled_nodes = [f"node {format_node_with_pod(observed, node)}" for node in leaving]
-    unsettled_nodes += [name for name in observed.expected_pods() if name not in observed.pods and name != pod]
     replication = health.assess_replication(observed)
     unavailable_ranges = replication.unavailable
     steady_seconds = health.apart
@@ -104,13 +150,9 @@ def check_before_disruption(
             not down,
             f"{nodes_that_are_not_live}. No other node may stop while one is down. "
             f"{_describe_remedy_for_down_nodes(observed, down)}",
+            remedies=_list_remedies_for_down_nodes(observed, down),
         ),
-        build_gate_that_fails_if_any(
-            "nodes_settled",
-            unsettled_nodes,
-            f"Database nodes are still leaving or starting: {', '.join(unsettled_nodes)}. Wait until they have "
-            "finished, or cancel the change.",
-        ),
+        _check_nodes_settled(observed, members, pod),
         build_gate_that_fails_if_any(
             "ranges_unavailable",
             unavailable_ranges,
@@ -172,7 +214,12 @@ def fold_gates_of_down_nodes(observed: Observed, gates: t.Sequence[Gate]) -> lis
     if not any(node.is_decommissioning for node in members):
         implied.add("nodes_settled")
     kept = [gate for gate in gates if gate.name not in implied]
-    return [replace(gate, sentence=explanation) if gate.name == "nodes_live" else gate for gate in kept]
+    return [
+        replace(gate, sentence=explanation, remedies=(*gate.remedies, _WITHOUT_DOWN_NODE))
+        if gate.name == "nodes_live"
+        else gate
+        for gate in kept
+    ]
 
 
 def check_before_single_replica_restart(observed: Observed, health: EngineHealth | None) -> list[Gate]:
@@ -195,12 +242,15 @@ def check_pods_have_volumes(observed: Observed) -> Gate:
             "created again. Its pod still runs, but would not start again. Move its data away and give it another "
             "volume (playbook decommission, then replace_node)."
         )
+        pod = observed.names.pod_name(ordinal_in_name(claims_without_volume[0]) or 0)
+        remedy = Remedy("decommission", {"node": pod}, is_decision=True)
     else:
         explanation = (
             f"Claim {', '.join(lost_claims)} is missing, is being deleted, or has lost its volume. Run playbook "
             "deploy first, which repairs this."
         )
-    return build_gate_that_fails_if_any("claims_kept", lost_claims, explanation)
+        remedy = Remedy("deploy")
+    return build_gate_that_fails_if_any("claims_kept", lost_claims, explanation, [remedy])
 
 
 def _ordinals_with_lost_claim(observed: Observed) -> list[int]:
@@ -239,7 +289,10 @@ def check_volumes_before_start(observed: Observed) -> Gate:
         f"{problem} Bring it back. If its data is lost for good, start the others ({user_option_name('waive')}"
         f"=nodes_live), which have copies. Then replace it (playbook replace_node, kaiwudb_node={pod})."
     )
-    return Gate("nodes_live", f"{observed.replicas - 1} of {observed.replicas}", "all", False, explanation)
+    remedies = Remedy(first=f"Bring the volume of {pod} back."), _WITHOUT_DOWN_NODE
+    return Gate(
+        "nodes_live", f"{observed.replicas - 1} of {observed.replicas}", "all", False, explanation, remedies=remedies
+    )
 
 
 def check_no_volume_lacks_node_affinity(claims_without_affinity: t.Sequence[str]) -> Gate:
@@ -328,4 +381,10 @@ def check_rollout_finished(observed: Observed) -> Gate:
         f"{', '.join(old_pods)} still run with the old template. Complete the upgrade first, or undo it by "
         f"setting {user_option_name('image')} back to the old value."
     )
-    return Gate("rollout_idle", "no" if old_pods else "yes", "yes", not old_pods, explanation)
+    earlier_values = find_earlier_values(observed)
+    # The other changes of the inventory have to wait.
+    unchanged = {"image": observed.image, "replicas": observed.replicas}
+    remedies = [Remedy("upgrade" if "image" in earlier_values else "deploy", unchanged)]
+    if earlier_values:
+        remedies.append(build_undoing_remedy(earlier_values))
+    return Gate("rollout_idle", "no" if old_pods else "yes", "yes", not old_pods, explanation, remedies=tuple(remedies))

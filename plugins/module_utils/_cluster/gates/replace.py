@@ -7,6 +7,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ..._common.quantities import format_bytes
+from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..state.engine_health import EngineHealth, Store
 from ..state.lost_majority import check_majority
@@ -32,10 +33,18 @@ def check_before_replacement(
         f"{diagnosis.explanation}. If it is switched off for good, confirm this with {user_option_name('lost')}=true, "
         "with the taint node.kubernetes.io/out-of-service, or by deleting the Node. Otherwise bring it back."
     )
+    confirmation = Remedy("", {"lost": True}, is_decision=True)
     return [
         *gates,
         _check_lost_node_dead(observed, health, replacement, diagnosis),
-        Gate("process_ended", diagnosis.kind, "never comes back", diagnosis.is_old_process_ended, may_return),
+        Gate(
+            "process_ended",
+            diagnosis.kind,
+            "never comes back",
+            diagnosis.is_old_process_ended,
+            may_return,
+            remedies=(confirmation,),
+        ),
         check_replicas_can_move(observed, health, replacement.before),
         _check_majority_steady(health),
     ]
@@ -96,10 +105,13 @@ def _check_lost_node_dead(
             "It is leaving. Wait until it has no replicas, or keep it (playbook decommission, "
             f"kaiwudb_node=id={live_rows[0].id}, kaiwudb_node_state=active)."
         )
+        keeping = Remedy("decommission", {"node": f"id={live_rows[0].id}", "node_state": "active"}, is_decision=True)
+        remedies: tuple[Remedy, ...] = (Remedy("decommission", {"node": f"id={live_rows[0].id}"}), keeping)
     elif diagnosis.kind in (Loss.NONE, Loss.LEFT):
         remedy = "To move a live node, decommission it first (playbook decommission)."
+        remedies = (Remedy("decommission", {"node": replacement.pod}, is_decision=True),)
     else:
         # Kubernetes already says that the pod does not run. The database notices it some seconds later.
         explanation = f"{node} still counts as live. Wait: the database needs up to 15 s to notice that it has stopped."
         return Gate("node_dead", UNKNOWN, "dead", False, explanation)
-    return Gate("node_dead", f"live: {live_ids}", "dead", False, f"{node} is live. {remedy}")
+    return Gate("node_dead", f"live: {live_ids}", "dead", False, f"{node} is live. {remedy}", remedies=remedies)

@@ -17,10 +17,10 @@ def check_replicas_are_equal(check: ReplicaCheck, observed: Observed) -> Gate:
     """Return the gate that fails if a replica is damaged or suspect. It holds if that is unknown."""
     if not check.findings:
         return Gate(NAME, check.answer.value, Answer.EQUAL.value, True)
-    sentence, command = replica_check.describe_repair(check, observed)
+    sentence, repair = replica_check.describe_repair(check, observed)
     problem = replica_check.describe_findings(check, observed)
-    remedy = f"Run again after the repair. {sentence} {command}"
-    return Gate(NAME, check.answer.value, Answer.EQUAL.value, False, f"{problem}.", remedy=remedy)
+    remedy = f"Run again after the repair. {sentence} {repair.format_command()}"
+    return Gate(NAME, check.answer.value, Answer.EQUAL.value, False, f"{problem}.", remedy=remedy, remedies=(repair,))
 
 
 def check_sound_replica_remains(check: ReplicaCheck, observed: Observed, node_ids: tuple[int, ...]) -> Gate:
@@ -31,12 +31,20 @@ def check_sound_replica_remains(check: ReplicaCheck, observed: Observed, node_id
     tables = sorted({table for node in node_ids for table in check.risk_of(node).needed_for})
     if not tables:
         return Gate(NAME, limit, limit, True)
-    sentence, command = replica_check.describe_way_through_backup(check, tables)
+    sentence, repair = replica_check.describe_way_through_backup(check, tables)
     if pod := replica_check.find_pod_to_repair(check, observed):
-        sentence, command = replica_check.describe_repair(check, observed)
+        sentence, repair = replica_check.describe_repair(check, observed)
         sentence = (
             f"A sound replica of {', '.join(tables[:3])} would be lost with this node, so {pod} comes first. {sentence}"
         )
     waiver = f"To replace it anyway, set {user_option_name('waive')}={NAME}."
     problem = replica_check.describe_findings(check, observed)
-    return Gate(NAME, check.answer.value, limit, False, f"{problem}.", remedy=f"{waiver} {sentence} {command}")
+    return Gate(
+        NAME,
+        check.answer.value,
+        limit,
+        False,
+        f"{problem}.",
+        remedy=f"{waiver} {sentence} {repair.format_command()}",
+        remedies=(repair,),
+    )

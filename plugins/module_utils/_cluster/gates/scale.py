@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.quantities import format_bytes
+from ..._common.remedy import Remedy
 from ..state import ranges
 from ..state.engine_health import MAX_FILL_PERCENT, EngineHealth
 from ..state.not_serving import format_node_with_pod
@@ -47,7 +48,9 @@ def check_before_scale_in(
         "the database reports the others as dead."
     )
     gates += [
-        _check_enough_nodes_remain(health, len(staying), len(staying) + len(leaving_ids)),
+        _check_enough_nodes_remain(
+            health, remaining_nodes=len(staying), current_nodes=len(staying) + len(leaving_ids), pods=observed.replicas
+        ),
         _check_zone_constraints(observed, health, leaving_ids),
         disruption.check_replicas_can_move(observed, health, leaving_ids),
         Gate("one_node", str(len(live_ids)), "≤ 1", len(live_ids) <= 1, explanation),
@@ -83,7 +86,7 @@ def check_receivers_have_room(
     return Gate("space", format_bytes(needed), f"≤ {format_bytes(fullest.available)}", False, explanation)
 
 
-def _check_enough_nodes_remain(health: EngineHealth, remaining_nodes: int, current_nodes: int) -> Gate:
+def _check_enough_nodes_remain(health: EngineHealth, *, remaining_nodes: int, current_nodes: int, pods: int) -> Gate:
     """Return the gate that checks whether enough nodes remain for the replicas of every range."""
     desired = {item.desired_replicas for item in health.ranges} or {3}
     current_replicas = max(ranges.needed_replicas(number, current_nodes) for number in desired)
@@ -93,7 +96,16 @@ def _check_enough_nodes_remain(health: EngineHealth, remaining_nodes: int, curre
         f"{remaining_nodes} nodes would remain, but the ranges need {needed_nodes} (they have {current_replicas} "
         f"replicas now). {other_way if remaining_nodes >= 3 else 'Keep the nodes, or add one first.'}"
     )
-    return Gate("nodes_needed", str(remaining_nodes), f"≥ {needed_nodes}", remaining_nodes >= needed_nodes, explanation)
+    more_pods = {"replicas": pods + needed_nodes - remaining_nodes}
+    remedies = (Remedy("scale", more_pods, is_decision=True, changes_inventory=True),)
+    return Gate(
+        "nodes_needed",
+        str(remaining_nodes),
+        f"≥ {needed_nodes}",
+        remaining_nodes >= needed_nodes,
+        explanation,
+        remedies=remedies,
+    )
 
 
 def _check_disk_space(moved_and_free_bytes: tuple[int, int] | None) -> Gate:

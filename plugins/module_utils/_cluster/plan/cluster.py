@@ -8,6 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import InputError, Reason, Refusal
+from ..._common.remedy import Remedy
 from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.profiles import Profile
@@ -21,6 +22,7 @@ from ..state.lost_majority import check_majority
 from ..state.not_serving import describe_pods_that_lost_their_data
 from ..state.observed import Observed, are_all_pods_serving
 from ..state.power_failure import Syncing
+from ..state.way_back import build_end_of_maintenance
 from . import (
     backup_schedule,
     cert_manager,
@@ -89,7 +91,9 @@ def plan_cluster(
     repairs, after_switch = security.split_steps_before_and_after_switch(switch, repairs)
     new_volumes = make.plan_volumes_for_new_pods(spec, observed, kube_nodes, changes)
     volume_rows = placement.build_volume_table(spec, observed, new_volumes, zones_by_kube_node(kube_nodes))
+    early_removals = _plan_removal_of_empty_pods(spec, observed, changes)
     steps = [
+        *early_removals,
         *new_volumes,
         *locality.plan_topology_configmap(spec, observed, volume_rows, kube_nodes, changes),
         *_plan_statefulset_creation(spec, observed, kube_nodes, changes),
@@ -105,7 +109,7 @@ def plan_cluster(
         steps += claims.plan_replacement_of_deleted_claims(spec, observed)
     elif not switch:
         node_steps, held_steps = _plan_scaling_and_rollout(spec, observed, profile, can_expand_volumes, changes, health)
-        steps += node_steps
+        steps += [step for step in node_steps if step not in early_removals]
     repairs = _omit_recommissioning_before_renewal(spec, repairs, steps)
     resumed = plan_interrupted_step(spec, observed, [*repairs, *steps])
     steps = _omit_included_steps([*repairs, *resumed, *steps])
@@ -135,9 +139,14 @@ def plan_cluster(
         zones="" if volumes_only else foresee_zone_loss(spec, observed, volume_rows, kube_nodes),
         warnings=tuple(_list_warnings(spec, observed, profile, steps, kube_nodes, volumes_only)),
     )
-    plan = exclude_disallowed_steps(add_resume_step(spec, observed, plan), spec)
+    plan = exclude_disallowed_steps(add_resume_step(spec, observed, plan), spec, is_degraded=_is_degraded(observed))
     plan = _refuse_or_warn_of_risks(spec, observed, plan, switch, sql_changes)
     return _add_last_waits_and_headline(spec, observed, plan, held_steps, volumes_only)
+
+
+def _is_degraded(observed: Observed) -> bool:
+    is_node_missing = any(node.is_decommissioning or not node.is_up for node in observed.member_nodes())
+    return observed.initialized and (is_node_missing or bool(observed.unready_pods))
 
 
 def _plan_repairs(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:
@@ -219,7 +228,8 @@ def _refuse_or_warn_of_risks(
     single_replica.refuse_node_removal_or_unconfirmed_outage(spec, observed, plan.steps)
     migration.refuse_unconfirmed_migration(spec, observed, plan.steps)
     claims.refuse_loss_of_terminating_volumes(observed, plan.steps)
-    return replace(plan, warnings=(*plan.warnings, *warnings))
+    plan = plan.with_early_warnings(kept_options.warn_of_abandoned_change(spec, observed, plan.steps))
+    return plan.with_warnings(*warnings)
 
 
 def _add_last_waits_and_headline(
@@ -252,6 +262,18 @@ def _plan_statefulset_creation(
         scale.refuse_too_few_nodes_for_anti_affinity(spec, observed, kube_nodes)
         return []
     return [Step(Kind.CREATE, f"StatefulSet/{spec.name}", title=title, operation=OperationName.CREATE, requested=True)]
+
+
+def _plan_removal_of_empty_pods(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:
+    """Return the steps that remove surplus pods without data, for which the initialisation or a gate would wait."""
+    if observed.statefulset is None or spec.replicas >= observed.replicas:
+        return []
+    steps = scale.plan_scale_in(spec, observed, changes)
+    if not observed.initialized:
+        return [] if observed.journal.initializing else steps
+    node = observed.database_node_of(steps[0].pod)
+    is_emptied = node is not None and node.is_decommissioning and not node.gossiped_replicas
+    return steps[:1] if is_emptied and observed.journal.was_decommissioned(steps[0].pod) else []
 
 
 def _plan_initialization(spec: Spec, observed: Observed) -> list[Step]:
@@ -366,7 +388,9 @@ def _refuse_during_replacement_or_maintenance(observed: Observed) -> None:
         user, since = map(observed.journal.replacing[pod].get, ("who", "since"))
         explanation = f"{user} began to replace {pod} at {since}. This is incomplete, and not every pod serves"
         remedy = f"Complete it first (playbook replace_node, kaiwudb_node={pod})."
-        raise Refusal(explanation, Reason.REPLACE_INTERRUPTED, remedy, node=pod)
+        raise Refusal(
+            explanation, Reason.REPLACE_INTERRUPTED, remedy, remedies=[Remedy("replace_node", {"node": pod})], node=pod
+        )
     if observed.journal.window:
         node, user, since = map(observed.journal.window.get, ("node", "who", "since"))
         raise Refusal(
@@ -374,6 +398,7 @@ def _refuse_during_replacement_or_maintenance(observed: Observed) -> None:
             Reason.MAINTENANCE,
             f"End the maintenance (playbook maintain_node, kaiwudb_kubernetes_node={node}, "
             "kaiwudb_maintenance_state=ready).",
+            remedies=[build_end_of_maintenance(str(node))],
         )
 
 

@@ -8,6 +8,7 @@ import typing as t
 from ipaddress import ip_network
 
 from ..._common.errors import InputError, Reason, Refusal
+from ..._common.remedy import build_confirmation
 from ..._common.wording import user_option_name
 from ..spec.spec import Spec
 from ..state.observed import Observed
@@ -43,7 +44,14 @@ def refuse_unconfirmed_opening(spec: Spec, observed: Observed, steps: t.Sequence
                 f"Set {user_option_name('security')} to generated first. To open it as it is, confirm with "
                 f"{user_option_name('confirm')}={spec.name}."
             )
-            raise Refusal(cause, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
+            raise Refusal(
+                cause,
+                Reason.INVALID_OPTION,
+                remedy,
+                remedies=[build_confirmation(spec.name)],
+                option="confirm",
+                resumable=False,
+            )
 
 
 def _admits_more_addresses(before: t.Sequence[str] | None, after: t.Sequence[str] | None) -> bool:

@@ -12,6 +12,7 @@ import json
 import typing as t
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..._kube import masking
 from ..spec import caches
@@ -19,6 +20,9 @@ from ..spec.operation_names import OperationName
 from ..spec.options import FORGETTABLE, default_options
 from ..spec.spec import Spec
 from ..state.observed import Observed
+from ..state.unfinished_change import POD_OPTIONS, build_undoing_remedy, find_earlier_values
+from .step import Step
+from .step_kinds import Trait
 
 _KeptOptions = t.Sequence[t.Mapping[str, t.Any]]
 
@@ -94,7 +98,27 @@ def refuse_options_kept_from_earlier_runs(options: _KeptOptions) -> None:
 
 
 def add_kept_options_to_crash_error(error: TaskError, options: _KeptOptions) -> None:
-    """If the error is about a crashing pod, add the options kept from earlier runs to it, as a possible cause."""
-    if options and error.reason == Reason.CONTAINER_CRASH:
-        error.add_remedy(_explain_kept_options(options))
-        error.facts["kept"] = [*options]
+    """If the error is about a pod that cannot start, add the options kept from earlier runs, as a possible cause."""
+    if not options or error.reason not in (Reason.CONTAINER_CRASH, Reason.CONTAINER_CONFIG, Reason.UNSCHEDULABLE):
+        return
+    error.add_remedy(_explain_kept_options(options))
+    error.facts["kept"] = [*options]
+    names = [row["option"] for row in options if row["option"] in POD_OPTIONS]
+    if names and not any("forget" in remedy.variables for remedy in error.remedies):
+        error.remedies += (Remedy("deploy", {"forget": ",".join(names)}, is_decision=True),)
+
+
+def warn_of_abandoned_change(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> list[str]:
+    """Return a warning if the steps continue an unfinished change of options that this run does not set."""
+    if not any(step.has(Trait.RESTARTS_PODS) for step in steps):
+        return []
+    earlier_values = find_earlier_values(observed)
+    abandoned = {name: value for name, value in earlier_values.items() if name not in spec.requested}
+    if not abandoned:
+        return []
+    way_back = build_undoing_remedy(abandoned, may_be_in_inventory=False)
+    return [
+        f"{spec.name}: this run continues the unfinished change of {', '.join(map(user_option_name, abandoned))}, "
+        "which the inventory does not have. An option that is left out keeps its value. To undo the change: "
+        + " ".join(filter(None, (way_back.first, way_back.format_command())))
+    ]

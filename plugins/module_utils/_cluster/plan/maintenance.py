@@ -12,6 +12,7 @@ import typing as t
 from functools import partial
 
 from ..._common.errors import Reason, Refusal
+from ..._common.remedy import Remedy
 from ..._common.times import parse_duration
 from ..._common.types import Object
 from ..._common.wording import user_option_name
@@ -122,7 +123,14 @@ def _refuse_pods_that_cannot_be_evicted(spec: Spec, observed: Observed, node_nam
             "at the same time"
         )
         remedy = "Move one of them first (playbook decommission, then replace_node)."
-        raise Refusal(explanation, Reason.SEVERAL_PODS, remedy, node=pods[0], resumable=False)
+        raise Refusal(
+            explanation,
+            Reason.SEVERAL_PODS,
+            remedy,
+            remedies=[Remedy("decommission", {"node": pods[0]}, is_decision=True)],
+            node=pods[0],
+            resumable=False,
+        )
     for pod in pods:
         if tolerates_cordon(observed.pods[pod]):
             explanation = f"{pod} tolerates {CORDON_TAINT}, so it would return to {node_name} at once"

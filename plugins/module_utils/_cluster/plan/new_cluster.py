@@ -397,7 +397,10 @@ def refuse_too_few_kube_nodes(spec: Spec, kube_nodes: _ListedObjects) -> None:
             f"database node without replicas. For production: add {more_nodes}."
         )
     elif usable_nodes:
-        remedy = f"Add {more_nodes}, or set {user_option_name('anti_affinity')} to preferred."
+        remedy = (
+            f"Add {more_nodes}. Or lower {user_option_name('replicas')}, or set "
+            f"{user_option_name('anti_affinity')} to preferred."
+        )
     raise Refusal(explanation, Reason.NO_NODE, remedy)
 
 

@@ -6,8 +6,10 @@ from __future__ import annotations
 
 import typing as t
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from ..._common.errors import Reason, Refusal
+from ..._common.remedy import Remedy
 from ..._common.tables import UNLIMITED_WIDTH, format_table
 from ..._common.wording import user_option_name
 from ..gates.gate import Gate, format_gate_lines
@@ -158,43 +160,51 @@ def add_warning_of_pause(spec: Spec, observed: Observed, plan: Plan) -> Plan:
     return plan.with_warnings(warning)
 
 
-# The playbook that allows an operation. All other operations are allowed by playbook deploy.
-_PLAYBOOKS = {
-    OperationName.SCALE_IN: "scale",
-    OperationName.UPGRADE: "upgrade",
-    OperationName.FINALIZE: "finalize",
-    OperationName.REMOVE: "remove",
+_DEPLOYMENT = (OperationName.CREATE, OperationName.INITIALIZE, OperationName.RECONFIGURE, OperationName.SCALE_OUT)
+# What each playbook allows by default. Advice names the first one that fits.
+OPERATIONS_BY_PLAYBOOK = {
+    "deploy": _DEPLOYMENT,
+    "scale": (OperationName.SCALE_OUT, OperationName.SCALE_IN),
+    "upgrade": (OperationName.UPGRADE,),
+    "finalize": (OperationName.FINALIZE,),
+    "remove": (OperationName.REMOVE,),
+    "rollout": (*_DEPLOYMENT, OperationName.SCALE_IN, OperationName.UPGRADE),
 }
 
 
 def playbook_for_operation(operation: OperationName) -> str:
-    return _PLAYBOOKS.get(operation, "deploy")
+    return next((name for name, allowed in OPERATIONS_BY_PLAYBOOK.items() if operation in allowed), "deploy")
 
 
-def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
+def exclude_disallowed_steps(plan: Plan, spec: Spec, *, is_degraded: bool = False) -> Plan:
     """Return the plan without the steps that option `operations` does not allow. These are listed as remaining steps.
 
     Raise Refusal if the user asked for one of them in this run, or for a step that depends on one. With the option
-    `defer`, nothing counts as asked for.
+    `defer`, nothing counts as asked for. `is_degraded` says whether a node is down or leaving.
     """
     disallowed_steps = [step for step in plan.steps if step.operation and step.operation not in spec.operations]
     if not disallowed_steps:
         return plan
     requested_steps = [] if spec.defer else [step for step in plan.steps if step.requested]
+    build_remedy = partial(_build_remedy_for_steps, spec, is_degraded=is_degraded)
     if requested_step := next((step for step in disallowed_steps if step in requested_steps), None):
-        raise _build_disallowed_step_refusal(spec, requested_step)
+        raise _build_disallowed_step_refusal(spec, requested_step, build_remedy(requested_steps))
     for step in plan.steps:
         # An example is the end of an interrupted scale in: without it, the new pod would use the old node's data.
         prerequisite = next((item for item in disallowed_steps if item.pod and item.pod == step.pod), None)
         if step.has(Trait.ADDS_NODE) and step not in disallowed_steps and prerequisite:
-            raise _build_prerequisite_refusal(spec, step, prerequisite, node=step.pod)
+            raise _build_prerequisite_refusal(
+                spec, step, prerequisite, build_remedy([*requested_steps, prerequisite]), node=step.pod
+            )
     # All steps after the initialisation need it. Other steps do not depend on each other.
     initialization = next((step for step in disallowed_steps if step.kind is Kind.INITIALIZE), None)
     end = plan.steps.index(initialization) if initialization else len(plan.steps)
     if initialization and (
         requested_step := next((step for step in plan.steps[end:] if step in requested_steps), None)
     ):
-        raise _build_prerequisite_refusal(spec, requested_step, initialization)
+        raise _build_prerequisite_refusal(
+            spec, requested_step, initialization, build_remedy([*requested_steps, initialization])
+        )
     allowed = tuple(step for step in plan.steps[:end] if step not in disallowed_steps)
     excluded = [step for step in plan.steps if step not in allowed]
     untouched = {name_changed_object(step, spec.names) for step in excluded}
@@ -205,29 +215,47 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec) -> Plan:
     return replace(plan, steps=allowed, changes=changes, remaining=(*excluded, *plan.remaining))
 
 
-def _build_disallowed_step_refusal(spec: Spec, step: Step) -> Refusal:
-    step_id = step.id
-    playbook = playbook_for_operation(step.operation)
-    if OperationName.UPGRADE in spec.operations and step.operation == OperationName.RECONFIGURE:
-        # Deploy would refuse the new image.
-        playbook += f" first, with the old {user_option_name('image')}"
-    explanation = f"{step_id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
-    remedy = (
+def _build_remedy_for_steps(spec: Spec, steps: t.Sequence[Step], *, is_degraded: bool) -> Remedy:
+    """Return the run that may do all of these steps. Playbook rollout leaves out a degraded cluster."""
+    operations = list(dict.fromkeys(step.operation for step in steps if step.operation))
+    # These may come from the command line of the refused run.
+    variables: dict[str, t.Any] = {"forget": ",".join(spec.forget)} if spec.forget else {}
+    if OperationName.UPGRADE in operations:
+        variables["image"] = spec.image
+    if OperationName.SCALE_IN in operations or OperationName.SCALE_OUT in operations:
+        variables["replicas"] = spec.replicas
+    if spec.confirm:
+        variables["confirm"] = spec.confirm
+    playbook = next((name for name, allowed in OPERATIONS_BY_PLAYBOOK.items() if set(operations) <= set(allowed)), "")
+    if not playbook or (playbook == "rollout" and is_degraded):
+        playbook = "deploy"
+        variables["operations"] = ",".join(dict.fromkeys([*_DEPLOYMENT, *operations]))
+    return Remedy(
+        playbook, variables, is_decision=OperationName.SCALE_IN in operations or OperationName.UPGRADE in operations
+    )
+
+
+def _build_disallowed_step_refusal(spec: Spec, step: Step, remedy: Remedy) -> Refusal:
+    explanation = f"{step.id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
+    playbook = remedy.playbook
+    if operations := remedy.variables.get("operations"):
+        playbook += f" with kaiwudb_operations={operations}"
+    advice = (
         f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "
         f"play, use the role cluster, with {step.operation} in {user_option_name('operations')}."
     )
-    return Refusal(explanation, Reason.OPERATION_NOT_ALLOWED, remedy, step=step_id, resumable=False)
+    return Refusal(explanation, Reason.OPERATION_NOT_ALLOWED, advice, remedies=[remedy], step=step.id, resumable=False)
 
 
-def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, **facts: t.Any) -> Refusal:
+def _build_prerequisite_refusal(spec: Spec, step: Step, prerequisite: Step, remedy: Remedy, **facts: t.Any) -> Refusal:
     """Return the refusal of an allowed step that depends on a step which option `operations` does not allow."""
     step_id = step.id
     operations = ", ".join(spec.operations)
     condition = f"{prerequisite.id} of an earlier run must be completed first"
-    playbook = "scale"
     if prerequisite.kind is Kind.INITIALIZE:
         condition = "the cluster must be initialised first"
-        playbook = "deploy"
     explanation = f"{step_id} is needed, but {condition}, and this run is limited to the operations {operations}"
-    remedy = f"Run playbook {playbook}, or add {prerequisite.operation} to {user_option_name('operations')}."
-    return Refusal(explanation, Reason.OPERATION_NOT_ALLOWED, remedy, step=step_id, resumable=False, **facts)
+    advice = f"Run playbook {remedy.playbook}, or add {prerequisite.operation} to {user_option_name('operations')}."
+    return Refusal(
+        explanation, Reason.OPERATION_NOT_ALLOWED, advice, remedies=[remedy], step=step_id, resumable=False, **facts
+    )

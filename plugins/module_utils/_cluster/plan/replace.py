@@ -14,6 +14,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal, TaskError
+from ..._common.remedy import Remedy
 from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..spec import volume_manifests
@@ -78,7 +79,8 @@ def plan_replacement(
             "Playbook deploy creates the volume again and keeps the data. If the disk is lost, too, confirm "
             f"this with {user_option_name('lost')}=true."
         )
-        raise Refusal(explanation, Reason.VOLUME_LOST, remedy, node=pod, resumable=False)
+        remedies = [Remedy("deploy"), Remedy("", {"lost": True}, is_decision=True)]
+        raise Refusal(explanation, Reason.VOLUME_LOST, remedy, remedies=remedies, node=pod, resumable=False)
     lost_node = continued or _merge_earlier_replacement(
         build_replacement(observed, health, ordinal, loss), find_replacement_in_journal(observed, pod)
     )

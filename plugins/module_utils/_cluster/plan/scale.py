@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, Refusal
+from ..._common.remedy import Remedy, build_confirmation
 from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.parse import NodeRow
@@ -38,6 +39,7 @@ def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -
             "Kubernetes would delete the surplus pods before their data has moved",
             Reason.ORPHANED_PODS,
             f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in.",
+            remedies=[Remedy("", {"replicas": needed_replicas}, changes_inventory=True)],
             resumable=False,
         )
     kept_volumes = [
@@ -53,6 +55,7 @@ def refuse_fewer_replicas_than_pods_or_volumes(spec: Spec, observed: Observed) -
             Reason.ORPHANED_VOLUMES,
             f"Set {user_option_name('replicas')} to {needed_replicas}, then scale in. Or delete the volume, if nobody "
             "needs its data.",
+            remedies=[Remedy("", {"replicas": needed_replicas}, changes_inventory=True)],
             resumable=False,
         )
 
@@ -72,7 +75,7 @@ def refuse_too_few_nodes_for_anti_affinity(
     if usable < spec.replicas:
         option, details = user_option_name("anti_affinity"), f" ({'; '.join(reasons)})" if reasons else ""
         need = f"{spec.replicas} database nodes need as many Kubernetes nodes with {option}=required"
-        remedy = f"Add Kubernetes nodes, or set {option} to preferred."
+        remedy = f"Add Kubernetes nodes, lower {user_option_name('replicas')}, or set {option} to preferred."
         raise Refusal(f"{need}, but only {usable} can be used{details}", Reason.NO_NODE, remedy)
 
 
@@ -168,7 +171,14 @@ def refuse_or_warn_of_unconfirmed_scale_in(spec: Spec, observed: Observed, steps
         f"({', '.join(pods)}), after their data has moved to the others"
     )
     remedy = f"To confirm this, give {count}, the number of nodes that leave, or {spec.name!r}"
-    raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
+    raise Refusal(
+        explanation,
+        Reason.INVALID_OPTION,
+        remedy,
+        remedies=[build_confirmation(count)],
+        option="confirm",
+        resumable=False,
+    )
 
 
 def plan_scale_out(spec: Spec, observed: Observed, changes: Changes) -> list[Step]:

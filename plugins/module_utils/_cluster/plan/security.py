@@ -10,6 +10,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, Refusal
+from ..._common.remedy import build_confirmation
 from ..._common.wording import user_option_name
 from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
@@ -93,4 +94,11 @@ def refuse_unsafe_security_switch(
         summary = f"would stop all {observed.replicas} nodes of {spec.name} together, for about half a minute"
         explanation = f"{user_option_name('confirm')}: the change to {spec.security} {summary}"
         remedy = f"Applications then need other connection settings. To confirm this, give {spec.name!r}"
-        raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
+        raise Refusal(
+            explanation,
+            Reason.INVALID_OPTION,
+            remedy,
+            remedies=[build_confirmation(spec.name)],
+            option="confirm",
+            resumable=False,
+        )

@@ -12,6 +12,7 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, Refusal
+from ..._common.remedy import build_confirmation
 from ..._common.wording import pluralize, user_option_name
 from ..spec.operation_names import OperationName, parse_operation_name
 from ..spec.spec import Spec
@@ -90,7 +91,14 @@ def refuse_node_removal_or_unconfirmed_outage(spec: Spec, observed: Observed, st
         "Inserts fail during that time, and may be stored in part: let applications repeat them. To confirm this, "
         f"give {spec.name!r}"
     )
-    raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
+    raise Refusal(
+        explanation,
+        Reason.INVALID_OPTION,
+        remedy,
+        remedies=[build_confirmation(spec.name)],
+        option="confirm",
+        resumable=False,
+    )
 
 
 def build_node_removal_refusal(observed: Observed, requested_change: str) -> Refusal:

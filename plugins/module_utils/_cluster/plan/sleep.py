@@ -7,6 +7,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ..._common.errors import Reason, Refusal
+from ..._common.remedy import Remedy
 from ..._common.wording import pluralize
 from ..._engine.durability import Mode
 from ..._engine.profiles import Profile
@@ -123,11 +124,13 @@ def _refuse_if_full_restart_was_interrupted(observed: Observed) -> None:
     if observed.journal.switching:
         operation = observed.journal.switching.get("operation") or observed.journal.operation.name
         ways = observed.snapshot.describe_ways_on(observed.names.name) if observed.snapshot else ""
+        playbook = "upgrade" if operation == OperationName.UPGRADE else "deploy"
+        remedies = observed.snapshot.list_ways_on(observed.names.name) if observed.snapshot else []
         raise Refusal(
             f"{operation} of {observed.names.name} was interrupted while it restarted all nodes",
             Reason.INTERRUPTED,
-            ways
-            or f"Complete it first: run playbook {'upgrade' if operation == OperationName.UPGRADE else 'deploy'} again.",
+            ways or f"Complete it first: run playbook {playbook} again.",
+            remedies=remedies or [Remedy(playbook)],
         )
 
 
@@ -138,5 +141,6 @@ def _refuse_if_scaled_to_zero(observed: Observed) -> None:
             f"somebody else scaled StatefulSet {observed.names.name} to 0, so its number of nodes is unknown",
             Reason.SCALED_MEANWHILE,
             f"Run playbook deploy with that number in kaiwudb_replicas; it has {pluralize(len(observed.claims), 'volume')}.",
+            remedies=[Remedy("deploy", {"replicas": len(observed.claims)}, changes_inventory=True)],
             resumable=False,
         )

@@ -14,6 +14,7 @@ from functools import partial
 
 from ..._common.errors import Reason, Refusal
 from ..._common.log import log_ignored_error
+from ..._common.remedy import Remedy
 from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._kube.answers import may_retry_succeed
@@ -290,7 +291,8 @@ def _raise_unless_error_is_harmless(ctx: Context, object_name: str, build: Objec
     refused = f"the API server refuses {object_name}: {explanation}"
     if option := _find_option_causing_error(ctx, build, error):
         message = f"{user_option_name(option)}: {refused}"
-        raise Refusal(message, Reason.INVALID_OPTION, option=option, resumable=False) from error
+        correction = Remedy(first=f"Correct {user_option_name(option)}, or the quota or policy that refuses it.")
+        raise Refusal(message, Reason.INVALID_OPTION, remedies=[correction], option=option, resumable=False) from error
     options = ("backup_resources",) if object_name == f"Pod {ctx.names.scheduled_backups}" else ("memory", "cpu")
     resource_options = " and ".join(map(user_option_name, options))
     remedy = f"Set {resource_options} to what the namespace allows (kubectl describe limits,quota)."

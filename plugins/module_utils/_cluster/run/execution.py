@@ -105,6 +105,7 @@ def _add_advice(ctx: Context, plan: Plan, step: Step, error: TaskError) -> None:
         names_only_way = error.reason == Reason.SNAPSHOT and snapshot.is_rolling_back
         if not names_only_way:
             error.add_remedy(snapshot.describe_ways_on(ctx.spec.name))
+            error.remedies = tuple(snapshot.list_ways_on(ctx.spec.name)) or error.remedies
 
 
 def _needs_new_plan(ctx: Context, step: Step, later_steps: t.Sequence[Step]) -> bool:

@@ -9,9 +9,10 @@ from functools import partial
 
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.log import suppress
+from ..._common.remedy import Remedy
 from ..._common.times import format_rounded_duration
 from ..._common.types import Object
-from ..._common.wording import format_playbook_command, join_first_few, user_option_name
+from ..._common.wording import join_first_few, user_option_name
 from ..._engine.release_pairs import parse_release_in_tag
 from ..context.context import Context
 from ..context.gate_checks import refuse_failed_gates
@@ -96,8 +97,14 @@ def plan_rollback_if_due(ctx: Context) -> Draft | None:
     if snapshot.is_rolling_back:
         _refuse_run_that_cannot_complete(ctx, snapshot, "rollback")
     if snapshot.stage is Stage.CHECKING and snapshot.has_newer_stores and _has_somebody_let_writers_in(ctx, snapshot):
-        remedy = f"Give it up, and then begin it anew: {format_playbook_command('upgrade', image=snapshot.target)}"
-        raise Refusal("somebody has let clients write since the rollback's last backup", Reason.INTERRUPTED, remedy)
+        giving_up = Remedy("upgrade", {"image": snapshot.target}, is_decision=True)
+        remedy = f"Give it up, and then begin it anew: {giving_up.format_command()}"
+        raise Refusal(
+            "somebody has let clients write since the rollback's last backup",
+            Reason.INTERRUPTED,
+            remedy,
+            remedies=[giving_up],
+        )
     if snapshot.stage is Stage.KEPT and (verdict := judge_snapshot(ctx, snapshot)).never:
         remedy = "For the old release, restore a backup."
         raise Refusal(f"the snapshot cannot be used: {verdict.why}", Reason.SNAPSHOT, remedy)
@@ -118,7 +125,13 @@ def _refuse_run_that_cannot_complete(ctx: Context, snapshot: Snapshot, work: str
     spec = ctx.spec
     if not (OperationName.UPGRADE in spec.operations or spec.defer or spec.paused or ctx.observed.paused_by):
         problem = f"the {work} of {spec.name} is unfinished: {snapshot.describe_effect()}"
-        raise Refusal(problem, Reason.OPERATION_NOT_ALLOWED, snapshot.describe_ways_on(spec.name), resumable=False)
+        raise Refusal(
+            problem,
+            Reason.OPERATION_NOT_ALLOWED,
+            snapshot.describe_ways_on(spec.name),
+            remedies=snapshot.list_ways_on(spec.name),
+            resumable=False,
+        )
 
 
 def _has_somebody_let_writers_in(ctx: Context, snapshot: Snapshot) -> bool:
@@ -133,12 +146,15 @@ def _plan_giving_up(ctx: Context, snapshot: Snapshot) -> Draft:
     problem = f"the rollback of {spec.name} to {snapshot.image} is unfinished"
     if snapshot.stage is Stage.RETURNED and _has_somebody_let_writers_in(ctx, snapshot):
         remedy = f"Somebody has let clients write, so complete it: {snapshot.format_rollback_command(spec.name)}"
-        raise Refusal(problem, Reason.INTERRUPTED, remedy)
+        raise Refusal(problem, Reason.INTERRUPTED, remedy, remedies=snapshot.list_ways_on(spec.name)[:1])
     is_upgrade = "image" in spec.requested and OperationName.UPGRADE in spec.operations
     if not (snapshot.has_newer_stores and is_upgrade and is_same_image(spec.image, snapshot.target)):
-        raise Refusal(problem, Reason.INTERRUPTED, snapshot.describe_ways_on(spec.name))
+        raise Refusal(
+            problem, Reason.INTERRUPTED, snapshot.describe_ways_on(spec.name), remedies=snapshot.list_ways_on(spec.name)
+        )
     if loss := volume_snapshots.explain_lost_newer_volume(ctx):
-        raise Refusal(loss, Reason.SNAPSHOT, f"Complete the rollback: {snapshot.format_rollback_command(spec.name)}")
+        remedy = f"Complete the rollback: {snapshot.format_rollback_command(spec.name)}"
+        raise Refusal(loss, Reason.SNAPSHOT, remedy, remedies=snapshot.list_ways_on(spec.name)[:1])
     plan = planned.plan_giving_up(spec, snapshot)
     if snapshot.stage is Stage.RETURNED and _may_have_served_and_is_silent(ctx, snapshot):
         advice = (

@@ -5,14 +5,16 @@
 from __future__ import annotations
 
 from ..._common.errors import Reason
+from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..spec.names import ordinal_in_name
 from . import pods, store_identity
 from .not_serving import explain_pod_outage, find_kube_node_and_problem
 from .observed import Observed
-from .releases import explain_stuck_upgrade
+from .releases import explain_stuck_upgrade, is_upgrade_stuck
 from .scheduling import GONE
 from .verdict import DONE, Verdict
+from .way_back import list_remedies_for_failed_change, list_remedies_for_kube_node
 
 # Seconds for which a Kubernetes node must be missing, because some clouds re-register a restarted machine.
 MISSING_NODE_PATIENCE = 10.0
@@ -57,6 +59,26 @@ def describe_majority_loss_remedy() -> str:
         f"If the data cannot come back, restore a backup: run playbook remove with {user_option_name('volumes')}="
         f"archive and {user_option_name('deletion_protection')}=false, then rebuild."
     )
+
+
+def build_removal_before_rebuild(observed: Observed) -> Remedy:
+    variables = {"confirm": observed.names.name, "volumes": "archive", "deletion_protection": False}
+    return Remedy("remove", variables, is_decision=True)
+
+
+def list_remedies_for_lost_majority(observed: Observed) -> list[Remedy]:
+    """Return the remedies for a cluster in which no database node answers."""
+    if is_upgrade_stuck(observed):
+        return [Remedy("upgrade", {"image": observed.image})]
+    if check_majority(observed).never:
+        return [build_removal_before_rebuild(observed)]
+    for pod in observed.unready_pods:
+        # No pod can be replaced without a majority.
+        if remedies := list_remedies_for_kube_node(observed, pod):
+            return [remedy for remedy in remedies if remedy.playbook != "replace_node"]
+        if remedies := list_remedies_for_failed_change(observed, pod):
+            return remedies
+    return [Remedy("deploy")] if observed.unready_pods else []  # it waits for the pods, and tells why they are down
 
 
 def explain_lost_majority(observed: Observed, *, causes_known: bool = False) -> str:

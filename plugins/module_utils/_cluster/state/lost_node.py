@@ -9,6 +9,7 @@ from dataclasses import asdict, dataclass
 
 from ..._common.errors import Reason, Refusal
 from ..._common.log import suppress
+from ..._common.remedy import Remedy
 from ..._common.types import Object, StrEnum
 from ..._engine.parse import NodeRow
 from ..spec.names import annotations_of, ordinal_in_name
@@ -233,7 +234,10 @@ def find_replacement_to_continue(
         is_other = pod != name and pod in observed.expected_pods() and not _serves_and_accepts_replicas(observed, pod)
         if is_other and find_replacement_in_journal(observed, pod):
             why = f"the replacement of {pod} is incomplete"
-            raise Refusal(why, Reason.REPLACE_INTERRUPTED, f"Run playbook replace_node for {pod} first.", node=pod)
+            remedy = f"Run playbook replace_node for {pod} first."
+            raise Refusal(
+                why, Reason.REPLACE_INTERRUPTED, remedy, remedies=[Remedy("replace_node", {"node": pod})], node=pod
+            )
     lost = find_replacement_in_journal(observed, name)
     if lost is None or diagnosis.kind == Loss.NONE or not is_old_storage_deleted(observed, lost):
         return lost

@@ -9,6 +9,7 @@ from collections import defaultdict
 
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.log import suppress
+from ..._common.remedy import Remedy
 from ..._kube.client import Client
 from ..._kube.errors import KubeError, fallback_if_forbidden
 from ..spec.names import INSTANCE, Names
@@ -21,7 +22,12 @@ _MAX_NAMES = 10  # maximum number of names in a list
 
 
 def build_missing_cluster_error(client: Client, names: Names) -> TaskError:
-    return Refusal(explain_missing_cluster(client, names), Reason.NO_CLUSTER, resumable=False)
+    return Refusal(
+        explain_missing_cluster(client, names),
+        Reason.NO_CLUSTER,
+        remedies=[Remedy(first="Correct name, namespace or context.")],
+        resumable=False,
+    )
 
 
 def refuse_missing_or_stopped_cluster(client: Client, names: Names) -> None:

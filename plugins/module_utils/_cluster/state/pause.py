@@ -5,11 +5,13 @@
 from __future__ import annotations
 
 from ..._common.errors import Reason, Refusal
+from ..._common.remedy import Remedy
 from ..._common.types import Object
 from ..spec.names import PAUSED, annotations_of
 
 # A command, not an option to set: in an inventory it would end every later pause as well.
 _REMEDY = "To end the pause, run playbook pause with -e kaiwudb_pause=false."
+END_PAUSE = Remedy("pause", {"pause": False}, is_decision=True)
 
 
 def find_who_paused(statefulset: Object | None) -> str:
@@ -25,4 +27,6 @@ def build_pause_refusal(name: str, paused_by: str, *steps: str) -> Refusal:
         explanation += f", but this run would do {steps[0]}"
     if steps[1:]:
         explanation += f" and {len(steps) - 1} more steps"
-    return Refusal(explanation, Reason.PAUSED, _REMEDY, step=next(iter(steps), None), resumable=False)
+    return Refusal(
+        explanation, Reason.PAUSED, _REMEDY, remedies=[END_PAUSE], step=next(iter(steps), None), resumable=False
+    )

@@ -7,9 +7,10 @@ from __future__ import annotations
 import typing as t
 from dataclasses import asdict, dataclass, field, replace
 
+from ..._common.remedy import Remedy
 from ..._common.times import format_utc
 from ..._common.types import StrEnum
-from ..._common.wording import format_playbook_command, join_first_few, pluralize
+from ..._common.wording import join_first_few, pluralize
 from .observed import Observed
 from .replica_findings import Fault, Finding, find_pod_of_node, merge_findings, read_stored_findings
 
@@ -153,8 +154,8 @@ def format_restore_names(tables: t.Sequence[str]) -> str:
     return ",".join(f"{table}={table}_restored" for table in tables)
 
 
-def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, str]:
-    """Return a sentence and a command for tables that have no sound replica."""
+def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, Remedy]:
+    """Return a sentence and the remedy for tables that have no sound replica."""
     since = min(finding.since for finding in check.findings)
     sentence = (
         f"No sound replica is certain to remain of {join_first_few(tables, _MOST_NAMED)}. Unless the devices can "
@@ -162,14 +163,14 @@ def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) ->
         f"{format_utc(since)} under other names (kaiwudb_restore_backup chooses it), copy the newer rows that are "
         "right, then drop the damaged tables and rename the restored ones:"
     )
-    return sentence, format_playbook_command("restore", restore_tables=format_restore_names(tables))
+    return sentence, Remedy("restore", {"restore_tables": format_restore_names(tables)}, is_decision=True)
 
 
-def describe_repair(check: ReplicaCheck, observed: Observed) -> tuple[str, str]:
-    """Return a sentence and the command with which the repair begins."""
+def describe_repair(check: ReplicaCheck, observed: Observed) -> tuple[str, Remedy]:
+    """Return a sentence and the remedy with which the repair begins."""
     if pod := find_pod_to_repair(check, observed):
         sentence = f"To repair this, stop {pod}, keep its store aside, and copy its data from the other nodes:"
-        return sentence, format_playbook_command("replace_node", node=pod)
+        return sentence, Remedy("replace_node", {"node": pod})
     return describe_way_through_backup(check, list_tables_to_restore(check, observed))
 
 

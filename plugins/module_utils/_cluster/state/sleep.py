@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from ..._common.errors import Reason, Refusal
 from ..._common.quantities import format_bytes, parse_quantity
+from ..._common.remedy import Remedy
 from ..._common.wording import pluralize
 from .observed import Observed
 from .volumes import actual_size, kube_node_of, requested_size
@@ -14,7 +15,9 @@ from .volumes import actual_size, kube_node_of, requested_size
 def build_stopped_refusal(observed: Observed) -> Refusal:
     """Return the error for a task that needs the database of a stopped cluster. It says how to start the cluster."""
     explanation = f"{observed.names.name} was stopped at {observed.stopped_since}"
-    return Refusal(explanation, Reason.STOPPED, "To start it, run playbook start.", resumable=False)
+    return Refusal(
+        explanation, Reason.STOPPED, "To start it, run playbook start.", remedies=[Remedy("start")], resumable=False
+    )
 
 
 def describe_costs_of_stopped_cluster(observed: Observed) -> str:

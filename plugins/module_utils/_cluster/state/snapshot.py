@@ -9,6 +9,7 @@ from dataclasses import asdict, dataclass, field
 
 from ..._common import stored_format
 from ..._common.quantities import format_bytes
+from ..._common.remedy import Remedy
 from ..._common.times import to_unix_time
 from ..._common.types import StrEnum
 from ..._common.wording import format_playbook_command
@@ -141,6 +142,18 @@ class Snapshot:
 
     def format_upgrade_command(self, cluster_name: str) -> str:
         return format_playbook_command("upgrade", image=self.target, confirm=cluster_name)
+
+    def list_ways_on(self, cluster_name: str) -> list[Remedy]:
+        """Return the remedies that `describe_ways_on` names, in the same order."""
+        back = Remedy("upgrade", {"image": self.image, "confirm": cluster_name}, is_decision=True)
+        forward = Remedy("upgrade", {"image": self.target, "confirm": cluster_name}, is_decision=True)
+        if self.is_rolling_back:
+            return [back, forward] if self.has_newer_stores else [back]
+        if self.is_upgrading:
+            return [forward, back]
+        if self.sealed and self.is_useless:
+            return [Remedy("upgrade", {"image": self.image})]
+        return [forward] if self.sealed else []
 
     def describe_effect(self) -> str:
         """Return what clients notice of an unfinished upgrade or rollback."""

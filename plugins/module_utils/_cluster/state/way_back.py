@@ -1,13 +1,20 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""What to do if a database node is down because of its Kubernetes node. Pure."""
+"""What to do if a database node is down or leaving. Pure."""
 
 from __future__ import annotations
 
+from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
+from ..._engine.parse import NodeRow
+from ..spec import names
 from .not_serving import find_kube_node_and_problem
 from .observed import Observed
+from .revisions import has_newest_template
 from .scheduling import CORDONED, GONE, NOT_READY, Tainted
+from .unfinished_change import build_undoing_remedy, find_earlier_values
+
+_MIN_NODES = 3
 
 
 def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
@@ -24,6 +31,73 @@ def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
         f"{describe_how_to_make_node_schedulable(node, problem)}. If {node} will not run this pod any more, "
         f"replace the database node and give up its data on {node} ({playbook}, kaiwudb_lost=true)."
     )
+
+
+def list_remedies_for_kube_node(observed: Observed, pod: str) -> list[Remedy]:
+    """Return the remedies for what is wrong with the Kubernetes node of a pod; [] if nothing is."""
+    node, problem = find_kube_node_and_problem(observed, pod) or ("", "")
+    if not problem:
+        # The volume of a storage class may be tied to the Kubernetes node in maintenance.
+        drained = observed.journal.window.get("node")
+        is_unplaced = pod in observed.pods and not observed.kube_node_of(pod)
+        return [build_end_of_maintenance(drained)] if drained and is_unplaced else []
+    if problem == GONE:
+        return [Remedy("replace_node", {"node": pod}, is_decision=True)]
+    replacement = Remedy("replace_node", {"node": pod, "lost": True}, is_decision=True)
+    if problem == CORDONED and (observed.journal.window.get("node") == node or _is_cordoned_by_us(observed, node)):
+        return [build_end_of_maintenance(node), replacement]
+    first = f"Bring {node} back" if problem == NOT_READY else describe_how_to_make_node_schedulable(node, problem)
+    return [Remedy(first=f"{first}."), replacement]
+
+
+def _is_cordoned_by_us(observed: Observed, node: str) -> bool:
+    return names.CORDONED in names.annotations_of(observed.kube_nodes.get(node))
+
+
+def build_end_of_maintenance(kube_node: str) -> Remedy:
+    return Remedy("maintain_node", {"kubernetes_node": kube_node, "maintenance_state": "ready"})
+
+
+def build_replacement_of_store(observed: Observed, pod: str) -> Remedy:
+    """Return the remedy that puts a pod's store aside, and gives it an empty one on the same Kubernetes node."""
+    variables = {"node": pod, "volumes": "archive"}
+    if observed.stored_options.get("storage") == "local" and (kube_node := observed.kube_node_of(pod)):
+        variables["kubernetes_node"] = kube_node
+    return Remedy("replace_node", variables, is_decision=True)
+
+
+def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
+    """Return the remedies for a pod that does not serve, as far as its objects and the journal tell the cause."""
+    if remedies := list_remedies_for_kube_node(observed, pod):
+        return remedies
+    if pod in observed.journal.replacing:
+        return [Remedy("replace_node", {"node": pod})]
+    if undoing := list_remedies_for_failed_change(observed, pod):
+        return undoing
+    return [Remedy(first=f"Bring {pod} back."), build_replacement_of_store(observed, pod)]
+
+
+def list_remedies_for_failed_change(observed: Observed, pod: str) -> list[Remedy]:
+    """Return the run that undoes an unfinished rollout; [] if there is none, or if it has not reached this pod."""
+    live_pod = observed.pods.get(pod)
+    earlier_values = find_earlier_values(observed)
+    if not earlier_values or (live_pod and not has_newest_template(observed, live_pod)):
+        return []
+    return [build_undoing_remedy(earlier_values)]
+
+
+def list_remedies_for_leaving_node(observed: Observed, node: NodeRow) -> list[Remedy]:
+    """Return the ways to end the departure of a node whose pod still runs: remove the pod, renew it, or keep the node."""
+    pod = observed.pod_of_database_node(node)
+    if pod in observed.journal.replacing:
+        return [Remedy("replace_node", {"node": pod})]
+    remedies = [Remedy("decommission", {"node": pod or f"id={node.id}", "node_state": "active"}, is_decision=True)]
+    if pod in observed.expected_pods()[_MIN_NODES:][-1:]:
+        scale_in = {"replicas": observed.replicas - 1, "confirm": 1}
+        remedies.insert(0, Remedy("scale", scale_in, is_decision=True, changes_inventory=True))
+    elif pod and pod not in observed.journal.leaving_pods:
+        remedies.append(build_replacement_of_store(observed, pod))
+    return remedies
 
 
 def describe_how_to_make_node_schedulable(node: str, problem: str) -> str:

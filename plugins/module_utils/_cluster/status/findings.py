@@ -17,6 +17,7 @@ from ..state.engine_health import MAX_FILL_PERCENT
 from ..state.journal import NODE_OPERATIONS, Operation
 from ..state.replica_check import format_restore_names
 from ..state.stuck_ranges import choose_remedy_for_stuck_ranges
+from ..state.way_back import build_end_of_maintenance
 from .condition import ClusterInfo, State
 from .finding import Finding, FindingKind
 
@@ -241,6 +242,10 @@ def _find_unfinished_changes(cluster: Data, journal: Data) -> t.Iterator[Finding
 
 def list_remedies_to_continue(operation: Operation, current_replicas: int | None) -> list[Remedy]:
     """Return the run that continues an interrupted operation; [] if the journal does not tell enough."""
+    step = parse_step_id(operation.step)
+    # An eviction is named after its pod. Then the finding of the maintenance window names the Kubernetes node.
+    if operation.name == OperationName.MAINTAIN_NODE and step.subject and step.kind is not Kind.EVICT:
+        return [build_end_of_maintenance(step.subject)]
     playbook = _PLAYBOOKS.get(operation.name)
     if not playbook or (operation.name in NODE_OPERATIONS and not operation.pod):
         return []

@@ -18,9 +18,9 @@ from ..spec.operation_names import OperationName
 from ..state import other_database
 from ..state.damaged_stores import is_majority_damaged
 from ..state.engine_health import EngineHealth
-from ..state.lost_majority import check_majority, explain_lost_majority
+from ..state.lost_majority import build_removal_before_rebuild, explain_lost_majority, list_remedies_for_lost_majority
 from ..state.observed import Observed
-from ..state.releases import is_upgrade_stuck
+from ..state.way_back import build_replacement_of_store, list_remedies_for_down_pod, list_remedies_for_leaving_node
 from .condition import State
 from .finding import Finding, FindingKind
 
@@ -42,23 +42,18 @@ def list_observed_findings(ctx: Context, health: EngineHealth | None, damaged_po
 
 def list_remedies_by_pod(observed: Observed, damaged_pods: t.Sequence[str]) -> dict[str, list[Remedy]]:
     """Return the remedies for each pod that is down or leaving. A damaged store is a finding of its own."""
-    pods = [pod for pod in observed.expected_pods() if pod not in damaged_pods and not observed.is_serving(pod)]
-    return {pod: [Remedy("replace_node", {"node": pod}, is_decision=True)] for pod in pods}
-
-
-def _build_replacement_of_store(observed: Observed, pod: str) -> Remedy:
-    is_local = observed.stored_options.get("storage") == "local"
-    place = {"kubernetes_node": observed.kube_node_of(pod)} if is_local else {}
-    return Remedy("replace_node", {"node": pod, "volumes": "archive", **place}, is_decision=True)
+    remedies = {}
+    for pod in observed.expected_pods():
+        node = observed.database_node_of(pod)
+        if node is not None and node.is_decommissioning and node.is_live:
+            remedies[pod] = list_remedies_for_leaving_node(observed, node)
+        elif pod not in damaged_pods and not observed.is_serving(pod):
+            remedies[pod] = list_remedies_for_down_pod(observed, pod)
+    return remedies
 
 
 def _build_hint(kind: FindingKind, text: str) -> Finding:
     return Finding(kind, State.HINT, facts={"text": text})
-
-
-def _build_removal_before_rebuild(observed: Observed) -> Remedy:
-    variables = {"confirm": observed.names.name, "volumes": "archive", "deletion_protection": False}
-    return Remedy("remove", variables, is_decision=True)
 
 
 def _find_other_database(observed: Observed) -> t.Iterator[Finding]:
@@ -69,11 +64,11 @@ def _find_other_database(observed: Observed) -> t.Iterator[Finding]:
 
 def _find_damaged_stores(observed: Observed, health: EngineHealth | None, pods: t.Sequence[str]) -> t.Iterator[Finding]:
     if is_majority_damaged(observed, health, pods):
-        removal = _build_removal_before_rebuild(observed)
+        removal = build_removal_before_rebuild(observed)
         yield Finding(FindingKind.MAJORITY_DAMAGED, State.BAD, about=", ".join(pods), remedies=[removal])
         return
     for pod in pods:
-        replacement = _build_replacement_of_store(observed, pod)
+        replacement = build_replacement_of_store(observed, pod)
         yield Finding(FindingKind.STORE_DAMAGED, State.WARNING, about=pod, remedies=[replacement])
 
 
@@ -81,12 +76,7 @@ def _find_lost_majority(observed: Observed) -> t.Iterator[Finding]:
     why = explain_lost_majority(observed, causes_known=True)
     if not why:
         return
-    if is_upgrade_stuck(observed):
-        remedies = [Remedy("upgrade", {"image": observed.image})]
-    elif check_majority(observed).never:
-        remedies = [_build_removal_before_rebuild(observed)]
-    else:
-        remedies = [Remedy(first="Bring the database nodes back."), _build_removal_before_rebuild(observed)]
+    remedies = list_remedies_for_lost_majority(observed)
     yield Finding(FindingKind.MAJORITY_LOST, State.BAD, facts={"why": why}, remedies=remedies)
 
 

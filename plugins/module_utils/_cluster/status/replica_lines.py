@@ -17,5 +17,6 @@ def format_replica_lines(check: ReplicaCheck, observed: Observed) -> list[str]:
     lines = [f"{answer}: {replica_check.describe_coverage(check)}", *(f"not checked: {gap}" for gap in check.gaps)]
     if check.findings:
         lines += [replica_check.describe_node(check, observed, node) for node in check.nodes]
-        lines += replica_check.describe_repair(check, observed)
+        sentence, repair = replica_check.describe_repair(check, observed)
+        lines += [sentence, repair.format_command()]
     return [f"  {'' if number else 'replicas':<9}{line}" for number, line in enumerate(lines)]

@@ -15,6 +15,7 @@ from ..state.lost_majority import check_majority
 from ..state.not_serving import explain_pod_outage
 from ..state.pods import check_database_container_running, check_pod_ready
 from ..state.verdict import DONE, Verdict, check_each_pod
+from ..state.way_back import list_remedies_for_down_pod
 from .part import Part
 
 
@@ -66,4 +67,5 @@ def raise_if_pods_are_down(ctx: Context) -> None:
     if down := ctx.observed.unready_pods:
         why_pod_is_down = "; ".join(explain_pod_outage(ctx.observed, pod) for pod in down)
         cause = f"{why_pod_is_down}. It was down before the run and still is. Every other pod is as requested"
-        raise TaskError(cause, Reason.POD_DOWN, "Correct this and run again.", node=down[0])
+        remedies = list_remedies_for_down_pod(ctx.observed, down[0])
+        raise TaskError(cause, Reason.POD_DOWN, "Correct this and run again.", remedies=remedies, node=down[0])

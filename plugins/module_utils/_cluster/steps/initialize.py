@@ -24,6 +24,7 @@ from ..state.not_serving import describe_decommissioned_store
 from ..state.other_database import refuse_other_database
 from ..state.records import Completed
 from ..state.verdict import DONE, Verdict
+from ..state.way_back import list_remedies_for_leaving_node
 from . import health
 from .durability import refuse_unfit_volumes, set_first_mode
 from .part import Part
@@ -138,7 +139,8 @@ def _raise_if_pod_has_decommissioned_store(ctx: Context) -> None:
                 f"Nothing more was changed. Keep the node (playbook decommission, kaiwudb_node={pod}, "
                 "kaiwudb_node_state=active), or remove it (playbook scale), then run again."
             )
-            raise TaskError(cause, Reason.STORE_RETIRED, remedy, node=pod, resumable=False)
+            remedies = list_remedies_for_leaving_node(ctx.observed, node)
+            raise TaskError(cause, Reason.STORE_RETIRED, remedy, remedies=remedies, node=pod, resumable=False)
 
 
 PARTS = {

@@ -106,9 +106,9 @@ def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
         gate = replicas.check_replicas_are_equal(check, ctx.observed)
         if select_failed_gates(mark_waived_gates([gate], ctx.spec.waive)):
             cause = f"all steps are done, but {gate.sentence}"
-            raise TaskError(
-                cause, gate.name, " ".join(describe_repair(check, ctx.observed)), gates=[gate.to_module_result()]
-            )
+            sentence, repair = describe_repair(check, ctx.observed)
+            advice = f"{sentence} {repair.format_command()}"
+            raise TaskError(cause, gate.name, advice, remedies=[repair], gates=[gate.to_module_result()])
 
 
 BEFORE = Part(prepare_move, changes_cluster=False)  # the run restores the interval of checkpoints when it ends

@@ -8,6 +8,7 @@ import time
 
 from ..._common.errors import Reason, Refusal
 from ..._common.log import suppress
+from ..._common.remedy import RUN_AGAIN, Remedy
 from ..._engine.errors import EngineError
 from ..context.context import Context
 from ..context.waiting import wait_until_done
@@ -107,12 +108,14 @@ def _refuse_if_pods_were_added(ctx: Context, step: Step) -> None:
     cause = f"{scaled}. Removing {step.pod} now would also delete {', '.join(added_pods)}, before their data has moved"
     node = ctx.observed.database_node_of(step.pod)
     remedy = "Run again: the run then removes the correct pods, from the highest ordinal down."
+    next_run = RUN_AGAIN
     if node is not None and node.is_decommissioning:
+        next_run = Remedy("decommission", {"node": f"id={node.id}", "node_state": "active"})
         remedy = (
             f"Node {node.id} ({step.pod}) is still leaving. Keep it (playbook decommission, "
             f"kaiwudb_node=id={node.id}, kaiwudb_node_state=active), then run again."
         )
-    raise Refusal(cause, Reason.SCALED_MEANWHILE, remedy, node=step.pod)
+    raise Refusal(cause, Reason.SCALED_MEANWHILE, remedy, remedies=[next_run], node=step.pod)
 
 
 def _check_pod_gone(ctx: Context, pod: str) -> Verdict:

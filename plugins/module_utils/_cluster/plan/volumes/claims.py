@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import Reason, Refusal
+from ...._common.remedy import Remedy
 from ...._common.types import Object
 from ...spec.names import ordinal_in_name
 from ...spec.operation_names import OperationName
@@ -96,12 +97,15 @@ def refuse_terminating_volume(volume: Object | None, pod: str, untouched: str = 
     """
     if volume is None or not is_being_deleted(volume):
         return
+    remedies = [] if remedy else [Remedy("decommission", {"node": pod}, is_decision=True)]
     remedy = remedy or (
         "Move its data away and give it another volume: playbook decommission, then replace_node for "
         f"{pod}. If too few nodes would remain, scale out first (playbook scale)."
     )
     explanation = _describe_terminating_volume(volume, pod)
-    raise Refusal(explanation, Reason.VOLUME_GOING, remedy, untouched=untouched, node=pod, resumable=False)
+    raise Refusal(
+        explanation, Reason.VOLUME_GOING, remedy, remedies=remedies, untouched=untouched, node=pod, resumable=False
+    )
 
 
 def _describe_terminating_volume(volume: Object, pod: str) -> str:

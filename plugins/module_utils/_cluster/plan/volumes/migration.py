@@ -12,6 +12,7 @@ import typing as t
 
 from ...._common.errors import InputError, Reason, Refusal
 from ...._common.quantities import parse_quantity
+from ...._common.remedy import build_confirmation
 from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...spec.spec import NEW_CLUSTER_ADVICE, Spec
@@ -101,4 +102,11 @@ def refuse_unconfirmed_migration(spec: Spec, observed: Observed, steps: t.Sequen
         f"volume, and get an empty one with {target}"
     )
     remedy = f"To confirm this, give {spec.name!r}"
-    raise Refusal(explanation, Reason.INVALID_OPTION, remedy, option="confirm", resumable=False)
+    raise Refusal(
+        explanation,
+        Reason.INVALID_OPTION,
+        remedy,
+        remedies=[build_confirmation(spec.name)],
+        option="confirm",
+        resumable=False,
+    )

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import Reason, Refusal
+from ...._common.remedy import Remedy
 from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...._engine.parse import NodeRow
@@ -157,10 +158,12 @@ def refuse_pods_with_decommissioned_data(spec: Spec, observed: Observed, exempt_
     )
     how_to_keep = f"playbook decommission, kaiwudb_node={pod}, kaiwudb_node_state=active"
     remedy = f"Keep the node ({how_to_keep})."
+    remedies = [Remedy("decommission", {"node": pod, "node_state": "active"}, is_decision=True)]
     # A scale in removes the highest ordinals first and keeps at least three pods.
     if ordinal >= 3 and returned_nodes.keys() >= set(range(ordinal, observed.replicas)):
         remedy = f"Scale in again ({user_option_name('replicas')}={ordinal}), or keep the node ({how_to_keep})."
-    raise Refusal(explanation, Reason.STORE_RETIRED, remedy, node=pod, resumable=False)
+        remedies.insert(0, Remedy("scale", {"replicas": ordinal}, is_decision=True, changes_inventory=True))
+    raise Refusal(explanation, Reason.STORE_RETIRED, remedy, remedies=remedies, node=pod, resumable=False)
 
 
 def _format_kind_and_name(volume_or_claim: Object) -> str:
@@ -175,9 +178,10 @@ def _build_old_data_refusal(obj: Object, pod: str, is_foreign: bool, former_node
     if obj["kind"] == "PersistentVolume":
         choices = "archive (keep it under another name)"
     remedy = f"Save what you need, then set {user_option_name('volumes')} to {choices} or wipe (erase it)."
+    remedies = [Remedy("", {"volumes": "archive"}, is_decision=True)]
     if is_foreign:
         explanation = f"{volume_or_claim} still has data of another cluster: {identity}"
-        return Refusal(explanation, Reason.STORE_FOREIGN, remedy, node=pod, resumable=False)
+        return Refusal(explanation, Reason.STORE_FOREIGN, remedy, remedies=remedies, node=pod, resumable=False)
     if is_retired(obj) or former_node is None:
         left_at = annotations_of(obj).get(RETIRED)
         data = f"{identity}, which left ({left_at})" if identity else f"the data of a node that left ({left_at})"
@@ -185,4 +189,4 @@ def _build_old_data_refusal(obj: Object, pod: str, is_foreign: bool, former_node
         owner = identity or f"the data of node {former_node.id}"
         data = f"{owner}, which was decommissioned"
     explanation = f"{volume_or_claim} still has {data}. With this data the node would never accept replicas"
-    return Refusal(explanation, Reason.STORE_RETIRED, remedy, node=pod, resumable=False)
+    return Refusal(explanation, Reason.STORE_RETIRED, remedy, remedies=remedies, node=pod, resumable=False)

@@ -44,8 +44,10 @@ def choose_kube_nodes(
             pod, unusable = spec.names.pod_name(ordinal), [*sorted(obstacles.items()), *sorted(excluded_nodes.items())]
             reason_for_each_node = "; ".join(f"{name} {reason}" for name, reason in unusable if reason)
             explanation = f"no Kubernetes node can take volume {pod}: {reason_for_each_node or 'there are no nodes'}"
+            fewer = f"lower {user_option_name('replicas')}, " if ordinal >= 3 and "replicas" in spec.requested else ""
             remedy = (
-                f"Add a node, allow more of them with {user_option_name('local_nodes')} or tolerations, or set "
+                f"Add a Kubernetes node, allow more of them with {user_option_name('local_nodes')}, "
+                f"{user_option_name('node_selector')} or tolerations, {fewer}or set "
                 f"{user_option_name('anti_affinity')} to preferred."
             )
             raise Refusal(explanation, Reason.NO_NODE, remedy, node=pod)

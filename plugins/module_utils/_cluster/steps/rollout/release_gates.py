@@ -11,8 +11,9 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.log import log_ignored_error
+from ...._common.remedy import Remedy
 from ...._common.times import format_rounded_duration
-from ...._common.wording import format_playbook_command, user_option_name
+from ...._common.wording import user_option_name
 from ...._engine.errors import EngineError
 from ...._engine.profiles import Version, check_version_change
 from ...._engine.release_pairs import Ability, describe_known_failures, has_moving_tag, is_proven
@@ -83,7 +84,7 @@ def describe_time_series(names: t.Sequence[str] | None) -> str:
     return f"the cluster has time series ({', '.join(names[:3])}{more})"
 
 
-def _refuse_time_series(ctx: Context, name: str, explain: t.Callable[[str], str]) -> list[Gate]:
+def _refuse_time_series(ctx: Context, name: str, explain: t.Callable[[str], str], *remedies: Remedy) -> list[Gate]:
     """Return the failed gate of this name, unless there are no time series. `explain` gets a clause that names them.
 
     That there are none is read once for each step, because it takes a scan of all ranges.
@@ -96,9 +97,8 @@ def _refuse_time_series(ctx: Context, name: str, explain: t.Callable[[str], str]
     sentence = explain(describe_time_series(tables))
     if tables is None and ctx.observed.ready_pods:  # a busy database may answer later
         return [Gate("engine_answers", UNKNOWN, "yes", False, sentence)]
-    return [
-        Gate(name, UNKNOWN if tables is None else f"tables with time series: {len(tables)}", "none", False, sentence)
-    ]
+    value = UNKNOWN if tables is None else f"tables with time series: {len(tables)}"
+    return [Gate(name, value, "none", False, sentence, remedies=remedies)]
 
 
 def _find_worst_pair(
@@ -134,7 +134,9 @@ def _check_releases_run_together(ctx: Context, image: str) -> list[Gate]:
     def explain(series: str) -> str:
         return f"{problem}, and {series}.{waiver} {_advise_offline_upgrade(ctx, image)}"
 
-    return _refuse_time_series(ctx, "version_path" if failure else "rolling_proven", explain)
+    return _refuse_time_series(
+        ctx, "version_path" if failure else "rolling_proven", explain, _build_offline_upgrade(ctx, image)
+    )
 
 
 def describe_newest_backup(ctx: Context) -> str:
@@ -142,14 +144,17 @@ def describe_newest_backup(ctx: Context) -> str:
     return backups.describe_newest_backup(backups.read_backup_state(ctx.client, ctx.names, cronjob, now), now)
 
 
+def _build_offline_upgrade(ctx: Context, image: str) -> Remedy:
+    no_canary = {"pause_after": 0} if ctx.spec.pause_after else {}
+    variables = {"image": image, "upgrade_offline": True, "upgrade_snapshot": True, **no_canary}
+    return Remedy("upgrade", variables, is_decision=True)
+
+
 def _advise_offline_upgrade(ctx: Context, image: str) -> str:
     """Return the command for an offline upgrade, with its downtime and the age of the newest backup."""
     backup = describe_newest_backup(ctx)
     downtime = format_rounded_duration(ctx.spec.pre_stop_seconds + _OFFLINE_SECONDS)
-    no_canary = {"pause_after": 0} if ctx.spec.pause_after else {}
-    command = format_playbook_command(
-        "upgrade", image=image, upgrade_offline="true", upgrade_snapshot="true", **no_canary
-    )
+    command = _build_offline_upgrade(ctx, image).format_command()
     return f"Backup: {backup}. Upgrade offline, which takes the database down for about {downtime}, and with a snapshot for a rollback: {command}"
 
 
@@ -166,15 +171,17 @@ def check_new_pod_gets_running_release(ctx: Context, step: Step) -> list[Gate]:
     if is_on_node or ctx.observed.journal.pulled.get("image") == image:
         return []
     pinned = next(filter(None, map(pods.image_digest_of, ctx.observed.pods.values())), "")
+    first = "" if pinned else "Replace IMAGE:RELEASE by the running release."
+    pinning = Remedy("upgrade", {"image": pinned or "IMAGE:RELEASE"}, first=first, changes_inventory=True)
 
     def explain(series: str) -> str:
         return (
             f"{image} may be another release by now, which is not proven to run beside the other nodes, and {series}. "
             f"If you know that it is the same, set {user_option_name('waive')} to rolling_proven. Else name the running "
-            f"release first: {format_playbook_command('upgrade', image=pinned or 'IMAGE:RELEASE')}"
+            f"release first: {pinning.format_command()}"
         )
 
-    return _refuse_time_series(ctx, "rolling_proven", explain)
+    return _refuse_time_series(ctx, "rolling_proven", explain, pinning)
 
 
 def check_way_back(ctx: Context, image: str) -> list[Gate]:

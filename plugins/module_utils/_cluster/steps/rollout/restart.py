@@ -79,6 +79,8 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
         statefulset.restore_rolling_strategy(ctx)
         return
     statefulset.restore_rolling_strategy(ctx)
+    if step.pod in down and not all(statefulset.is_pod_up_to_date(ctx, pod) for pod in down):
+        return  # the ranges cannot be whole before the other pods that are down have got the new template, too
     began = time.monotonic()
     _wait_for_pods_and_ranges(ctx, step, [pod for pod in down if pod not in batch])
     node, seconds = ctx.observed.database_node_of(step.pod), time.monotonic() - began

@@ -7,7 +7,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ...._common.errors import Reason, Refusal, TaskError
-from ...._common.wording import format_playbook_command, user_option_name
+from ...._common.remedy import Remedy
+from ...._common.wording import user_option_name
 from ...._kube.errors import KubeError
 from ...context.context import Context
 from ...context.live_snapshot import judge_volume_snapshots
@@ -30,12 +31,17 @@ def probe_storage(ctx: Context, step: SnapshotStep) -> None:
         failure = convert_refusal_of_storage(error)
         probes.delete_probes(ctx, _CLAIM_KIND)
         probes.delete_probes(ctx, _KIND)
-        command = format_playbook_command(
-            "upgrade", image=ctx.spec.image, upgrade_snapshot="true", upgrade_snapshot_method="copy"
-        )
+        variables = {"image": ctx.spec.image, "upgrade_snapshot": True, "upgrade_snapshot_method": "copy"}
+        copying = Remedy("upgrade", variables)
         cause = f"VolumeSnapshots would not allow a rollback: {failure.why}"
-        remedy = f"Repair the storage, raise {user_option_name('wait_timeout')}, or copy files instead: {command}"
-        raise Refusal(cause, Reason.SNAPSHOT, remedy, untouched="No pod has stopped.") from error
+        remedy = f"Repair the storage, raise {user_option_name('wait_timeout')}, or copy files instead: {copying.format_command()}"
+        raise Refusal(
+            cause,
+            Reason.SNAPSHOT,
+            remedy,
+            remedies=[Remedy(first="Repair the storage."), copying],
+            untouched="No pod has stopped.",
+        ) from error
 
 
 def _take_and_restore_probes(ctx: Context, step: SnapshotStep) -> None:

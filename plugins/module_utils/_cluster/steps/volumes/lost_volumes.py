@@ -9,6 +9,7 @@ import typing as t
 from collections import Counter
 
 from ...._common.errors import Reason, Refusal, TaskError
+from ...._common.remedy import Remedy
 from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...._kube.errors import fallback_if_forbidden
@@ -148,7 +149,11 @@ def _build_missing_store_error(step: Step, path: str, cause: str) -> TaskError:
     explanation = f"somebody deleted the PersistentVolume of {step.pod}. Its data should be in {path}: {cause}"
     replacement = f"replace the node (playbook replace_node, kaiwudb_node={step.pod})"
     remedy = f"Bring back the Kubernetes node that has it. If it is lost, {replacement}."
-    return Refusal(explanation, Reason.STORE_MISSING, remedy, node=step.pod)
+    remedies = [
+        Remedy(first="Bring back the Kubernetes node that has it."),
+        Remedy("replace_node", {"node": step.pod}, is_decision=True),
+    ]
+    return Refusal(explanation, Reason.STORE_MISSING, remedy, remedies=remedies, node=step.pod)
 
 
 PARTS = {

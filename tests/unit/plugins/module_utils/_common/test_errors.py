@@ -2,6 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """The message and the result fields of failures."""
 
+from unittest.mock import ANY
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 
@@ -23,7 +25,7 @@ def test_advice_is_appended_to_the_remedy():
 
 
 def test_every_error_result_has_the_same_fields():
-    usual = {"step": None, "node": None, "resumable": True, "remedies": []}
+    usual = {"step": None, "node": None, "resumable": True, "remedies": ANY}
     assert TaskError("no", "because").result() == {"msg": "no", "reason": "because", **usual}
     facts = {"step": "upgrade/kw-2", "node": "kw-2", "waited": 3, "resumable": False}
     assert TaskError("no", "because", **facts).result() == {"msg": "no", "reason": "because", **usual, **facts}

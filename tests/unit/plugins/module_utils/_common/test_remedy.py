@@ -5,7 +5,7 @@ import shlex
 
 import pytest
 from ansible.parsing.splitter import parse_kv
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Refusal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy import INVENTORY_ARGUMENTS, Remedy
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.short_failures import shorten_for_terminal
 
@@ -51,3 +51,22 @@ def test_failure_returns_its_remedies():
 def test_terminal_prints_the_command_once(advice):
     shown = shorten_for_terminal(Refusal("no", "node_gone", advice, remedies=[REPLACE]).result())
     assert shown["msg"].count(REPLACE.format_command()) == 1
+
+
+@pytest.mark.parametrize(
+    ("error", "first"),
+    [
+        (Refusal("it is full", "space", "Add a disk."), "Add a disk."),
+        (TaskError("it is full", "space"), "Correct the cause: it is full"),
+        (InputError("replicas", "too few"), "Correct replicas."),
+    ],
+)
+def test_failure_without_a_playbook_says_what_to_do_before_the_same_run(error, first):
+    assert error.remedies == (Remedy(first=first),)
+
+
+def test_terminal_prints_the_conditions_of_a_command():
+    fewer = Remedy("scale", {"replicas": 3}, first="Save its rows.", is_decision=True, changes_inventory=True)
+    shown = shorten_for_terminal(TaskError("no", "space", remedies=[Remedy(first="Wait."), fewer]).result())
+    conditions = "Or, if you decide so: Save its rows. Keep its values in the inventory."
+    assert shown["msg"] == f"no   {conditions} {fewer.format_command()}"

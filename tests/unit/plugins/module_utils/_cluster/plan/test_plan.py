@@ -85,8 +85,9 @@ def test_requested_change_is_refused_if_it_is_not_allowed(asked, step):
     assert "Nothing was changed" in error.msg and "create, scale_in" in error.msg
 
 
-def test_upgrade_says_in_which_order_to_change_the_image_and_another_option():
-    assert "run playbook deploy first, with the old image." in refusal(operations=["upgrade"], cache="1GiB").msg
+def test_refusal_names_the_playbook_that_allows_the_change():
+    [remedy] = refusal(operations=["upgrade"], cache="1GiB").remedies
+    assert remedy.playbook == "deploy"
 
 
 def test_run_that_may_only_scale_out_leaves_an_interrupted_upgrade_for_later():

@@ -1,0 +1,75 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The remedies of a wait that has failed."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import replace
+
+from ..._common.errors import Reason
+from ..._common.log import suppress
+from ..._common.remedy import RUN_AGAIN, Remedy
+from ..._kube.errors import KubeError
+from ..spec.names import ordinal_in_name
+from ..state import way_back
+from ..state.damaged_stores import shows_damaged_store
+from ..state.lost_majority import list_remedies_for_lost_majority
+from ..state.observed import Observed
+from ..state.pods import is_being_deleted
+from ..state.releases import is_upgrade_stuck
+from ..state.store_identity import identity_from_annotations
+from ..state.unfinished_change import POD_OPTIONS
+from ..state.verdict import Verdict
+from .context import Context
+
+_START_FAILURES = (Reason.CONTAINER_CRASH, Reason.CONTAINER_CONFIG, Reason.IMAGE_PULL, Reason.UNSCHEDULABLE)
+
+
+def list_remedies_after_timeout(ctx: Context, verdict: Verdict) -> list[Remedy]:
+    """Return the remedies for a failed Kubernetes node, because any wait may hang on one. Otherwise, try again."""
+    observed = ctx.observed
+    ending_pods = [name for name, pod in observed.pods.items() if is_being_deleted(pod)]
+    suspects = [pod for pod in (verdict.pod, *observed.unready_pods, *ending_pods) if pod]
+    with suppress(KubeError):
+        names = set(filter(None, map(observed.kube_node_of, suspects)))
+        fresh_nodes = {name: ctx.client.get("Node", name) for name in names}
+        observed = replace(observed, kube_nodes={**observed.kube_nodes, **fresh_nodes})
+    for pod in suspects:
+        if remedies := way_back.list_remedies_for_kube_node(observed, pod):
+            return remedies
+    return [RUN_AGAIN, *way_back.list_remedies_for_failed_change(observed, verdict.pod)]
+
+
+def list_remedies_for_stuck_pod(ctx: Context, verdict: Verdict, advice: str, log: t.Sequence[str]) -> list[Remedy]:
+    """Return the remedies for a pod that cannot start. `advice` says what the user has to correct."""
+    observed = ctx.observed
+    pod = verdict.pod
+    if verdict.never == Reason.MAJORITY_LOST:
+        return list_remedies_for_lost_majority(observed)
+    if verdict.never not in _START_FAILURES:
+        return [Remedy(first=advice)]
+    if is_upgrade_stuck(observed):
+        return [Remedy("upgrade", {"image": observed.image})]
+    if verdict.never == Reason.CONTAINER_CRASH and shows_damaged_store(observed, "\n".join(log)):
+        return [way_back.build_replacement_of_store(observed, pod)]
+    kube_node_remedies = way_back.list_remedies_for_kube_node(observed, pod)
+    ways_back = [*way_back.list_remedies_for_failed_change(observed, pod), *_list_scale_back(observed, pod)]
+    has_data = bool(identity_from_annotations(observed.claim(ordinal_in_name(pod) or 0)))
+    is_replaceable = has_data and len(observed.ready_pods) > 1
+    if verdict.never == Reason.UNSCHEDULABLE and is_replaceable and not kube_node_remedies and not ways_back:
+        ways_back = [Remedy("replace_node", {"node": pod}, is_decision=True)]  # its volume may be on a lost machine
+    return [*(kube_node_remedies or [Remedy(_choose_playbook(ctx), first=advice)]), *ways_back]
+
+
+def _choose_playbook(ctx: Context) -> str:
+    """Return the playbook that applies a corrected option; "" if this run does. Those such as start read none."""
+    return "deploy" if ctx.spec.requested.isdisjoint(("image", *POD_OPTIONS)) else ""
+
+
+def _list_scale_back(observed: Observed, pod: str) -> list[Remedy]:
+    """Return the run that calls off a scale out, if the pod is the one that it adds."""
+    ordinal = ordinal_in_name(pod) or 0
+    if observed.journal.operation.name != "scale_out" or pod not in observed.expected_pods()[-1:]:
+        return []
+    return [Remedy("scale", {"replicas": ordinal, "confirm": 1}, is_decision=True, changes_inventory=True)]
