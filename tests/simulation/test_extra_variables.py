@@ -6,7 +6,9 @@ import json
 import re
 
 import pytest
+import yaml
 
+from tests import REPO
 from tests.support.ansible_playbook import run_playbook
 from tests.support.cluster.fakes import Clock
 from tests.support.cluster.living_world import LivingWorld
@@ -69,3 +71,16 @@ def test_only_hosts_that_are_the_same_cluster_get_a_warning(tmp_path, play_vars,
     done = run_playbook(tmp_path, "-i", "hosts.yml", "site.yml")
     assert re.findall("The hosts (.*) are the same cluster", done.stderr) == twins
     assert re.search(r"(?m)^ *a +deploy .*api_configinvalid", done.stdout), done.stdout
+
+
+def test_blank_answers_of_the_upgrade_survey_keep_the_inventorys_snapshot_without_a_warning(tmp_path):
+    project = make_project(tmp_path, upgrade_snapshot=True)
+    awx = yaml.safe_load((REPO / "examples/awx/job-templates.yml").read_text(encoding="utf-8"))
+    [job] = [each for each in awx["kaiwudb_awx_job_templates"] if each["playbook"] == "upgrade.yml"]
+    answers = {question["variable"]: "" for question in job["survey"]}
+    project.write("answers.json", answers | {"kaiwudb_image": NEWER, "awx_workflow_job_id": 7})
+    playbook = str(REPO / "examples/awx/project/upgrade.yml")
+    project.run(playbook, "--check", "-e", "@answers.json")
+    assert project.failures("reason") == {"eu": "snapshot_possible"}  # the simulated release cannot take one
+    assert "extra variable" not in project.output
+    assert "does not read" not in project.output
