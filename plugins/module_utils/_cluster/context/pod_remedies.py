@@ -12,6 +12,7 @@ from ..._common.log import suppress
 from ..._common.remedy import RUN_AGAIN, Remedy
 from ..._kube.errors import KubeError
 from ..spec.names import ordinal_in_name
+from ..spec.operation_names import OperationName
 from ..state import way_back
 from ..state.damaged_stores import shows_damaged_store
 from ..state.lost_majority import list_remedies_for_lost_majority
@@ -70,6 +71,6 @@ def _choose_playbook(ctx: Context) -> str:
 def _list_scale_back(observed: Observed, pod: str) -> list[Remedy]:
     """Return the run that calls off a scale out, if the pod is the one that it adds."""
     ordinal = ordinal_in_name(pod) or 0
-    if observed.journal.operation.name != "scale_out" or pod not in observed.expected_pods()[-1:]:
+    if observed.journal.operation.name != OperationName.SCALE_OUT or pod not in observed.expected_pods()[-1:]:
         return []
     return [Remedy("scale", {"replicas": ordinal, "confirm": 1}, is_decision=True, changes_inventory=True)]
