@@ -8,6 +8,7 @@ KAIWUDB_HISTORIES is the number of invented histories, and KAIWUDB_SEED the numb
 import os
 from contextlib import closing
 from dataclasses import replace
+from operator import itemgetter
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.gates import disruption
@@ -16,7 +17,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy 
 
 from tests.simulation.histories.advice import BadAdvice, Command, User, live_history, read_operations
 from tests.simulation.histories.limits import LimitedSite
+from tests.support.cluster.living_world import BROKEN
 
+OLD_IMAGE = "kwdb/kwdb:3.2.1"
 NEW_IMAGE = "kwdb/kwdb:3.2.2"
 DEPLOY = Command("deploy")
 
@@ -54,6 +57,94 @@ def test_advice_leads_on(count):
     count = int(os.environ.get("KAIWUDB_HISTORIES", count)) if count > 2 else count
     if failures := list(list_failures(range(first, first + count))):
         pytest.fail("\n\n".join(failures), pytrace=False)
+
+
+def run(playbook, kill_at=0, **variables):
+    """Return a move in which the user does not read the result."""
+    return lambda user: user.run(Command(playbook, variables), kill_at)
+
+
+def wish(playbook, **variables):
+    return lambda user: user.pursue(Command(playbook, variables))
+
+
+def edit(**values):
+    return lambda user: user.edit_inventory(**values)
+
+
+def suffer(accident, ordinal):
+    return lambda user: user.suffer(accident, ordinal)
+
+
+def drain(ordinal, kill_at=0):
+    return lambda user: user.run(user.maintain(ordinal, "drained"), kill_at)
+
+
+THREE = [User.deploy_until_it_serves]
+FOUR = [edit(replicas=4), *THREE]
+FIVE = [edit(replicas=5), *THREE]
+STORIES = {
+    "scale and upgrade": [*FOUR, edit(replicas=3, image=NEW_IMAGE), wish("scale")],
+    "stop after decommission": [*FOUR, run("decommission", node="kw-1"), wish("stop")],
+    "upgrade beside a leaving node": [
+        *FOUR,
+        edit(replicas=3),
+        run("scale", 5),
+        edit(replicas=4, image=NEW_IMAGE),
+        wish("upgrade"),
+    ],
+    "larger volumes after decommission": [
+        *FOUR,
+        run("decommission", node="kw-3"),
+        edit(storage_size="2Gi", cpu="1"),
+        wish("deploy"),
+    ],
+    "scale in during a restart": [*FOUR, run("restart", 7), edit(replicas=3), wish("scale")],
+    "scale out beside a lost machine": [*THREE, suffer("machine lost", 1), edit(replicas=4), wish("scale")],
+    "start on a lost machine": [*THREE, run("stop"), suffer("machine lost", 1), wish("start")],
+    "restart during maintenance": [*FIVE, drain(1), wish("restart")],
+    "replacement during maintenance": [*THREE, drain(1), wish("replace_node", node="kw-1")],
+    "interrupted maintenance": [*THREE, drain(1, kill_at=6)],
+    "too much memory at start": [*THREE, run("stop"), edit(memory="1Ti"), run("deploy"), wish("start")],
+    "crashing option at start": [*THREE, run("stop"), edit(env={"CRASH": "yes"}), run("deploy"), wish("start")],
+    "first deploy with too many nodes": [edit(replicas=6), wish("deploy")],
+    "pause beside a lost machine": [
+        *THREE,
+        suffer("machine lost", 2),
+        wish("pause"),
+        wish("replace_node", node="kw-2"),
+    ],
+    "pause of a stopped cluster": [*THREE, run("pause"), run("stop"), wish("stop"), wish("pause"), wish("start")],
+    "upgrade that is called off": [
+        *FOUR,
+        edit(image=BROKEN),
+        run("upgrade", on_failure="stop"),
+        edit(image=OLD_IMAGE),
+        wish("stop"),
+    ],
+    "replacement without a machine": [*FIVE, suffer("machine deleted", 2), wish("replace_node", node="kw-2")],
+    "start on a damaged store": [*THREE, run("stop"), suffer("damaged store", 0), wish("start")],
+    "smaller volumes": [edit(storage_size="2Gi"), *THREE, edit(storage_size="1Gi"), wish("deploy")],
+    "killed stop and lost machine": [*THREE, run("stop", 5), suffer("machine lost", 0), wish("stop")],
+    "crashing upgrade beside a damaged decommissioned node": [
+        *FOUR,
+        run("decommission", node="kw-3"),
+        suffer("damaged store", 3),
+        edit(image=BROKEN),
+        wish("upgrade"),
+    ],
+}
+
+
+@pytest.mark.exhaustive
+@pytest.mark.parametrize(("storage", "choice"), [("local", 0), ("dynamic", -1), ("local", -1), ("dynamic", 0)])
+@pytest.mark.parametrize("story", STORIES)
+def test_advice_leads_out_of_known_dead_ends(site, story, storage, choice):
+    user = User(site, storage, itemgetter(choice))
+    for move in STORIES[story]:
+        move(user)
+    user.follow_status()
+    user.deploy_until_it_serves()
 
 
 def name_playbook_of_one_step(monkeypatch):

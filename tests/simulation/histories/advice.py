@@ -134,6 +134,20 @@ class User:
         self.has_quota = bool(hard)
         self.world.settle()
 
+    def suffer(self, accident, ordinal):
+        machine = self.world.machine_of(ordinal)
+        self.diary.append(f"{accident}: {machine} of {self.site.names.pod_name(ordinal)}")
+        if accident == "damaged store":
+            self.world.disk_dies(ordinal)
+            return
+        if accident != "machine down":
+            self.world.lost.add(machine)
+        self.world.node_dies(machine, gone=accident == "machine deleted")
+
+    def maintain(self, ordinal, state):
+        """Return the command for the machine of a pod."""
+        return Command("maintain_node", {"kubernetes_node": self.world.machine_of(ordinal), "maintenance_state": state})
+
     # ---- advice
 
     def fail(self, problem):
@@ -178,6 +192,15 @@ class User:
             if remedy.playbook:
                 self.pursue(self.build_command(remedy, None))
 
+    def deploy_until_it_serves(self):
+        """Check that the advice leads to a serving database, even if the user makes decisions on the way."""
+        for _decision in range(MAX_REMEDIES + 1):
+            self.pursue(Command("deploy"))
+            if self.world.replicas and all(map(self.world.node_id_on, range(self.world.replicas))):
+                self.working = dict(self.inventory)
+                return
+        self.fail("the database does not serve in the end")
+
     def build_command(self, remedy, failed):
         if remedy.changes_inventory:
             self.edit_inventory(**{name: value for name, value in remedy.variables.items() if name != "confirm"})
@@ -213,6 +236,8 @@ class User:
             chores.append(partial(self.set_quota, {}))
         if "Wait" in words or sentence.endswith("if it is there."):
             chores.append(partial(self.site.clock.sleep, 60))
+        if setting := re.fullmatch(r"Set (\w+) to (\d+) in the inventory.", sentence):
+            return [partial(self.edit_inventory, **{setting[1]: int(setting[2])})]
         for name, value in self.inventory.items():
             is_named = re.search(rf"\b({CUES.get(name, name)})\b", sentence)
             if is_named and re.search(rf"Remove [\w, ]*\b{name}\b[\w, ]* from the inventory", sentence):
@@ -237,7 +262,7 @@ class History:
         user.working = dict(user.inventory)
         if self.random.random() < 0.3:
             self.wish_the_impossible()
-        self.deploy_until_it_serves()
+        user.deploy_until_it_serves()
         for _move in range(MOVES):
             if self.random.random() < 0.2:
                 self.have_accident()
@@ -251,17 +276,7 @@ class History:
             if self.random.random() < 0.2:
                 user.follow_status()
         user.follow_status()
-        self.deploy_until_it_serves()
-
-    def deploy_until_it_serves(self):
-        """Check that the advice leads to a serving database, even if the user makes decisions on the way."""
-        user = self.user
-        for _decision in range(MAX_REMEDIES + 1):
-            user.pursue(Command("deploy"))
-            if self.world.replicas and all(map(self.world.node_id_on, range(self.world.replicas))):
-                user.working = dict(user.inventory)
-                return
-        user.fail("the database does not serve in the end")
+        user.deploy_until_it_serves()
 
     def wish_the_impossible(self):
         name = self.random.choice(list(IMPOSSIBLE))
@@ -311,13 +326,7 @@ class History:
         if accident == "quota":
             self.user.set_quota({"requests.memory": f"{256 * max(world.replicas, self.user.working['replicas'])}Mi"})
         elif is_intact and is_serving and machine in world.list_machines() and not world.lost:
-            self.user.diary.append(f"{accident}: {machine} of {self.site.names.pod_name(ordinal)}")
-            if accident == "damaged store":
-                world.disk_dies(ordinal)
-                return
-            if accident != "machine down":
-                world.lost.add(machine)
-            world.node_dies(machine, gone=accident == "machine deleted")
+            self.user.suffer(accident, ordinal)
 
 
 def live_history(seed):

@@ -141,6 +141,10 @@ class LimitedSandbox(Sandbox):
         status = {"phase": "Pending", "containerStatuses": _build_waiting_status(container, "ErrImagePull")}
         return {**obj, "status": status}
 
+    def watch(self, *arguments, timeout, **options):
+        """Let waits take few polls."""
+        return super().watch(*arguments, timeout=max(timeout, 6), **options)
+
     def logs(self, namespace, pod, *container, **options):
         live = self.objects.get(("Pod", pod))
         if (

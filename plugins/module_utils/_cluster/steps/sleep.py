@@ -29,6 +29,8 @@ from ..plan.step_kinds import Kind
 from ..spec.names import STOPPED
 from ..spec.operation_names import OperationName
 from ..state import pods, sleep, verdict
+from ..state.not_serving import find_kube_node_and_problem
+from ..state.observed import Observed
 from ..state.other_database import refuse_other_database
 from . import hardening, health
 from .objects import record_image_if_webhook_rewrote_it
@@ -53,7 +55,7 @@ def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:
     failed = {gate.name for gate in select_failed_gates(mark_waived_gates(gates, ctx.spec.waive))}
     if "engine_answers" in failed:
         return gates
-    if "nodes_live" in failed and ctx.observed.journal.operation.name == OperationName.STOP:
+    if "nodes_live" in failed and _are_pods_returning_from_killed_stop(ctx.observed):
         # A run that was killed before it had set the number of replicas has restarted pods.
         cause = "An interrupted stop has restarted the pods, and not all of them serve yet. Wait until they do."
         return [Gate("engine_answers", UNKNOWN, "yes", False, cause)]
@@ -62,6 +64,14 @@ def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:
     if not backup.holds:
         gates = [backup if gate.name == backup.name else gate for gate in gates]
     return [*gates, *restart_gates.check_all_pods_can_restart(ctx, step)]
+
+
+def _are_pods_returning_from_killed_stop(observed: Observed) -> bool:
+    cannot_return = any(
+        find_kube_node_and_problem(observed, name) or (name in observed.pods and pods.is_crashing(observed.pods[name]))
+        for name in observed.unready_pods
+    )
+    return observed.journal.operation.name == OperationName.STOP and not cannot_return
 
 
 def stop_cluster(ctx: Context, step: RestartStep) -> None:

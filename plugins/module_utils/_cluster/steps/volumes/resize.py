@@ -9,6 +9,8 @@ from functools import partial
 
 from ...._common import types
 from ...._common.quantities import parse_quantity
+from ...._common.remedy import Remedy
+from ...._common.wording import user_option_name
 from ...context.context import Context
 from ...context.deletion import delete_object
 from ...context.objects import refuse_foreign_name
@@ -152,6 +154,17 @@ def _delete_claim_if_outdated(ctx: Context, ordinal: int) -> bool:
     return True
 
 
+def _build_spare_node(ctx: Context, step: Step) -> Remedy:
+    """Return the run that adds a node. It names the present volumes, because scale may not begin their replacement."""
+    claim = ctx.observed.claim(step.ordinal)
+    replicas = ctx.observed.replicas + 1
+    variables = {"replicas": replicas, "storage_size": volumes.requested_size(claim)}
+    if storage_class := ctx.observed.stored_options.get("storage_class"):
+        variables["storage_class"] = storage_class
+    first = f"Set {user_option_name('replicas')} to {replicas} in the inventory."
+    return Remedy("scale", variables, first=first, is_decision=True)
+
+
 def gates_before_decommission_for_resize(ctx: Context, step: Step) -> list[Gate]:
     """Return the gates before a node is decommissioned to get another volume; [] if it has one already."""
     if not _was_claim_outdated(ctx, step):
@@ -160,7 +173,11 @@ def gates_before_decommission_for_resize(ctx: Context, step: Step) -> list[Gate]
         "A node must be spare while its volume is replaced: first add one (playbook scale), and remove it afterwards."
     )
     gates = [
-        replace(gate, sentence=f"{gate.sentence.partition('. ')[0]}. {advice}") if gate.name == "nodes_needed" else gate
+        replace(
+            gate, sentence=f"{gate.sentence.partition('. ')[0]}. {advice}", remedies=(_build_spare_node(ctx, step),)
+        )
+        if gate.name == "nodes_needed"
+        else gate
         for gate in decommission.gates_for_leaving_pod(ctx, step)
     ]
     is_shrinking = volumes.is_smaller(
