@@ -89,6 +89,19 @@ def test_flyway_is_followed_after_the_advice_and_when_it_goes_on(node, shop, tmp
     assert not migrate(node, tmp_path, shop)["changed"]
 
 
+@pytest.mark.needs("real")
+def test_table_lands_in_the_schema_of_flyway_after_the_advice(node, shop, tmp_path):
+    node.run(f"USE {shop}; CREATE SCHEMA app; USE defaultdb", *list_statements_of_flyway(f"{shop}.app", 1, "SELECT 1"))
+    create = "CREATE TABLE parts (id INT PRIMARY KEY)"
+    write_files(tmp_path, V1="SELECT 1", V2=create)
+    with fails_with("invalid_option", "V2.sql") as refusal:
+        migrate(node, tmp_path, shop)
+    write_files(tmp_path, V2=re.search("SET search_path .*;", str(refusal.value))[0] + create)
+    assert migrate(node, tmp_path, shop)["applied"] == ["V2.sql"]
+    assert node.value(f"SELECT count(*) FROM {shop}.app.parts") == 0
+    assert not migrate(node, tmp_path, shop)["changed"]
+
+
 def test_repeatable_file_keeps_its_record_if_a_change_fails(node, shop, tmp_path):
     write_files(tmp_path, R__rows="INSERT INTO orders VALUES ('${id}', 'b')")
     migrate(node, tmp_path, shop, placeholders={"id": 2})
