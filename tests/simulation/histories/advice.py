@@ -251,6 +251,7 @@ class History:
     """Wishes, accidents and interruptions in a random order."""
 
     def __init__(self, site, seed):
+        self.seed = seed
         self.random = random.Random(seed)
         storage = self.random.choice(["local", "dynamic"])
         self.user = User(site, storage, self.random.choice([lambda remedies: remedies[0], self.random.choice]))
@@ -263,7 +264,8 @@ class History:
         if self.random.random() < 0.3:
             self.wish_the_impossible()
         user.deploy_until_it_serves()
-        for _move in range(MOVES):
+        for move in range(MOVES):
+            self.random.seed(f"{self.seed}/{move}")  # other advice must not change the later moves
             if self.random.random() < 0.2:
                 self.have_accident()
             wish = self.draw_wish()
