@@ -82,6 +82,7 @@ def cluster_with_daily_job(place, tmp_path_factory):
     options = place.defaults | {
         "context": "the-context",
         "security": "generated",
+        "single_node": True,
         "users": [{"name": "report", "password": "{{ vault_s3_secret_key }}"}],
     }
     host = {f"kaiwudb_{name}": value for name, value in options.items()}
@@ -111,5 +112,5 @@ def test_daily_job_fails_instead_of_creating_a_removed_cluster(place):
     place.remove("orders", volumes="wipe")
     has_succeeded, log = await_scheduled_job(place)
     assert not has_succeeded
-    assert "kaiwudb_operations" in log
+    assert '"reason": "no_cluster"' in log
     assert place.get("statefulset", "orders") is None
