@@ -9,7 +9,7 @@ import pytest
 
 from tests.lab.runner.workspace import KUBECONFIG
 from tests.support.accidents import NAMESPACE, ORPHANING, judge_accident, play_accident
-from tests.support.kind.kindlab import ACCOUNT, KWBASE, kubectl, temporary_place, until
+from tests.support.kind.kindlab import ACCOUNT, KWBASE, bind_to_node, kubectl, temporary_place, until
 from tests.support.kind.rollbacks import NEW, OLD, TABLE
 
 pytestmark = [
@@ -34,13 +34,23 @@ class KindScene:
         self.place = place
         self.inventory = place.defaults | {"image": NEW, "replicas": nodes, "single_node": nodes == 1}
         self.inventory |= {"storage": storage, "cache": "256MiB", "termination_grace_period": 10}
+        self.inventory["waive"] = ["ranges_steady"]
         assert not self.play("deploy", **KEPT_OPTION)
+        self.bind_volumes_to_their_nodes()
         values = ", ".join(f"(now(), {device}, {device})" for device in range(ROWS))
         place.sql(NAME, "CREATE TS DATABASE plant")
         place.sql(NAME, f"CREATE TABLE plant.ledger {TABLE}")
         place.sql(NAME, f"INSERT INTO plant.ledger VALUES {values}")
         if nodes > 1:
             place.await_full_replication(NAME)
+
+    def bind_volumes_to_their_nodes(self):
+        """The lab's storage class does not do that, so a pod could start on another node with an empty directory."""
+        for ordinal, (_name, pod) in enumerate(sorted(self.place.pods(NAME).items())):
+            volume = self.place.claim(NAME, ordinal)["spec"]["volumeName"]
+            if not self.place.get("persistentvolume", volume)["spec"].get("nodeAffinity"):
+                affinity = bind_to_node(pod["spec"]["nodeName"])
+                self.place.patch("persistentvolume", volume, {"spec": {"nodeAffinity": affinity}})
 
     def play(self, playbook, **options):
         """Return the output of a playbook that fails, and "" if it succeeds."""

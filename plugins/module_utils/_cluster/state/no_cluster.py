@@ -50,12 +50,15 @@ def explain_missing_cluster(client: Client, names: Names, *, was_removed: bool =
     remedy += "To create a new cluster, run playbook deploy."
     if was_removed:
         remedy = "It was removed, and its data was kept."
-    if _has_begun_deploy(client, names):
-        remedy = f"A deploy of {names.name} has begun there. Playbook deploy completes it, remove deletes it."
+    if _has_services(client, names):
+        remedy = (
+            f"Only the StatefulSet of {names.name} is missing: somebody has deleted it, or a run was interrupted. "
+            "Playbook deploy creates it, and playbook remove deletes the rest."
+        )
     return " ".join(filter(None, (problem, _describe_other_clusters(client, names.namespace), elsewhere, remedy)))
 
 
-def _has_begun_deploy(client: Client, names: Names) -> bool:
+def _has_services(client: Client, names: Names) -> bool:
     """Return whether Services of the cluster exist. A deploy creates them before the StatefulSet."""
     with suppress(KubeError):
         return bool(client.list("Service", names.namespace, labels=names.labels)[0])

@@ -75,6 +75,7 @@ def read_cluster_info(
     observed = look.read_cluster_objects(client, names, needs_volumes=None)
     if observed.statefulset is None:
         kept = format_data_kept_after_removal(observed)
+        dangers = [f"  DANGER   {text}" for text in claims.describe_deleted_claims(observed).values()]
         return {
             "exists": False,
             "nodes": [],
@@ -92,7 +93,11 @@ def read_cluster_info(
             "plan": None,
             "drift": [],
             "findings": [],
-            "status": [f"{names.name}   {explain_missing_cluster(client, names, was_removed=bool(kept))}", *kept],
+            "status": [
+                f"{names.name}   {explain_missing_cluster(client, names, was_removed=bool(kept))}",
+                *kept,
+                *dangers,
+            ],
             "msg": f"{names.name}: this cluster does not exist",
         }
     spec = resolve_spec({"name": names.name, "namespace": names.namespace}, observed.options_in_force)
