@@ -212,5 +212,6 @@ def test_expiring_token_that_replaces_that_of_another_namespace_gets_a_warning(a
     def warnings(namespace):
         return str(accounts("eu", namespace, lasting=False).get("warnings", ""))
 
-    assert "works only" not in warnings("first") + warnings("first")
+    assert "cannot log in" not in warnings("first")
+    assert "works only" not in warnings("first")
     assert "had the account of namespace first, and now works only in second" in warnings("second")
