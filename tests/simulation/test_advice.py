@@ -102,6 +102,8 @@ STORIES = {
     "scale in during a restart": [*FOUR, run("restart", 7), edit(replicas=3), wish("scale")],
     "scale out beside a lost machine": [*THREE, suffer("machine lost", 1), edit(replicas=4), wish("scale")],
     "start on a lost machine": [*THREE, run("stop"), suffer("machine lost", 1), wish("start")],
+    "scale in of a lost machine": [*FOUR, suffer("machine lost", 3), edit(replicas=3), wish("scale")],
+    "pause during a restart": [*THREE, run("restart", 7), run("pause")],
     "restart during maintenance": [*FIVE, drain(1), wish("restart")],
     "replacement during maintenance": [*THREE, drain(1), wish("replace_node", node="kw-1")],
     "interrupted maintenance": [*THREE, drain(1, kill_at=6)],

@@ -86,6 +86,8 @@ class User:
         self.diary.append(f"$ {command}\n      {outcome.result.get('reason', 'ok')}: {outcome}")
         if self.world.list_lost_ranges():
             self.fail("rows are lost")
+        if outcome and command == Command("deploy") and self.world.do_all_pods_serve():
+            self.working = dict(self.inventory)
         return outcome
 
     def _run_playbook(self, playbook, variables, kill_at):
@@ -153,7 +155,7 @@ class User:
     def fail(self, problem):
         raise BadAdvice("\n  ".join([problem, *self.diary]))
 
-    def pursue(self, wish, decisions=0):
+    def pursue(self, wish, decisions=()):
         """Run a command, and follow the remedies until it succeeds or the user decides otherwise."""
         pending = [wish]
         reasons = []
@@ -168,12 +170,12 @@ class User:
             corrected = {name for name, value in before.items() if value != self.inventory.get(name)}
             pending = [command.without(corrected) for command in pending]
             command = self.build_command(remedy, pending[-1])
-            if len(reasons) > MAX_REMEDIES + remedy.is_decision or decisions > MAX_REMEDIES:
+            if len(reasons) > MAX_REMEDIES + remedy.is_decision or decisions.count(reasons[-1]) >= MAX_REMEDIES:
                 self.fail(f"circle: {', '.join(reasons)}")
             if remedy.is_decision:
-                self.pursue(command, decisions + 1)
+                self.pursue(command, (*decisions, reasons[-1]))
                 if remedy.playbook and not remedy.changes_inventory:
-                    self.pursue(wish, decisions + 1)
+                    self.pursue(wish, (*decisions, reasons[-1]))
                 return
             if not remedy.playbook or command == pending[-1]:
                 pending.pop()
@@ -196,7 +198,7 @@ class User:
         """Check that the advice leads to a serving database, even if the user makes decisions on the way."""
         for _decision in range(MAX_REMEDIES + 1):
             self.pursue(Command("deploy"))
-            if self.world.replicas and all(map(self.world.node_id_on, range(self.world.replicas))):
+            if self.world.do_all_pods_serve():
                 self.working = dict(self.inventory)
                 return
         self.fail("the database does not serve in the end")
@@ -227,6 +229,8 @@ class User:
         world = self.world
         words = re.findall(r"[\w-]+", sentence)
         named = {*words, *(world.machine_of(ordinal_in_name(word)) for word in words if word.startswith("kw-"))}
+        if deletion := re.search(r"kubectl delete node (\w+)", sentence):
+            return [partial(world.node_dies, deletion[1], gone=True)] if deletion[1] in world.lost else []
         needs_any_machine = re.search("(Add|Provide) (a )?Kubernetes node", sentence)
         dead = [name for name in world.list_dead_machines() if name not in world.lost]
         chores = [partial(world.revive_machine, name) for name in dead if name in named or needs_any_machine]

@@ -64,6 +64,16 @@ class LimitedSandbox(Sandbox):
         self.put(kube_node(name, zone="a", **labels))
         self.settle()
 
+    def do_all_pods_serve(self):
+        return self.replicas and all(map(self.node_id_on, range(self.replicas)))
+
+    def _run_kubelets(self):
+        """Also collect the deleted pods of deleted Nodes, as Kubernetes does."""
+        super()._run_kubelets()
+        for pod in self._database_pods():
+            if "deletionTimestamp" in pod["metadata"] and not self.has(f"Node/{pod['spec'].get('nodeName')}"):
+                self._remove("Pod", pod["metadata"]["name"])
+
     def list_lost_ranges(self):
         """Return the ranges of which intact stores have no majority, and so may lack acknowledged rows."""
         intact = {

@@ -8,7 +8,7 @@ from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..._engine.parse import NodeRow
 from ..spec import names
-from .not_serving import find_kube_node_and_problem
+from .not_serving import explain_pod_outage, find_kube_node_and_problem
 from .observed import Observed
 from .revisions import has_newest_template
 from .scheduling import CORDONED, GONE, NOT_READY, Tainted
@@ -22,6 +22,8 @@ def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
     node, problem = find_kube_node_and_problem(observed, pod) or ("", "")
     if not problem:
         return ""
+    if _only_has_to_end(observed, pod):
+        return " ".join(remedy.first for remedy in _list_ways_to_end_pod(node, problem))
     playbook = f"playbook replace_node, kaiwudb_node={pod}"
     if problem == GONE:
         return f"Replace the database node ({playbook})."
@@ -41,6 +43,8 @@ def list_remedies_for_kube_node(observed: Observed, pod: str) -> list[Remedy]:
         drained = observed.journal.window.get("node")
         is_unplaced = pod in observed.pods and not observed.kube_node_of(pod)
         return [build_end_of_maintenance(drained)] if drained and is_unplaced else []
+    if _only_has_to_end(observed, pod):
+        return _list_ways_to_end_pod(node, problem)
     if problem == GONE:
         return [Remedy("replace_node", {"node": pod}, is_decision=True)]
     replacement = Remedy("replace_node", {"node": pod, "lost": True}, is_decision=True)
@@ -48,6 +52,18 @@ def list_remedies_for_kube_node(observed: Observed, pod: str) -> list[Remedy]:
         return [build_end_of_maintenance(node), replacement]
     first = f"Bring {node} back" if problem == NOT_READY else describe_how_to_make_node_schedulable(node, problem)
     return [Remedy(first=f"{first}."), replacement]
+
+
+def _only_has_to_end(observed: Observed, pod: str) -> bool:
+    """Return whether a scale in or a stop has deleted the pod. Playbook replace_node refuses such a pod."""
+    return pod in observed.pods and (pod not in observed.expected_pods() or bool(observed.stopped_since))
+
+
+def _list_ways_to_end_pod(node: str, problem: str) -> list[Remedy]:
+    if problem != NOT_READY:
+        return [Remedy(first="Wait until Kubernetes has removed the pod.")]
+    deletion = f"If it is switched off for good, delete its Node (kubectl delete node {node})."
+    return [Remedy(first=f"Bring {node} back."), Remedy(first=deletion, is_decision=True)]
 
 
 def _is_cordoned_by_us(observed: Observed, node: str) -> bool:
@@ -74,14 +90,17 @@ def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
         return [Remedy("replace_node", {"node": pod})]
     if undoing := list_remedies_for_failed_change(observed, pod):
         return undoing
+    if observed.nodes is None:  # no pod can be replaced without a majority
+        return [Remedy("deploy", first=f"Correct the cause: {explain_pod_outage(observed, pod)}.")]
     return [Remedy(first=f"Bring {pod} back."), build_replacement_of_store(observed, pod)]
 
 
 def list_remedies_for_failed_change(observed: Observed, pod: str) -> list[Remedy]:
-    """Return the run that undoes an unfinished rollout; [] if there is none, or if it has not reached this pod."""
+    """Return the run that undoes an unfinished rollout; [] if there is none, or if it cannot be the cause."""
     live_pod = observed.pods.get(pod)
     earlier_values = find_earlier_values(observed)
-    if not earlier_values or (live_pod and not has_newest_template(observed, live_pod)):
+    was_down_before = len(observed.journal.operation.down) * 2 > observed.replicas
+    if not earlier_values or was_down_before or (live_pod and not has_newest_template(observed, live_pod)):
         return []
     return [build_undoing_remedy(earlier_values)]
 

@@ -15,6 +15,7 @@ from ..plan.step_kinds import Kind, parse_step_id
 from ..spec.operation_names import OperationName
 from ..state.engine_health import MAX_FILL_PERCENT
 from ..state.journal import NODE_OPERATIONS, Operation
+from ..state.pause import END_PAUSE
 from ..state.replica_check import format_restore_names
 from ..state.stuck_ranges import choose_remedy_for_stuck_ranges
 from ..state.way_back import build_end_of_maintenance
@@ -208,11 +209,12 @@ def _find_unfinished_changes(cluster: Data, journal: Data) -> t.Iterator[Finding
     if journal.get("operation") and journal.get("interrupted"):
         operation = Operation.from_dict(journal["operation"])
         facts = {"operation": operation.name, "step": operation.step, "since": operation.since, "who": operation.who}
-        remedies = list_remedies_to_continue(operation, cluster.get("replicas"))
+        remedies = (
+            [END_PAUSE] if cluster.get("paused") else list_remedies_to_continue(operation, cluster.get("replicas"))
+        )
         yield Finding(FindingKind.INTERRUPTED, State.WARNING, facts=facts, remedies=remedies)
     if why := cluster.get("paused"):
-        resume = Remedy("pause", {"pause": False}, is_decision=True)
-        yield Finding(FindingKind.PAUSED, State.HINT, facts={"why": why}, remedies=[resume])
+        yield Finding(FindingKind.PAUSED, State.HINT, facts={"why": why}, remedies=[END_PAUSE])
     held = journal.get("unfinalized") or {}
     if held and held.get("set", True):
         yield Finding(
