@@ -233,7 +233,7 @@ class User:
             return [partial(world.node_dies, deletion[1], gone=True)] if deletion[1] in world.lost else []
         needs_any_machine = re.search("(Add|Provide) (a )?Kubernetes node", sentence)
         dead = [name for name in world.list_dead_machines() if name not in world.lost]
-        chores = [partial(world.revive_machine, name) for name in dead if name in named or needs_any_machine]
+        chores = [partial(world.revive_machine, name) for name in dead if name in named or "Provide" in words]
         if needs_any_machine and not chores and len(world.list_usable_machines()) < MACHINES and world.spare_machines:
             chores.append(world.add_machine)
         if "quota" in words and self.has_quota:
