@@ -231,6 +231,8 @@ class User:
         named = {*words, *(world.machine_of(ordinal_in_name(word)) for word in words if word.startswith("kw-"))}
         if deletion := re.search(r"kubectl delete node (\w+)", sentence):
             return [partial(world.node_dies, deletion[1], gone=True)] if deletion[1] in world.lost else []
+        if deletions := re.findall(r"kubectl delete persistentvolume(claim)? ([\w.-]+)", sentence):
+            return [partial(world.delete, f"PersistentVolume{kind.title()}", name) for kind, name in deletions]
         needs_any_machine = re.search("(Add|Provide) (a )?Kubernetes node", sentence)
         dead = [name for name in world.list_dead_machines() if name not in world.lost]
         chores = [partial(world.revive_machine, name) for name in dead if name in named or "Provide" in words]

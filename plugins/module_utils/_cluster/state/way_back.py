@@ -13,6 +13,7 @@ from .observed import Observed
 from .revisions import has_newest_template
 from .scheduling import CORDONED, GONE, NOT_READY, Tainted
 from .unfinished_change import build_undoing_remedy, find_earlier_values
+from .volumes import is_retired
 
 _MIN_NODES = 3
 
@@ -22,8 +23,8 @@ def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
     node, problem = find_kube_node_and_problem(observed, pod) or ("", "")
     if not problem:
         return ""
-    if _only_has_to_end(observed, pod):
-        return " ".join(remedy.first for remedy in _list_ways_to_end_pod(node, problem))
+    if remedies := _list_ways_without_replacement(observed, pod, node, problem):
+        return " ".join(remedy.first for remedy in remedies)
     playbook = f"playbook replace_node, kaiwudb_node={pod}"
     if problem == GONE:
         return f"Replace the database node ({playbook})."
@@ -43,8 +44,8 @@ def list_remedies_for_kube_node(observed: Observed, pod: str) -> list[Remedy]:
         drained = observed.journal.window.get("node")
         is_unplaced = pod in observed.pods and not observed.kube_node_of(pod)
         return [build_end_of_maintenance(drained)] if drained and is_unplaced else []
-    if _only_has_to_end(observed, pod):
-        return _list_ways_to_end_pod(node, problem)
+    if remedies := _list_ways_without_replacement(observed, pod, node, problem):
+        return remedies
     if problem == GONE:
         return [Remedy("replace_node", {"node": pod}, is_decision=True)]
     replacement = Remedy("replace_node", {"node": pod, "lost": True}, is_decision=True)
@@ -54,16 +55,25 @@ def list_remedies_for_kube_node(observed: Observed, pod: str) -> list[Remedy]:
     return [Remedy(first=f"{first}."), replacement]
 
 
-def _only_has_to_end(observed: Observed, pod: str) -> bool:
-    """Return whether a scale in or a stop has deleted the pod. Playbook replace_node refuses such a pod."""
-    return pod in observed.pods and (pod not in observed.expected_pods() or bool(observed.stopped_since))
-
-
-def _list_ways_to_end_pod(node: str, problem: str) -> list[Remedy]:
-    if problem != NOT_READY:
-        return [Remedy(first="Wait until Kubernetes has removed the pod.")]
-    deletion = f"If it is switched off for good, delete its Node (kubectl delete node {node})."
-    return [Remedy(first=f"Bring {node} back."), Remedy(first=deletion, is_decision=True)]
+def _list_ways_without_replacement(observed: Observed, pod: str, node: str, problem: str) -> list[Remedy]:
+    """Return the remedies for a pod that replace_node refuses: one that has to end, or that clears a former volume."""
+    comeback = Remedy(first=f"Bring {node} back.")
+    if pod in observed.pods and (pod not in observed.expected_pods() or observed.stopped_since):
+        if problem != NOT_READY:
+            return [Remedy(first="Wait until Kubernetes has removed the pod.")]
+        deletion = f"If it is switched off for good, delete its Node (kubectl delete node {node})."
+        return [comeback, Remedy(first=deletion, is_decision=True)]
+    ordinal = names.ordinal_in_name(pod) or 0
+    if pod == observed.names.pod_name(ordinal):
+        return []
+    volume = observed.volume(ordinal)
+    if volume is None or not is_retired(volume):
+        return [comeback]
+    commands = f"kubectl delete persistentvolume {volume['metadata']['name']}"
+    if observed.claim(ordinal):
+        claim = f"persistentvolumeclaim {observed.names.claim_name(ordinal)} -n {observed.names.namespace}"
+        commands = f"kubectl delete {claim}; {commands}"
+    return [comeback, Remedy(first=f"If it is lost for good, delete the former volume ({commands}).", is_decision=True)]
 
 
 def _is_cordoned_by_us(observed: Observed, node: str) -> bool:
