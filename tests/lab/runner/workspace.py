@@ -357,7 +357,8 @@ def own_home_env(environment: Python, name: str) -> dict[str, str]:
         shutil.copy2(HERE / "get-pip.py", cache / f"get_pip_{version.replace('.', '_')}.py")
     pip = environment.bin / "pip"
     listed = subprocess.check_output([pip, "config", "list"], text=True)
-    settings = {"compile": "no"}  # most files are never imported
+    # Most files are never imported. But from Python 3.12 on, importing docutils uncompiled warns, which fails a test.
+    settings = {"compile": "no"} if environment.python.startswith("3.11.") else {}
     for line in listed.splitlines():  # such as global.index-url='https://…' or :env:.cert='…'; the last one counts
         key, _equals, value = line.partition("=")
         settings[key.rpartition(".")[2]] = value.strip("'\"")
