@@ -20,7 +20,7 @@ from ..state.observed import Observed
 from ..state.pods import is_being_deleted
 from ..state.releases import is_upgrade_stuck
 from ..state.store_identity import identity_from_annotations
-from ..state.unfinished_change import POD_OPTIONS
+from ..state.unfinished_change import POD_OPTIONS, build_undoing_remedy
 from ..state.verdict import Verdict
 from .context import Context
 
@@ -56,6 +56,8 @@ def list_remedies_for_stuck_pod(ctx: Context, verdict: Verdict, advice: str, log
         return [way_back.build_replacement_of_store(observed, pod)]
     kube_node_remedies = way_back.list_remedies_for_kube_node(observed, pod)
     ways_back = [*way_back.list_remedies_for_failed_change(observed, pod), *_list_scale_back(observed, pod)]
+    if observed.initialized and ctx.spec.image != observed.image and not ways_back:  # the new image is only being tried
+        ways_back = [build_undoing_remedy({"image": observed.image})]
     has_data = bool(identity_from_annotations(observed.claim(ordinal_in_name(pod) or 0)))
     is_replaceable = has_data and len(observed.ready_pods) > 1
     if verdict.never == Reason.UNSCHEDULABLE and is_replaceable and not kube_node_remedies and not ways_back:
