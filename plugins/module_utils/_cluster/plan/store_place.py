@@ -25,7 +25,7 @@ def refuse_template_without_store(spec: Spec, observed: Observed) -> None:
     if problem and problem != _find_present_problem(observed):
         without_overrides = replace(spec, values={**spec.values, "pod_overrides": None})
         if find_store_problem(build_database_pod_template(without_overrides)):
-            raise InputError("extra_args", f"with these arguments, {problem}. Leave out --store and -s")
+            raise InputError("extra_args", f"with these arguments, {problem}. Leave out --store, -s and --ts-store")
         remedy = f"Keep --store and the mount of {CLAIM_TEMPLATE_NAME} as they are, and use other paths for more mounts"
         raise InputError("pod_overrides", f"with these overrides, {problem}. {remedy}")
     present = (
@@ -36,13 +36,14 @@ def refuse_template_without_store(spec: Spec, observed: Observed) -> None:
     if not observed.initialized or not places or not former_places or spec.confirm == spec.name:
         return
     if places != former_places:
+        option = "extra_args" if "extra_args" in changed_template_options(spec, observed) else "pod_overrides"
         raise Refusal(
-            f"{user_option_name('pod_overrides')}: the data is in {' and '.join(map(str, former_places))}, but the "
+            f"{user_option_name(option)}: the data is in {' and '.join(map(str, former_places))}, but the "
             f"database would look for it in {' and '.join(map(str, places))}",
             Reason.INVALID_OPTION,
-            f"Keep the mounts as they are, with their subPath. If the data is in the new place, confirm with "
-            f"{user_option_name('confirm')}={spec.name}.",
-            option="pod_overrides",
+            "Keep --ts-store and the mounts as they are, with their subPath. If the data is in the new place, confirm "
+            f"with {user_option_name('confirm')}={spec.name}.",
+            option=option,
             resumable=False,
         )
 

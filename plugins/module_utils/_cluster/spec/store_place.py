@@ -13,7 +13,7 @@ from ..._engine.start_command import parse_start_command
 from .names import CLAIM_TEMPLATE_NAME, CONTAINER
 
 _STORE_FLAG = re.compile(r"store|s|s(/.*|path|type|size|attrs)")  # a value may follow -s without a space
-_SERIES = "tsdb"  # the directory of time series in a store
+_SERIES = "tsdb"  # the directory of time series in a store, or in the directory that --ts-store names
 
 
 class Place(t.NamedTuple):
@@ -44,8 +44,10 @@ def list_data_places(template: Object) -> list[Place]:
     mounts = container.get("volumeMounts") or []
     stores = _list_stores(container)
     paths = [posixpath.normpath(mount["mountPath"]) for mount in mounts]
-    parts = [path for path in paths if any(_contains(f"{store}/{_SERIES}", path) for store in stores)]
-    return [_find_place(mounts, path) for path in (*stores, *parts)]
+    moved = [f"{path}/{_SERIES}" for path in _list_series_stores(container) if stores and path not in stores]
+    series = moved or [f"{store}/{_SERIES}" for store in stores]
+    parts = [path for path in paths if path not in moved and any(_contains(folder, path) for folder in series)]
+    return [_find_place(mounts, path) for path in (*stores, *moved, *parts)]
 
 
 def find_store_problem(template: Object) -> str:
@@ -103,8 +105,19 @@ def _list_stores(container: Object) -> list[str]:
             texts.append("=".join(filter(None, (found[1], value))))
     if any("$" in text for text in texts) or (not texts and "$" in str(container.get("command"))):
         return []
-    paths = [_parse_store_path(text) for text in texts] or ["kwbase-data"]  # the database's default
-    return [posixpath.normpath(posixpath.join(str(container.get("workingDir", "")), path)) for path in paths]
+    return _resolve_directories(container, texts or ["kwbase-data"])  # the database's default
+
+
+def _list_series_stores(container: Object) -> list[str]:
+    """Return the directories that --ts-store names. The database then ignores the time series in its stores."""
+    command = parse_start_command(container)
+    texts = [value for name, value in (command.flags if command else ()) if name == "ts-store"]
+    return _resolve_directories(container, [text for text in texts if text and "$" not in text])
+
+
+def _resolve_directories(container: Object, store_texts: t.Sequence[str]) -> list[str]:
+    working_directory = str(container.get("workingDir", ""))
+    return [posixpath.normpath(posixpath.join(working_directory, _parse_store_path(text))) for text in store_texts]
 
 
 def _parse_store_path(text: str) -> str:

@@ -52,7 +52,7 @@ def explain_missing_cluster(client: Client, names: Names, *, was_removed: bool =
         remedy = "It was removed, and its data was kept."
     if _has_services(client, names):
         remedy = (
-            f"Only the StatefulSet of {names.name} is missing: somebody has deleted it, or a run was interrupted. "
+            f"The StatefulSet of {names.name} is missing: somebody has deleted it, or a run was interrupted. "
             "Playbook deploy creates it, and playbook remove deletes the rest."
         )
     return " ".join(filter(None, (problem, _describe_other_clusters(client, names.namespace), elsewhere, remedy)))

@@ -33,6 +33,7 @@ def override(*mounts, volumes=SCRATCH, **fields):
         (override(OWN | {"mountPath": "/d"}, command=[*START, "--store=/d"]), [OWN | {"mountPath": "/d"}]),
         (override({"name": "scratch", "mountPath": f"{STORE}/logs"}), [OWN]),
         (override(command=["/start.sh"]), [OWN]),
+        ({"extra_args": [f"--ts-store={STORE}"]}, [OWN]),
         (override(OWN | {"mountPath": "/kaiwudb"}, command=["/start.sh"]), [OWN | {"mountPath": "/kaiwudb"}]),
         (override(command=[*START, "--store=$(STORE)"]), [OWN]),
         (override(command=[*START, f"--store=path={STORE},size=1GiB"]), [OWN]),
@@ -55,6 +56,8 @@ def test_overrides_that_keep_the_store_on_its_volume_are_accepted_and_restart_no
         ({"extra_args": [f"-s{STORE}"]}, "twice"),
         ({"extra_args": ["--store=/other"]}, "ends with the pod"),
         ({"extra_args": ["--store=type=mem,size=1GiB"]}, "ends with the pod"),
+        ({"extra_args": ["--ts-store=/tmp/ts"]}, "ends with the pod"),
+        ({"extra_args": ["--ts-store", "path=/other"]}, "ends with the pod"),
         (override(args=[f"--store={STORE}"]), "twice"),
         (override(OWN | {"mountPath": "/d"}, args=["--store=/d"]), "twice"),
         (override(command=START), "not on volume datadir"),
@@ -79,11 +82,13 @@ def test_options_that_lose_the_store_or_open_it_twice_are_refused_even_if_confir
         ({}, override(OWN | {"mountPath": "/kaiwudb/deploy"})),
         ({}, override(LOGS | {"mountPath": f"{STORE}/tsdb"})),
         (override({"name": "datadir", "subPath": "a"}), override(LOGS)),
+        ({}, {"extra_args": [f"--ts-store={STORE}/series"]}),
+        ({"extra_args": [f"--ts-store={STORE}/series"]}, {"extra_args": []}),
     ],
 )
 def test_store_moves_within_its_volume_only_if_confirmed(before, after):
     state = live(options=spec(**before))
-    with refused("invalid_option", "would look for it", option="pod_overrides"):
+    with refused("invalid_option", "would look for it", option=next(iter(after))):
         plan(state, confirm="other", **after)
     assert plan(state, confirm="kw", **after).steps
 
