@@ -106,11 +106,12 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
     saved = run.make_current_backup(make_backup, call.show)
     backup = saved.backup
     url = f"{location.url}/{backup.folder}"
-    if not call.check and backup_files.find_newest_backup_of_whole_databases([backup]):
+    is_of_other_database = journal.cluster_id not in (None, "", backup.cluster["id"])
+    if not (call.check or is_of_other_database) and backup_files.find_newest_backup_of_whole_databases([backup]):
         _record_backup_in_lease(client, backup, url, max_age, identity_secrets.fingerprint(secrets))
     if hidden := describe_cluster_hidden_by(location, backup):
         saved.warnings.append(f"{names.name}: {predecessors.explain_hidden_cluster(hidden)}")
-    elif journal.cluster_id and journal.cluster_id != backup.cluster["id"]:
+    elif is_of_other_database:
         saved.warnings.append(
             f"{names.name}: this backup is of ANOTHER DATABASE than the recorded one, {journal.cluster_id}, whose "
             "backups stay. Playbook status shows the way on."

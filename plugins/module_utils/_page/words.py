@@ -22,8 +22,8 @@ WORDS: dict[str, tuple[str, str]] = {
     "silent": ("No database node answers", "没有数据库节点响应"),
     "other_database": ("The pods serve another database", "Pod 运行的是另一个数据库"),
     "other_id": (
-        "The database has the id {id}, which is not the recorded one, and may be empty. Playbook status says where the old data may be",
-        "数据库的 ID 是 {id}，与记录不符，可能是空库。playbook status 会说明旧数据可能在哪里",
+        "The id {id} is not the recorded one, so the database may be empty. The old data may still be on a volume or in backups",
+        "ID {id} 与记录不符，数据库可能是空的。旧数据可能还在某个卷上或备份中",
     ),
     "claim_deleted": (
         "Its claim was deleted. Keep the pod running until its volume has a new claim",

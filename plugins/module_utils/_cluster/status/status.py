@@ -95,8 +95,7 @@ def read_cluster_info(
             "findings": [],
             "status": [
                 f"{names.name}   {explain_missing_cluster(client, names, was_removed=bool(kept))}",
-                *kept,
-                *dangers,
+                *(dangers or kept),
             ],
             "msg": f"{names.name}: this cluster does not exist",
         }
