@@ -2,6 +2,7 @@
 ---
 release_summary: >-
   Operations that move time series compare the replicas, and a damaged replica is found and repaired. Backups keep every byte of texts and tags.
+  Runs notice a database that has lost its data, and rescue a deleted claim. Failures and the status return their remedies as data.
   ``docs/en/update.md`` says what to check.
 minor_changes:
   - >-

@@ -112,9 +112,9 @@ def verify_and_record_initialization(ctx: Context, step: Step) -> None:
         remedy = "Nothing more was changed. Save the data of the wrong pod, then empty its volume."
         raise TaskError(cause, Reason.TWO_CLUSTERS, remedy, resumable=False)
     cluster_id, noted_id = ids[ctx.names.pod_name(0)], ctx.observed.cluster_id
-    refuse_other_database(ctx.spec, replace(ctx.observed, served_id=cluster_id))
-    if noted_id and noted_id != cluster_id:  # the new database has none of the settings that the journal lists
-        ctx.write_journal(replace(ctx.observed.journal, settings={}))
+    if noted_id and noted_id != cluster_id:
+        refuse_other_database(ctx.spec, replace(ctx.observed, served_id=cluster_id))
+        ctx.write_journal(replace(ctx.observed.journal, settings={}))  # the new database has none of them
     _raise_if_pod_has_decommissioned_store(ctx)
     set_first_mode(ctx)  # while only stores of an earlier cluster are marked
     # Mark claims and volumes before the journal says that the cluster is initialised. So none is forgotten if the run
