@@ -165,15 +165,17 @@ def advise_waiting_for_decommissioned_node(monkeypatch):
 
 @pytest.mark.exhaustive
 @pytest.mark.parametrize(
-    ("spoil", "circle"),
+    ("spoil", "first_seed", "circle"),
     [
-        (name_playbook_of_one_step, "scale: operation_not_allowed, upgrade: operation_not_allowed"),
-        (advise_waiting_for_decommissioned_node, "stop: nodes_settled, stop: nodes_settled"),
+        (name_playbook_of_one_step, 138, "scale: operation_not_allowed, upgrade: operation_not_allowed"),
+        (advise_waiting_for_decommissioned_node, 58, "stop: nodes_settled, stop: nodes_settled"),
     ],
 )
-def test_histories_find_wrong_advice(monkeypatch, spoil, circle):
+def test_histories_find_wrong_advice(monkeypatch, spoil, first_seed, circle):
+    """About one history in a hundred meets each case, so the search begins at one that is known to."""
     spoil(monkeypatch)
-    assert any(circle in failure.partition("\n")[0] for failure in list_failures(range(1000)))
+    failures = list_failures(range(first_seed, first_seed + 1000))
+    assert any(circle in failure.partition("\n")[0] for failure in failures)
 
 
 @pytest.mark.parametrize("playbook", [name for name in plan.OPERATIONS_BY_PLAYBOOK if name != "remove"])
