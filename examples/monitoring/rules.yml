@@ -208,7 +208,8 @@ groups:
           description: The node spends its time waiting for syncs, so writes
             are slow and devices may fall behind. More processors do not help.
             Send several rows of a device in one statement, or run playbook `deploy`
-            with `kaiwudb_durability=journal`, which needs ext4 with `data=journal`.
+            with `kaiwudb_durability=journal`, which needs ext4 with `data=journal`
+            on Linux 5.10 or later.
       - alert: KaiwuDBClocksApart
         expr: abs(clock_offset_meannanos{app_kubernetes_io_name="kaiwudb"} /
           1e9) > 0.2

@@ -9,7 +9,7 @@ import pytest
 
 from tests.lab.runner.workspace import KUBECONFIG
 from tests.support.accidents import NAMESPACE, ORPHANING, judge_accident, play_accident
-from tests.support.kind.kindlab import ACCOUNT, KWBASE, bind_to_node, kubectl, temporary_place, until
+from tests.support.kind.kindlab import ACCOUNT, KWBASE, SQL, bind_to_node, kubectl, on_node, temporary_place, until
 from tests.support.kind.rollbacks import NEW, OLD, TABLE
 
 pytestmark = [
@@ -45,7 +45,7 @@ class KindScene:
             place.await_full_replication(NAME)
 
     def bind_volumes_to_their_nodes(self):
-        """The lab's storage class does not do that, so a pod could start on another node with an empty directory."""
+        """Keep each pod with its directory. The lab's storage class does not do that."""
         for ordinal, (_name, pod) in enumerate(sorted(self.place.pods(NAME).items())):
             volume = self.place.claim(NAME, ordinal)["spec"]["volumeName"]
             if not self.place.get("persistentvolume", volume)["spec"].get("nodeAffinity"):
@@ -133,3 +133,20 @@ def test_printed_commands_rescue_a_claim_and_an_empty_successor_is_noticed(tmp_p
         new_id = place.refused(NAME, "cluster_id", **scene.inventory).data["remedies"][-1]["variables"]
         assert not scene.play("deploy", confirm=new_id["kaiwudb_confirm"])
         assert not scene.run_status()
+
+
+def test_accepted_successor_of_a_secure_cluster_has_the_application_user(tmp_path):
+    with temporary_place(tmp_path) as place:
+        options = {"replicas": 1, "single_node": True, "security": "generated", "cache": "256MiB"}
+        place.good(NAME, **options)
+        place.kubectl("scale", "statefulset", NAME, "--replicas=0")
+        until("the pod has ended", lambda: not place.pods(NAME), 120)
+        on_node(place.kube_node_of_volume(NAME, 0), "find", place.directory(NAME, 0), "-mindepth", "1", "-delete")
+        place.kubectl("scale", "statefulset", NAME, "--replicas=1")
+        until("the pod serves again", lambda: place.ready(NAME, 1), 300)
+        accept = place.refused(NAME, "cluster_id", **options).data["remedies"][-1]
+        place.good(NAME, **options, confirm=accept["variables"]["kaiwudb_confirm"])
+        place.good(
+            NAME, module=SQL, query="SELECT 1", login_user="app", login_password=place.secret("db-app")["password"]
+        )
+        place.assert_settled(NAME, **options)

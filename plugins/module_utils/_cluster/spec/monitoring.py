@@ -244,7 +244,8 @@ ALERTS: tuple[Alert, ...] = (
         "10m",
         f"{_NODE}: writes wait for the disk",
         "The node spends its time waiting for syncs, so writes are slow and devices may fall behind. More processors do not help.",
-        "Send several rows of a device in one statement, or run playbook `deploy` with `kaiwudb_durability=journal`, which needs ext4 with `data=journal`.",
+        "Send several rows of a device in one statement, or run playbook `deploy` with `kaiwudb_durability=journal`, which needs ext4 with "
+        "`data=journal` on Linux 5.10 or later.",
     ),
     Alert(
         "KaiwuDBClocksApart",

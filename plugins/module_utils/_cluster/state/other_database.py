@@ -14,6 +14,8 @@ from ..spec.spec import Spec
 from .observed import Observed
 from .volumes import kube_node_of
 
+_CHECK_BACKUPS = "To restore a backup instead, check with playbook backups that there is one of the old database."
+
 
 def serves_other_database(observed: Observed) -> bool:
     """Return whether the database that answers has another id than the recorded one, or all records are gone."""
@@ -27,9 +29,13 @@ def serves_other_database(observed: Observed) -> bool:
     )
 
 
+def has_confirmed_served_id(spec: Spec, observed: Observed) -> bool:
+    """Return whether the user has confirmed the id. The cluster's name would not do: inventories contain that."""
+    return bool(observed.served_id) and spec.confirm == observed.served_id
+
+
 def is_other_database_accepted(spec: Spec, observed: Observed) -> bool:
-    """Return whether the user has confirmed the new id. The cluster's name would not do: inventories contain that."""
-    return serves_other_database(observed) and spec.confirm == observed.served_id
+    return serves_other_database(observed) and has_confirmed_served_id(spec, observed)
 
 
 def describe_other_database(observed: Observed) -> str:
@@ -53,7 +59,7 @@ def list_ways_on(observed: Observed) -> tuple[Remedy, Remedy, Remedy]:
     removal = {"confirm": observed.names.name, "volumes": "archive", "deletion_protection": False}
     return (
         Remedy(first="If you find the old store, give it back to the pod and restart the pod."),
-        Remedy("remove", removal, is_decision=True),
+        Remedy("remove", removal, first=_CHECK_BACKUPS, is_decision=True),
         Remedy("deploy", {"confirm": observed.served_id}, is_decision=True),
     )
 
@@ -63,8 +69,8 @@ def describe_ways_on(observed: Observed) -> str:
     old_backups = {"restore_cluster": f"{observed.names.name}-{observed.cluster_id[:8]}"} if observed.cluster_id else {}
     rebuild = Remedy("rebuild", old_backups)
     return (
-        f"{old_store.first} To restore the last backup instead, put the present data aside with "
-        f"`{removal.format_command()}`, and then run `{rebuild.format_command()}`. To accept the new "
+        f"{old_store.first} {removal.first} Only then put the present data aside with "
+        f"`{removal.format_command()}`, and run `{rebuild.format_command()}`. To accept the new "
         f"database, run `{acceptance.format_command()}`."
     )
 

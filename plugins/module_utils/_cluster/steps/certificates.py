@@ -25,6 +25,7 @@ from ..spec import certificates, manifests
 from ..spec.certificates import APP_USER, CA, Files
 from ..spec.names import CERTIFIED
 from ..state import pods, verdict
+from ..state.other_database import has_confirmed_served_id
 from ..state.records import LoadedCertificates
 from . import login_secrets
 from .part import Part
@@ -183,15 +184,16 @@ def _reload_and_check_certificates(ctx: Context, pod: str, files: Files, fingerp
 def create_app_user(ctx: Context, step: Step) -> None:
     """Create the database user `app` with a random password, require TLS for SQL, and write the connection Secret.
 
-    If the Secret already has a password, only set that password in the database.
+    If the Secret already has a password, only set that password, unless the run accepts a new database.
     """
     existing_password = ctx.observed.decoded_secret_data(ctx.names.app).get("password", "").rstrip("\r\n")
     password = existing_password or secrets.token_urlsafe(24)
+    is_new = not existing_password or has_confirmed_served_id(ctx.spec, ctx.observed)
     try:
-        if not existing_password:
+        if is_new:
             ctx.sql_session(f"CREATE USER IF NOT EXISTS {APP_USER}")
         ctx.sql_session(f"ALTER USER {APP_USER} WITH PASSWORD %s", [password])
-        if not existing_password:
+        if is_new:
             ctx.sql_session(f"GRANT ALL ON DATABASE defaultdb TO {APP_USER}")
             ctx.sql_session("SET CLUSTER SETTING server.host_based_authentication.configuration = %s", [_REQUIRE_TLS])
     except NoSession as error:
