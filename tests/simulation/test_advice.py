@@ -107,6 +107,7 @@ STORIES = {
     "restart during maintenance": [*FIVE, drain(1), wish("restart")],
     "replacement during maintenance": [*THREE, drain(1), wish("replace_node", node="kw-1")],
     "interrupted maintenance": [*THREE, drain(1, kill_at=6)],
+    "stop on a cordoned machine": [*FOUR, drain(1, kill_at=8), run("deploy"), wish("stop")],
     "too much memory at start": [*THREE, run("stop"), edit(memory="1Ti"), run("deploy"), wish("start")],
     "crashing option at start": [*THREE, run("stop"), edit(env={"CRASH": "yes"}), run("deploy"), wish("start")],
     "first deploy with too many nodes": [edit(replicas=6), wish("deploy")],

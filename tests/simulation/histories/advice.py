@@ -224,7 +224,7 @@ class User:
     def find_chores(self, sentence):
         """Return what the user can do of the things that a sentence names.
 
-        That is: bring back a machine that is not lost, buy one for a lost one, lift a quota, and undo an edit.
+        That is: bring back or uncordon a machine, buy one for a lost one, lift a quota, and undo an edit.
         """
         world = self.world
         words = re.findall(r"[\w-]+", sentence)
@@ -233,6 +233,8 @@ class User:
             return [partial(world.node_dies, deletion[1], gone=True)] if deletion[1] in world.lost else []
         if deletions := re.findall(r"kubectl delete persistentvolume(claim)? ([\w.-]+)", sentence):
             return [partial(world.delete, f"PersistentVolume{kind.title()}", name) for kind, name in deletions]
+        if cordon := re.search(r"kubectl uncordon (\w+)", sentence):
+            return [partial(world.uncordon, cordon[1])]
         needs_any_machine = re.search("(Add|Provide) (a )?Kubernetes node", sentence)
         dead = [name for name in world.list_dead_machines() if name not in world.lost]
         chores = [partial(world.revive_machine, name) for name in dead if name in named or "Provide" in words]

@@ -58,6 +58,10 @@ class LimitedSandbox(Sandbox):
         self["Node/" + name]["status"]["conditions"][0]["status"] = "True"
         self.settle()
 
+    def uncordon(self, name):
+        self["Node/" + name]["spec"].pop("unschedulable", None)
+        self.settle()
+
     def add_machine(self):
         name = self.spare_machines.pop(0)
         labels = {"kubernetes.io/hostname": name, "kubernetes.io/os": "linux"}
