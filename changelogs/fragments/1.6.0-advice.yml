@@ -7,3 +7,4 @@ bugfixes:
   - A cluster whose first ``deploy`` asked for more nodes than Kubernetes can place can be scaled in before it is initialised.
   - If all pods are down because of a wrong option, ``deploy`` with the corrected option no longer times out after the first pods.
   - A failure beside a failed Kubernetes node, a maintenance or a damaged store prints the command for that cause.
+  - After a scale out failed beside pods that a wrong option keeps down, ``deploy`` with the corrected option restarts them, instead of waiting for them.

@@ -136,6 +136,29 @@ STORIES = {
         edit(image=BROKEN),
         wish("upgrade"),
     ],
+    "scale out beside a crashing option": [
+        *THREE,
+        edit(env={"CRASH": "yes"}),
+        run("deploy"),
+        edit(env=None, replicas=5),
+        wish("scale"),
+    ],
+    "fewer nodes and too much memory at start": [
+        *FOUR,
+        run("stop"),
+        edit(replicas=3, memory="1Ti"),
+        run("deploy"),
+        wish("start"),
+    ],
+    "scale out onto the directory of a replaced node": [
+        *FOUR,
+        run("decommission", node="kw-3"),
+        wish("replace_node", node="kw-3"),
+        edit(replicas=3),
+        wish("scale"),
+        edit(replicas=4),
+        wish("scale"),
+    ],
 }
 
 

@@ -224,7 +224,8 @@ class User:
     def find_chores(self, sentence):
         """Return what the user can do of the things that a sentence names.
 
-        That is: bring back or uncordon a machine, buy one for a lost one, lift a quota, and undo an edit.
+        That is: bring back or uncordon a machine, buy one for a lost one, empty a directory, lift a quota, and
+        undo an edit.
         """
         world = self.world
         words = re.findall(r"[\w-]+", sentence)
@@ -235,6 +236,8 @@ class User:
             return [partial(world.delete, f"PersistentVolume{kind.title()}", name) for kind, name in deletions]
         if cordon := re.search(r"kubectl uncordon (\w+)", sentence):
             return [partial(world.uncordon, cordon[1])]
+        if place := re.fullmatch(r"Move the data out of (\S+) on (\w+).", sentence):
+            return [partial(world.empty_directory, f"{place[2]}:{place[1]}")]
         needs_any_machine = re.search("(Add|Provide) (a )?Kubernetes node", sentence)
         dead = [name for name in world.list_dead_machines() if name not in world.lost]
         chores = [partial(world.revive_machine, name) for name in dead if name in named or "Provide" in words]

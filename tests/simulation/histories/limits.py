@@ -62,6 +62,11 @@ class LimitedSandbox(Sandbox):
         self["Node/" + name]["spec"].pop("unschedulable", None)
         self.settle()
 
+    def empty_directory(self, directory):
+        self.stores.pop(directory, None)
+        self.beside.pop(directory, None)
+        self.crashing.discard(directory)
+
     def add_machine(self):
         name = self.spare_machines.pop(0)
         labels = {"kubernetes.io/hostname": name, "kubernetes.io/os": "linux"}

@@ -42,7 +42,7 @@ from .deferred import list_deferred_steps
 from .durability import plan_durability, plan_uncompared_change, warn_of_overriding_settings, warn_of_release
 from .headline import format_headline
 from .idle_options import warn_of_idle_options
-from .interrupted import find_interrupted_step, plan_interrupted_step
+from .interrupted import find_interrupted_step, join_with_interrupted_step, plan_interrupted_step
 from .plan import Plan, add_resume_step, exclude_disallowed_steps, refuse_steps_during_pause
 from .rollout import plan_rollout
 from .spread import plan_range_split_setting
@@ -112,7 +112,7 @@ def plan_cluster(
         steps += [step for step in node_steps if step not in early_removals]
     repairs = _omit_recommissioning_before_renewal(spec, repairs, steps)
     resumed = plan_interrupted_step(spec, observed, [*repairs, *steps])
-    steps = _omit_included_steps([*repairs, *resumed, *steps])
+    steps = _omit_included_steps([*repairs, *join_with_interrupted_step(observed, resumed, steps)])
     if observed.statefulset is not None:
         steps += _plan_final_wait_and_cleanup(spec, observed, steps, volumes_only)
         if observed.initialized and not held_steps:

@@ -10,8 +10,8 @@ from ..spec.names import ordinal_in_name
 from ..spec.operation_names import OperationName, parse_operation_name
 from ..spec.spec import Spec
 from ..state.observed import Observed
-from .step import Step, rebuild_interrupted_step
-from .step_kinds import STEP_KINDS, Resume, parse_step_id
+from .step import RestartStep, Step, rebuild_interrupted_step
+from .step_kinds import STEP_KINDS, Kind, Resume, parse_step_id
 
 
 def plan_interrupted_step(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
@@ -21,6 +21,14 @@ def plan_interrupted_step(spec: Spec, observed: Observed, steps: t.Sequence[Step
         return []
     is_planned = any((other.kind, other.subject) == (step.kind, step.subject) for other in steps)
     return [] if is_planned else [step]
+
+
+def join_with_interrupted_step(observed: Observed, resumed: t.Sequence[Step], steps: t.Sequence[Step]) -> list[Step]:
+    """Return the interrupted step and then the others. A scale out waits for every pod, so restarts of down ones precede it."""
+    restarts = [index for index, step in enumerate(steps) if isinstance(step, RestartStep)]
+    is_blocked = any(step.kind is Kind.SCALE_OUT and set(observed.unready_pods) - {step.pod} for step in resumed)
+    position = restarts[-1] + 1 if restarts and is_blocked else 0
+    return [*steps[:position], *resumed, *steps[position:]]
 
 
 def find_interrupted_step(spec: Spec, observed: Observed) -> Step | None:

@@ -78,7 +78,9 @@ def list_remedies_for_lost_majority(observed: Observed) -> list[Remedy]:
             return [remedy for remedy in remedies if remedy.playbook != "replace_node"]
         if remedies := list_remedies_for_failed_change(observed, pod):
             return remedies
-    return [Remedy("deploy")] if observed.unready_pods else []  # it waits for the pods, and tells why they are down
+    # Deploy waits for the pods, and tells why they are down. Another size or image has to wait until they serve.
+    unchanged = {"image": observed.image, "replicas": observed.replicas} if observed.initialized else {}
+    return [Remedy("deploy", unchanged)] if observed.unready_pods else []
 
 
 def explain_lost_majority(observed: Observed, *, causes_known: bool = False) -> str:

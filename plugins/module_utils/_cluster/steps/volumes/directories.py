@@ -9,6 +9,7 @@ import typing as t
 from dataclasses import dataclass
 
 from ...._common.errors import InputError, Reason, Refusal, TaskError
+from ...._common.remedy import Remedy
 from ...._common.store_files import ARCHIVE_DIRECTORY, IDENTITY_FILE
 from ...._common.times import format_utc
 from ...._common.types import Object
@@ -65,7 +66,10 @@ def run_script_in_directories(
         if identity or file_names:
             cause += f": it has {identity}" if identity else f": it has for example {file_names}"
         remedy = f"Move the data away, or choose another {user_option_name('local_path')}."
-        raise Refusal(cause, Reason.VOLUME_NOT_EMPTY, remedy, untouched=UNTOUCHED, **error.facts) from error
+        remedies = [Remedy(first=f"Move the data out of {directory.path} on {directory.node}.")]
+        raise Refusal(
+            cause, Reason.VOLUME_NOT_EMPTY, remedy, remedies=remedies, untouched=UNTOUCHED, **error.facts
+        ) from error
     for directory, message in messages.items():
         if action == "look" and not message:
             place = f"directory {directory.path} on {directory.node}"
