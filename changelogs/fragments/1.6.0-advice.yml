@@ -8,3 +8,5 @@ bugfixes:
   - If all pods are down because of a wrong option, ``deploy`` with the corrected option no longer times out after the first pods.
   - A failure beside a failed Kubernetes node, a maintenance or a damaged store prints the command for that cause.
   - After a scale out failed beside pods that a wrong option keeps down, ``deploy`` with the corrected option restarts them, instead of waiting for them.
+  - A pod that joined after its replacement had stopped could fail to start again after ``upgrade`` or ``stop``. These runs now write its start mode first.
+  - A pod that never joined can be scaled in during an unfinished rollout.

@@ -159,6 +159,28 @@ STORIES = {
         edit(replicas=4),
         wish("scale"),
     ],
+    "upgrade during a replacement": [
+        *FIVE,
+        suffer("machine deleted", 2),
+        run("replace_node", node="kw-2"),
+        lambda user: user.world.add_machine(),
+        edit(image=NEW_IMAGE),
+        wish("upgrade"),
+    ],
+    "stop during a replacement": [
+        *FIVE,
+        suffer("machine deleted", 2),
+        run("replace_node", node="kw-2"),
+        lambda user: user.world.add_machine(),
+        wish("stop"),
+        wish("start"),
+    ],
+    "too many nodes during a restart": [*FIVE, run("restart", 7), edit(replicas=6), wish("scale")],
+    "quota without room for a deleted pod": [
+        *FOUR,
+        lambda user: user.set_quota({"requests.memory": "768Mi"}),
+        lambda user: user.world.delete("Pod", "kw-3", "db"),
+    ],
 }
 
 

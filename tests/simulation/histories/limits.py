@@ -160,6 +160,13 @@ class LimitedSandbox(Sandbox):
         status = {"phase": "Pending", "containerStatuses": _build_waiting_status(container, "ErrImagePull")}
         return {**obj, "status": status}
 
+    def events(self, namespace, name):
+        """Also tell of the missing pods, which only a quota can prevent."""
+        missing = [NAMES.pod_name(ordinal) for ordinal in range(self.replicas) if not self._pod(ordinal)]
+        texts = [f"create Pod {pod} in StatefulSet {name} failed error: exceeded quota: team" for pod in missing]
+        failures = [{"reason": "FailedCreate", "message": text} for text in texts if name == NAMES.name]
+        return [*super().events(namespace, name), *failures]
+
     def watch(self, *arguments, timeout, **options):
         """Let waits take few polls."""
         return super().watch(*arguments, timeout=max(timeout, 6), **options)

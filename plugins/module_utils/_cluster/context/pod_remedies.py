@@ -23,6 +23,7 @@ from ..state.store_identity import identity_from_annotations
 from ..state.unfinished_change import POD_OPTIONS, build_undoing_remedy
 from ..state.verdict import Verdict
 from .context import Context
+from .stuck_pods import read_pod_creation_error
 
 _START_FAILURES = (Reason.CONTAINER_CRASH, Reason.CONTAINER_CONFIG, Reason.IMAGE_PULL, Reason.UNSCHEDULABLE)
 
@@ -39,7 +40,9 @@ def list_remedies_after_timeout(ctx: Context, verdict: Verdict) -> list[Remedy]:
     for pod in suspects:
         if remedies := way_back.list_remedies_for_kube_node(observed, pod):
             return remedies
-    return [RUN_AGAIN, *way_back.list_remedies_for_failed_change(observed, verdict.pod)]
+    refusal = read_pod_creation_error(ctx, verdict.pod)
+    retry = Remedy(first=f"Correct the cause: {refusal}.") if refusal else RUN_AGAIN
+    return [retry, *way_back.list_remedies_for_failed_change(observed, verdict.pod)]
 
 
 def list_remedies_for_stuck_pod(ctx: Context, verdict: Verdict, advice: str, log: t.Sequence[str]) -> list[Remedy]:
@@ -62,7 +65,8 @@ def list_remedies_for_stuck_pod(ctx: Context, verdict: Verdict, advice: str, log
     is_replaceable = has_data and len(observed.ready_pods) > 1
     if verdict.never == Reason.UNSCHEDULABLE and is_replaceable and not kube_node_remedies and not ways_back:
         ways_back = [Remedy("replace_node", {"node": pod}, is_decision=True)]  # its volume may be on a lost machine
-    return [*(kube_node_remedies or [Remedy(_choose_playbook(ctx), first=advice)]), *ways_back]
+    playbook = "" if pod in observed.journal.replacing else _choose_playbook(ctx)
+    return [*(kube_node_remedies or [Remedy(playbook, first=advice)]), *ways_back]
 
 
 def _choose_playbook(ctx: Context) -> str:

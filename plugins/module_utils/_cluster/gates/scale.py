@@ -28,8 +28,8 @@ def check_before_scale_in(
     `later_node_ids` are the ids of the nodes that the same run removes after this one. Whether enough nodes remain is
     judged without all of them, so that no run begins which would have to stop half-way.
 
-    An unfinished rollout prevents the removal of a live node, but not of a dead one, because the rollout may be waiting
-    for that very node.
+    An unfinished rollout prevents the removal of a live node, but not of a dead one or of a pod that never joined,
+    because the rollout may be waiting for that very pod.
     """
     gates = disruption.check_before_disruption(observed, health, node_id, pod)
     if health is None or observed.nodes is None:
@@ -55,7 +55,7 @@ def check_before_scale_in(
         disruption.check_replicas_can_move(observed, health, leaving_ids),
         Gate("one_node", str(len(live_ids)), "≤ 1", len(live_ids) <= 1, explanation),
     ]
-    if not is_dead:
+    if node_id is not None and not is_dead:
         gates.append(disruption.check_rollout_finished(observed))
     if leaving_ids:
         total = _check_disk_space(health.bytes_to_move_and_free_bytes(observed, leaving_ids))

@@ -22,7 +22,7 @@ from . import backup_schedule, certificates, objects, rollout, store_place
 from .plan import Plan, add_resume_step, exclude_disallowed_steps
 from .step import Changes, RestartStep, Step
 from .step_kinds import Kind
-from .volumes import lost_volumes, make
+from .volumes import identity, lost_volumes, make
 
 
 def plan_cluster_stop(spec: Spec, observed: Observed) -> Plan:
@@ -33,6 +33,7 @@ def plan_cluster_stop(spec: Spec, observed: Observed) -> Plan:
         return Plan(f"{spec.name}: stopped since {observed.stopped_since}", ())
     title = f"all {pluralize(observed.replicas, 'node')} end together; volumes, certificates and addresses stay"
     steps = (
+        *(identity.plan_store_identity_corrections(spec, observed) if observed.journal.replacing else ()),
         *backup_schedule.plan_schedule_suspension(observed),
         RestartStep(Kind.STOP, spec.name, title=title, operation=OperationName.STOP),
     )

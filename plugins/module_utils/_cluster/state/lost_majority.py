@@ -14,7 +14,7 @@ from .observed import Observed
 from .releases import explain_stuck_upgrade, is_upgrade_stuck
 from .scheduling import GONE
 from .verdict import DONE, Verdict
-from .way_back import list_remedies_for_failed_change, list_remedies_for_kube_node
+from .way_back import build_wait_for_pods, list_remedies_for_failed_change, list_remedies_for_kube_node
 
 # Seconds for which a Kubernetes node must be missing, because some clouds re-register a restarted machine.
 MISSING_NODE_PATIENCE = 10.0
@@ -78,9 +78,7 @@ def list_remedies_for_lost_majority(observed: Observed) -> list[Remedy]:
             return [remedy for remedy in remedies if remedy.playbook != "replace_node"]
         if remedies := list_remedies_for_failed_change(observed, pod):
             return remedies
-    # Deploy waits for the pods, and tells why they are down. Another size or image has to wait until they serve.
-    unchanged = {"image": observed.image, "replicas": observed.replicas} if observed.initialized else {}
-    return [Remedy("deploy", unchanged)] if observed.unready_pods else []
+    return [build_wait_for_pods(observed)] if observed.unready_pods else []
 
 
 def explain_lost_majority(observed: Observed, *, causes_known: bool = False) -> str:

@@ -84,6 +84,11 @@ def build_end_of_maintenance(kube_node: str) -> Remedy:
     return Remedy("maintain_node", {"kubernetes_node": kube_node, "maintenance_state": "ready"})
 
 
+def build_wait_for_pods(observed: Observed) -> Remedy:
+    """Return the run that waits for the pods, and tells why they are down. Another size or image has to wait."""
+    return Remedy("deploy", {"image": observed.image, "replicas": observed.replicas} if observed.initialized else {})
+
+
 def build_replacement_of_store(observed: Observed, pod: str) -> Remedy:
     """Return the remedy that puts a pod's store aside, and gives it an empty one on the same Kubernetes node."""
     variables = {"node": pod, "volumes": "archive"}
@@ -100,6 +105,8 @@ def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
         return [Remedy("replace_node", {"node": pod})]
     if undoing := list_remedies_for_failed_change(observed, pod):
         return undoing
+    if pod not in observed.pods:
+        return [build_wait_for_pods(observed)]
     if observed.nodes is None:  # no pod can be replaced without a majority
         return [Remedy("deploy", first=f"Correct the cause: {explain_pod_outage(observed, pod)}.")]
     return [Remedy(first=f"Bring {pod} back."), build_replacement_of_store(observed, pod)]

@@ -13,6 +13,7 @@ from ...spec.names import LAST_RELEASE, annotations_of
 from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state import store_identity
+from ...state.lost_node import find_replacement_in_journal, serves_with_new_store
 from ...state.observed import Observed
 from ...state.other_database import is_other_database_accepted
 from ...state.releases import format_version, reported_release_of
@@ -29,8 +30,8 @@ def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step
     wrong_records = []
     for ordinal, pod in enumerate(observed.expected_pods() if observed.cluster_id else ()):
         node, store = observed.database_node_of(pod), find_local_volume_or_claim(spec, observed, ordinal)
-        if node is None or store is None or is_retired(store) or pod in observed.journal.replacing:
-            continue  # the replacement itself records it
+        if node is None or store is None or is_retired(store) or _awaits_new_store(observed, pod):
+            continue
         # A pod that is not ready may have a new volume and may not have joined yet. Its address then still belongs to the
         # previous node.
         if not node.is_live or pod not in observed.ready_pods:
@@ -40,7 +41,17 @@ def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step
         if recorded_id != node.id:
             summary = "nothing is recorded" if recorded_id is None else f"but node {recorded_id} is recorded"
             wrong_records.append(f"{pod} has the data of node {node.id}, {summary}")
-    return _plan_record_step(spec, wrong_records)
+    steps = _plan_record_step(spec, wrong_records)
+    # Every run has to do this for a replaced pod, whatever operations it allows.
+    return (
+        [Step(step.kind, title=step.title, local=step.local) for step in steps] if observed.journal.replacing else steps
+    )
+
+
+def _awaits_new_store(observed: Observed, pod: str) -> bool:
+    """Return whether the pod is being replaced, and has not joined yet. Once it has, it may not restart without the record."""
+    replacement = find_replacement_in_journal(observed, pod)
+    return pod in observed.journal.replacing and not (replacement and serves_with_new_store(observed, replacement))
 
 
 def plan_recording_releases(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
