@@ -61,13 +61,15 @@ def plan_recording_releases(spec: Spec, observed: Observed, steps: t.Sequence[St
         return []
     title = f"the volumes note that release {', '.join(sorted({release for _store, release in outdated}))} uses them"
     is_update = all(LAST_RELEASE not in annotations_of(store) for store, _release in outdated)  # before 1.6.0
-    return [replace(step, is_update=is_update) for step in _plan_record_step(spec, [title])]
+    # Every run may correct a note, because a killed upgrade can leave the old one.
+    operation = OperationName.RECONFIGURE if is_update else OperationName.NONE
+    return [replace(step, operation=operation, is_update=is_update) for step in _plan_record_step(spec, [title])]
 
 
 def may_change_release_notes(step: Step) -> bool:
-    """Return whether pods may run another release after the step, or have other volumes or claims."""
+    """Return whether other pods, releases, volumes or claims may serve after the step."""
     traits = (Trait.STARTS_PODS, Trait.STOPS_ALL_PODS, Trait.REFRESHES_STATE)
-    return step.operation != OperationName.REMOVE and any(map(step.has, traits))
+    return step.operation != OperationName.REMOVE and (step.kind is Kind.SETTLE or any(map(step.has, traits)))
 
 
 def find_unrecorded_releases(spec: Spec, observed: Observed) -> list[tuple[Object, str]]:

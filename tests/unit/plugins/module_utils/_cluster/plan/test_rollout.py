@@ -395,7 +395,7 @@ def test_finalize_runs_last_and_only_if_it_is_allowed():
         (upgraded_cluster(), {"operations": ["finalize"]}, ["finalize"], []),
         (upgraded_cluster(journal=JOURNAL), {}, [], []),
         # Other steps run all the same.
-        (replace(upgraded_cluster(), nodes=THIRD_NODE_DEAD), {}, ["settle", "record"], ["finalize"]),
+        (replace(upgraded_cluster(), nodes=THIRD_NODE_DEAD), {}, ["settle"], ["finalize"]),
         (upgraded_cluster(journal=replace(HELD, operation=Operation("reconfigure"))), {}, ["close"], ["finalize"]),
         # After a rollback, the hold is only released.
         (live(journal=HELD), {}, ["release"], []),
