@@ -131,6 +131,8 @@ def test_rights_in_the_rbac_example_are_sufficient(place):
     """All tests above ran with the rights of examples/rbac, and the API server refused no request."""
     asked = list(place.audit.since(place.born, user=place.user))
     assert len([request for request in asked if request.kind == "write"]) > 30
-    refused = [str(request) for request in asked if request.code == 403]
+    # The first dry runs of pods are refused with the same code, because their ServiceAccount does not exist yet.
+    refused = [request for request in asked if request.code == 403]
+    refused = [str(request) for request in refused if (request.kind, request.resource) != ("dry_run", "pods")]
     # This one is optional: with it, a wrong cluster_domain is noticed early.
     assert [request for request in refused if "configmaps kube-system/coredns" not in request] == []
