@@ -236,7 +236,7 @@ sections:
       kaiwudb_resources:
         zh: Kubernetes 格式的容器资源，优先于前两项；空值表示不申请。默认值见 [CPU 和内存](sizing.md#cpu-和内存)。
       kaiwudb_durability:
-        zh: 时序数据[何时落盘](durability.md)：`journal` 和 `sync` 先落盘再确认，`fast` 先确认。新建的生产集群为 `auto`：条件允许时用 `journal`，否则用 `sync`。其他集群为 `fast`。只有切换到 `fast` 或从 `fast` 切出才会触发滚动重启。
+        zh: 时序数据[何时落盘](durability.md)：`journal` 和 `sync` 先落盘再确认，`fast` 先确认。新建的生产集群为 `auto`：条件允许时用 `journal`，否则用 `sync`。其他集群为 `fast`。只有切入或切出 `fast` 才会滚动重启。
       kaiwudb_cache:
         zh: 数据库的 `--cache`：容量（`2GiB`）或内存占比（`.25`、`25%`）。`auto` 为 Pod 内存上限的四分之一；没有上限时按申请值计算，两者都没有时按机器内存计算。试用集群为 `128MiB`，1.4 之前创建的集群保持 `.25`。
       kaiwudb_max_sql_memory:
