@@ -87,7 +87,6 @@ THREE_AT_ONCE = ("-n", "3", "--dist", "worksteal")
 PARTS = (
     marked("volumes", *BY_FILE),
     marked("lost-pods", *BY_FILE),
-    marked("accidents", "-rP", "-n", "2", seconds=5400),
     marked("manual", seconds=3600),
     *(marked(name, *BY_FILE) for name in ("fleets", "security", "rebuild-logins")),
     marked("workers"),
@@ -141,6 +140,7 @@ PARTS = (
     marked("conformance"),
     marked("sql-client", note=REAL),
     marked("move-in", "-s", note=REAL),
+    marked("accidents", "-rP", "-n", "2", seconds=5400),
 )
 
 
