@@ -21,7 +21,7 @@ from tests.support.kind.manual import BLOCK
 
 pytestmark = [
     pytest.mark.thorough,
-    pytest.mark.subjects("manual", "fleets"),
+    pytest.mark.subjects("fleets", "manual"),
     pytest.mark.part("manual"),
     pytest.mark.needs("busybox", "docker"),
 ]
