@@ -215,6 +215,8 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
         # If the last step has just read the cluster, only the journal was written since.
         if not (plan.steps and plan.steps[-1].has(Trait.REFRESHES_STATE)):
             ctx.refresh_observed_state()
+            if operation and task.effect is Effect.CHANGES_CLUSTER:  # a killed run may not have got that far
+                last_release.record_running_releases(ctx)
         range_state = classify_replication_state(ctx.read_health() if ctx.observed.nodes else None, ctx.observed)
     if rollback_cause:
         failure = rollback_cause["msg"]
