@@ -253,6 +253,8 @@ def check_alerts(directory, rules, series, scenario, only=None):
         tests.append({"alertname": rule.name, "eval_time": f"{scenario.minutes}m", "exp_alerts": fired})
         if fired and scenario.not_at is not None:
             tests.append({"alertname": rule.name, "eval_time": f"{scenario.not_at}m", "exp_alerts": []})
+    if scenario.minutes > DAY // 60:  # nobody stops the cluster in these, and fine subqueries take long over days
+        rules = json.loads(json.dumps(rules).replace("[10m:10s]", "[10m:2m]"))
     run_promtool(directory, rules, {"input_series": series, "alert_rule_test": tests})
 
 
