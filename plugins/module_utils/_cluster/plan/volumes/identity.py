@@ -13,7 +13,6 @@ from ...spec.names import LAST_RELEASE, annotations_of
 from ...spec.operation_names import OperationName
 from ...spec.spec import Spec
 from ...state import store_identity
-from ...state.lost_node import find_replacement_in_journal, serves_with_new_store
 from ...state.observed import Observed
 from ...state.other_database import is_other_database_accepted
 from ...state.releases import format_version, reported_release_of
@@ -50,8 +49,12 @@ def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step
 
 def _awaits_new_store(observed: Observed, pod: str) -> bool:
     """Return whether the pod is being replaced, and has not joined yet. Once it has, it may not restart without the record."""
-    replacement = find_replacement_in_journal(observed, pod)
-    return pod in observed.journal.replacing and not (replacement and serves_with_new_store(observed, replacement))
+    if pod not in observed.journal.replacing:
+        return False
+    from ...state import lost_node  # a settled run does not need it
+
+    replacement = lost_node.find_replacement_in_journal(observed, pod)
+    return not (replacement and lost_node.serves_with_new_store(observed, replacement))
 
 
 def plan_recording_releases(spec: Spec, observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
