@@ -326,7 +326,7 @@ def test_change_of_an_immutable_option_is_refused_without_a_write(created, clust
     assert [node["pod"] for node in shown["nodes"]] == ["kw-0", "kw-1", "kw-2"] and "initialize" in shown["drift"]
     assert [volume["kubernetes_node"] for volume in shown["volumes"]] == ["w1", "w2", "w3"]
     removal = cluster(check=True, state="absent", confirm="kw", volumes="delete")
-    parts = ("statefulset", "claims", "objects", "volumes", "journal")
+    parts = ("statefulset", "claims", "volumes", "objects", "journal")
     assert removal["steps"] == [f"remove/{part}" for part in parts], removal
     assert describe_writes(sent()) == []
 
