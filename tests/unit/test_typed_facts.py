@@ -57,7 +57,8 @@ def is_forbidden_call(call):
 
 
 def is_forbidden_comparison(comparison):
-    left, right = comparison.left, comparison.comparators[0]
+    left = comparison.left
+    right = comparison.comparators[0]
     if is_text(left):
         return isinstance(comparison.ops[0], (ast.In, ast.NotIn)) and name_field(right) in OWN_TEXTS
     is_operation_name = name_field(left) == "name" and ast.unparse(left).endswith("operation.name")

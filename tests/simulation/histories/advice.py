@@ -69,7 +69,9 @@ class User:
     """Attributes: `working` is the last inventory that worked, and `diary` all that has happened."""
 
     def __init__(self, site, storage, choose=lambda remedies: remedies[0]):
-        self.site, self.world, self.choose = site, site.client, choose
+        self.site = site
+        self.world = site.client
+        self.choose = choose
         self.inventory = {**site.defaults(storage), "security": "insecure", "replicas": 3, "wait_timeout": 30}
         del self.inventory["resources"]
         self.inventory["memory"] = "256Mi"
@@ -266,7 +268,8 @@ class History:
         self.random = random.Random(seed)
         storage = self.random.choice(["local", "dynamic"])
         self.user = User(site, storage, self.random.choice([lambda remedies: remedies[0], self.random.choice]))
-        self.site, self.world = site, site.client
+        self.site = site
+        self.world = site.client
 
     def live(self):
         user = self.user
