@@ -45,5 +45,5 @@ jobs:
         if: github.event_name == 'push' || github.event_name == 'schedule'
         run: |
           # The daily run fails for a lost cluster, instead of creating an empty one.
-          if [ "$GITHUB_EVENT_NAME" = schedule ]; then daily="-e kaiwudb_operations=reconfigure,scale_out,scale_in,upgrade"; fi
-          if [ -s changed ]; then ansible-playbook -i clusters.yml --limit @changed kaiwudb.kubernetes.rollout $daily; fi
+          if [ "$GITHUB_EVENT_NAME" = schedule ]; then set -- -e kaiwudb_operations=reconfigure,scale_out,scale_in,upgrade; fi
+          if [ -s changed ]; then ansible-playbook -i clusters.yml --limit @changed kaiwudb.kubernetes.rollout "$@"; fi
