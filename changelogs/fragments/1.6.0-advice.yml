@@ -10,3 +10,4 @@ bugfixes:
   - After a scale out failed beside pods that a wrong option keeps down, ``deploy`` with the corrected option restarts them, instead of waiting for them.
   - A pod that joined after its replacement had stopped could fail to start again after ``upgrade`` or ``stop``. These runs now write its start mode first.
   - A pod that never joined can be scaled in during an unfinished rollout.
+  - An upgrade that began while no node answered, and that has not reached every pod, can be undone.

@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy import Remedy
 
 from tests.simulation.histories.advice import BadAdvice, Command, User, live_history, read_operations
-from tests.simulation.histories.limits import LimitedSite
+from tests.simulation.histories.limits import MISSING_IMAGE, LimitedSite
 from tests.support.cluster.living_world import BROKEN
 
 OLD_IMAGE = "kwdb/kwdb:3.2.1"
@@ -180,6 +180,30 @@ STORIES = {
         *FOUR,
         lambda user: user.set_quota({"requests.memory": "768Mi"}),
         lambda user: user.world.delete("Pod", "kw-3", "db"),
+    ],
+    "fewer nodes and a crashing option at start": [
+        *FOUR,
+        run("stop"),
+        edit(replicas=3, env={"CRASH": "yes"}),
+        run("deploy"),
+        run("start"),
+        edit(env=None),
+        wish("deploy", forget="env"),
+    ],
+    "change that is undone beside a deleted machine": [
+        *THREE,
+        suffer("machine deleted", 2),
+        edit(env={"CRASH": "yes"}),
+        wish("deploy"),
+    ],
+    "missing image while no node answers": [
+        *THREE,
+        run("stop"),
+        edit(memory="1Ti"),
+        run("deploy"),
+        run("start"),
+        edit(memory="256Mi", image=MISSING_IMAGE),
+        wish("upgrade"),
     ],
 }
 

@@ -90,6 +90,8 @@ class User:
             self.fail("rows are lost")
         if outcome and command == Command("deploy") and self.world.do_all_pods_serve():
             self.working = dict(self.inventory)
+        if outcome and command.playbook in ("upgrade", "rollout") and self.world.do_all_pods_serve():
+            self.working["image"] = self.site.options_in_force()["image"]
         return outcome
 
     def _run_playbook(self, playbook, variables, kill_at):

@@ -40,6 +40,8 @@ def list_remedies_after_timeout(ctx: Context, verdict: Verdict) -> list[Remedy]:
     for pod in suspects:
         if remedies := way_back.list_remedies_for_kube_node(observed, pod):
             return remedies
+    if not verdict.pod and observed.nodes is not None and observed.unready_pods:  # the ranges wait for its replicas
+        return way_back.list_remedies_for_down_pod(observed, observed.unready_pods[0])
     refusal = read_pod_creation_error(ctx, verdict.pod)
     retry = Remedy(first=f"Correct the cause: {refusal}.") if refusal else RUN_AGAIN
     return [retry, *way_back.list_remedies_for_failed_change(observed, verdict.pod)]

@@ -139,7 +139,9 @@ def plan_cluster(
         zones="" if volumes_only else foresee_zone_loss(spec, observed, volume_rows, kube_nodes),
         warnings=tuple(_list_warnings(spec, observed, profile, steps, kube_nodes, volumes_only)),
     )
-    plan = exclude_disallowed_steps(add_resume_step(spec, observed, plan), spec, is_degraded=_is_degraded(observed))
+    plan = add_resume_step(spec, observed, plan)
+    frozen_size = 0 if early_removals else _find_frozen_size(spec, observed)
+    plan = exclude_disallowed_steps(plan, spec, is_degraded=_is_degraded(observed), frozen_size=frozen_size)
     plan = _refuse_or_warn_of_risks(spec, observed, plan, switch, sql_changes)
     return _add_last_waits_and_headline(spec, observed, plan, held_steps, volumes_only)
 
@@ -147,6 +149,12 @@ def plan_cluster(
 def _is_degraded(observed: Observed) -> bool:
     is_node_missing = any(node.is_decommissioning or not node.is_up for node in observed.member_nodes())
     return observed.initialized and (is_node_missing or bool(observed.unready_pods))
+
+
+def _find_frozen_size(spec: Spec, observed: Observed) -> int:
+    """Return the number of nodes if a staying pod is down, so that the gates let no other leave; otherwise 0."""
+    is_staying_pod_down = set(observed.expected_pods()[: spec.replicas]).intersection(observed.unready_pods)
+    return observed.replicas if observed.initialized and is_staying_pod_down else 0
 
 
 def _plan_repairs(spec: Spec, observed: Observed, profile: Profile, changes: Changes) -> list[Step]:

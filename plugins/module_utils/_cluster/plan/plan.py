@@ -18,7 +18,7 @@ from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.pause import build_pause_refusal
 from . import kept_options
-from .step import Changes, Step, VolumeStep, name_changed_object, select_changes_of_objects
+from .step import Changes, RestartStep, Step, VolumeStep, name_changed_object, select_changes_of_objects
 from .step_kinds import Kind, Trait
 
 if t.TYPE_CHECKING:
@@ -176,11 +176,12 @@ def playbook_for_operation(operation: OperationName) -> str:
     return next((name for name, allowed in OPERATIONS_BY_PLAYBOOK.items() if operation in allowed), "deploy")
 
 
-def exclude_disallowed_steps(plan: Plan, spec: Spec, *, is_degraded: bool = False) -> Plan:
+def exclude_disallowed_steps(plan: Plan, spec: Spec, *, is_degraded: bool = False, frozen_size: int = 0) -> Plan:
     """Return the plan without the steps that option `operations` does not allow. These are listed as remaining steps.
 
     Raise Refusal if the user asked for one of them in this run, or for a step that depends on one. With the option
-    `defer`, nothing counts as asked for. `is_degraded` says whether a node is down or leaving.
+    `defer`, nothing counts as asked for. `is_degraded` says whether a node is down or leaving. `frozen_size` is
+    the number of nodes if none can leave because a staying one is down; otherwise 0.
     """
     disallowed_steps = [step for step in plan.steps if step.operation and step.operation not in spec.operations]
     if not disallowed_steps:
@@ -188,6 +189,11 @@ def exclude_disallowed_steps(plan: Plan, spec: Spec, *, is_degraded: bool = Fals
     requested_steps = [] if spec.defer else [step for step in plan.steps if step.requested]
     build_remedy = partial(_build_remedy_for_steps, spec, is_degraded=is_degraded)
     if requested_step := next((step for step in disallowed_steps if step in requested_steps), None):
+        restarts = [step for step in requested_steps if isinstance(step, RestartStep)]
+        if frozen_size > spec.replicas and restarts:  # they may bring the pod back
+            repair = build_remedy(restarts)
+            repair = replace(repair, variables={**repair.variables, "replicas": frozen_size})
+            raise _build_disallowed_step_refusal(spec, requested_step, repair, is_preparation=True)
         raise _build_disallowed_step_refusal(spec, requested_step, build_remedy(requested_steps))
     for step in plan.steps:
         # An example is the end of an interrupted scale in: without it, the new pod would use the old node's data.
@@ -235,11 +241,13 @@ def _build_remedy_for_steps(spec: Spec, steps: t.Sequence[Step], *, is_degraded:
     )
 
 
-def _build_disallowed_step_refusal(spec: Spec, step: Step, remedy: Remedy) -> Refusal:
+def _build_disallowed_step_refusal(spec: Spec, step: Step, remedy: Remedy, *, is_preparation: bool = False) -> Refusal:
     explanation = f"{step.id} is needed, but this run is limited to the operations {', '.join(spec.operations)}"
     playbook = remedy.playbook
     if operations := remedy.variables.get("operations"):
         playbook += f" with kaiwudb_operations={operations}"
+    if is_preparation:
+        playbook += f" with kaiwudb_replicas={remedy.variables['replicas']} first: no node can leave while one is down"
     advice = (
         f"If you want this change, run playbook {playbook}. If not, correct the inventory ({step.title}). In your own "
         f"play, use the role cluster, with {step.operation} in {user_option_name('operations')}."

@@ -85,7 +85,7 @@ def build_end_of_maintenance(kube_node: str) -> Remedy:
 
 
 def build_wait_for_pods(observed: Observed) -> Remedy:
-    """Return the run that waits for the pods, and tells why they are down. Another size or image has to wait."""
+    """Return the run that updates and awaits the pods, or tells why they are down. Another size or image has to wait."""
     return Remedy("deploy", {"image": observed.image, "replicas": observed.replicas} if observed.initialized else {})
 
 
@@ -105,7 +105,8 @@ def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
         return [Remedy("replace_node", {"node": pod})]
     if undoing := list_remedies_for_failed_change(observed, pod):
         return undoing
-    if pod not in observed.pods:
+    are_most_down = len(observed.unready_pods) * 2 > observed.replicas
+    if pod not in observed.pods or (are_most_down and not has_newest_template(observed, observed.pods[pod])):
         return [build_wait_for_pods(observed)]
     if observed.nodes is None:  # no pod can be replaced without a majority
         return [Remedy("deploy", first=f"Correct the cause: {explain_pod_outage(observed, pod)}.")]

@@ -138,10 +138,18 @@ def check_version_change_allowed(ctx: Context, step: RestartStep) -> list[Gate]:
     return gates
 
 
+def _undoes_partial_upgrade(ctx: Context) -> bool:
+    """Return whether the run returns to an image that a pod still has. The cluster version only rises without one."""
+    is_origin = ctx.observed.journal.operation.origin.get("image") == ctx.spec.image
+    return is_origin and ctx.spec.image in releases.images_by_pod(ctx.observed).values()
+
+
 def _check_cluster_version_supported(ctx: Context, max_version: str) -> Gate:
     """Return the gate that refuses a downgrade if the cluster version is higher than the older release supports."""
     support, limit = f"{ctx.spec.image} only supports cluster versions up to {max_version}", f"≤ {max_version}"
     version = ctx.engine.read_setting("version") if ctx.observed.nodes else ""
+    if not version and _undoes_partial_upgrade(ctx):
+        return Gate("version_path", "cluster version as before the upgrade", limit, True)
     if not version:
         cause = f"No node answers, so the cluster version is not known, and {support}. Start a node, then run again."
         return Gate("version_path", "cluster version unknown, no node answers", limit, False, cause)
