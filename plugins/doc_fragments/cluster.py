@@ -604,6 +604,7 @@ options:
         a snapshot, removes the cluster, opens an insecure one to the outside, or shortens the C(retentions) of
         a database.
       - To accept a new database that has taken the place of the recorded one, give the id of the new database.
+        If you have moved the store to another directory of its volume, give the cluster's id.
       - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
         To shorten the C(retentions) of one database, you can also give the name of this database.
     type: str
@@ -846,6 +847,7 @@ options:
         a snapshot, removes the cluster, opens an insecure one to the outside, or shortens the C(retentions) of
         a database.
       - To accept a new database that has taken the place of the recorded one, give the id of the new database.
+        If you have moved the store to another directory of its volume, give the cluster's id.
       - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
         To shorten the C(retentions) of one database, you can also give the name of this database.
     type: str

@@ -52,10 +52,17 @@ class KindScene:
                 affinity = bind_to_node(pod["spec"]["nodeName"])
                 self.place.patch("persistentvolume", volume, {"spec": {"nodeAffinity": affinity}})
 
+    def _list_arguments(self, playbook, options):
+        variables = {f"kaiwudb_{name}": value for name, value in (self.inventory | options).items()}
+        return ["-i", self.place.inventory({NAME: variables}), f"kaiwudb.kubernetes.{playbook}"]
+
+    def read_output(self, playbook, **options):
+        """Return the output of a playbook that has to succeed."""
+        return self.place.playbook(*self._list_arguments(playbook, options))
+
     def play(self, playbook, **options):
         """Return the output of a playbook that fails, and "" if it succeeds."""
-        variables = {f"kaiwudb_{name}": value for name, value in (self.inventory | options).items()}
-        command = ["ansible-playbook", "-i", self.place.inventory({NAME: variables}), f"kaiwudb.kubernetes.{playbook}"]
+        command = ["ansible-playbook", *self._list_arguments(playbook, options)]
         done = subprocess.run(
             command, env=self.place.environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
         )
@@ -130,6 +137,14 @@ def test_printed_commands_rescue_a_claim_and_an_empty_successor_is_noticed(tmp_p
         scene.delete_pods()
         until("the pod serves on a new volume", lambda: place.ready(NAME, 1), 300)
         assert "ANOTHER DATABASE" in scene.run_status()
+        (tmp_path / "migrations").mkdir()
+        (tmp_path / "migrations/V1__notes.sql").write_text("CREATE TABLE notes (id INT8 PRIMARY KEY);")
+        backups = str(tmp_path / "backups")
+        assert "ANOTHER DATABASE" in scene.read_output("migrate", migrations=str(tmp_path / "migrations"))
+        assert "ANOTHER DATABASE" in scene.read_output("backup", backup_location=backups)
+        assert "ANOTHER DATABASE" in scene.read_output(
+            "restore", backup_location=backups, restore_tables={"defaultdb.notes": "defaultdb.copy"}
+        )
         new_id = place.refused(NAME, "cluster_id", **scene.inventory).data["remedies"][-1]["variables"]
         assert not scene.play("deploy", confirm=new_id["kaiwudb_confirm"])
         assert not scene.run_status()

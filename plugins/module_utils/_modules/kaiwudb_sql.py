@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._cluster.context.guard import Guard, warn_of_change_during_pause
+from .._cluster.context.guard import Guard, warn_of_change_during_pause, warn_of_other_database
 from .._cluster.spec.names import Names
 from .._cluster.state.no_cluster import refuse_missing_or_stopped_cluster
 from .._common.call import ModuleCall
@@ -311,6 +311,8 @@ def _migrate(module: AnsibleModule, params: dict[str, Any], call: ModuleCall) ->
         return StatementRequest(statements, None, None, params["single_transaction"], collector=RowCollector(0))
 
     open_session = partial(open_admin_session, client, names, pods, login, params["statement_timeout"])
+    with open_session() as session:
+        warn_of_other_database(client, names, session.read_text_rows, module.warn)
     run = MigrationRun(History(login.database), open_session, build_request, Guard(client, names, call), call, baseline)
     return run.migrate(folder) | {"server": client.server}
 

@@ -18,7 +18,7 @@ from .._backup.restoring.limits import NO_LIMITS, Limits
 from .._backup.restoring.restore import RestoreResult, format_not_restored_warnings, restore_backup
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers
-from .._cluster.context.guard import Guard
+from .._cluster.context.guard import Guard, warn_of_other_database
 from .._cluster.spec.names import PROVED, Names, has_cluster_labels
 from .._cluster.state.journal import Journal
 from .._common.errors import Reason, Refusal, TaskError
@@ -50,6 +50,7 @@ def restore(
     plan = replace(choice.plan_restore(location, backup, databases, tables, task.options.include), limits=limits)
     open_session = task.connect(names)
     with RetryingSession(open_session) as session:
+        warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
     with task.protect(backup):

@@ -23,7 +23,9 @@ from ..._common.errors import Reason, TaskError
 from ..._common.log import log_ignored_error, suppress
 from ..._kube.client import Client
 from ..._kube.errors import KubeError, suppress_http_status
+from ..._sql.errors import SqlError
 from ..spec.names import Names
+from ..state.journal import Journal
 from ..state.pause import build_pause_refusal, find_who_paused
 from .lock import Lock, refuse_foreign_lease
 
@@ -136,6 +138,22 @@ def warn_of_change_during_pause(client: Client, names: Names, warn: t.Callable[[
     with suppress(KubeError):
         if paused_by := _read_pause(client, names):
             warn(f"{names.name} is paused ({paused_by}), but a pause does not stop SQL statements.")
+
+
+def warn_of_other_database(
+    client: Client,
+    names: Names,
+    query: t.Callable[[str], t.Sequence[t.Mapping[str, str | None]]],
+    warn: t.Callable[[str], None],
+) -> None:
+    """Warn if `query` reaches another database than the recorded one. This is for runs without a plan, and never fails."""
+    with suppress(KubeError, SqlError, TaskError):
+        recorded_id = Journal.from_configmap(client.get("ConfigMap", names.journal, names.namespace)).cluster_id
+        if recorded_id and query("SELECT kwdb_internal.cluster_id()::STRING AS id")[0]["id"] != recorded_id:
+            warn(
+                f"{names.name}: the pods serve ANOTHER DATABASE than the recorded one, {recorded_id}. "
+                "Playbook status tells where the old data may still be."
+            )
 
 
 def _read_pause(client: Client, names: Names) -> str:

@@ -33,7 +33,8 @@ def refuse_template_without_store(spec: Spec, observed: Observed) -> None:
     )
     places = list_data_places(template)
     former_places = list_data_places(present)
-    if not observed.initialized or not places or not former_places or spec.confirm == spec.name:
+    confirmation = observed.cluster_id or spec.name  # inventories contain the name
+    if not observed.initialized or not places or not former_places or spec.confirm == confirmation:
         return
     if places != former_places:
         option = "extra_args" if "extra_args" in changed_template_options(spec, observed) else "pod_overrides"
@@ -42,7 +43,7 @@ def refuse_template_without_store(spec: Spec, observed: Observed) -> None:
             f"database would look for it in {' and '.join(map(str, places))}",
             Reason.INVALID_OPTION,
             "Keep --ts-store and the mounts as they are, with their subPath. If the data is in the new place, confirm "
-            f"with {user_option_name('confirm')}={spec.name}.",
+            f"with {user_option_name('confirm')}={confirmation}.",
             option=option,
             resumable=False,
         )

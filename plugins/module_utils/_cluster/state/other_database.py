@@ -54,7 +54,7 @@ def describe_other_database(observed: Observed) -> str:
     )
 
 
-def list_ways_on(observed: Observed) -> tuple[Remedy, Remedy, Remedy]:
+def list_other_database_remedies(observed: Observed) -> tuple[Remedy, Remedy, Remedy]:
     """Return the remedies: the old store, the removal before a rebuild, and the acceptance of the new database."""
     removal = {"confirm": observed.names.name, "volumes": "archive", "deletion_protection": False}
     return (
@@ -64,8 +64,8 @@ def list_ways_on(observed: Observed) -> tuple[Remedy, Remedy, Remedy]:
     )
 
 
-def describe_ways_on(observed: Observed) -> str:
-    old_store, removal, acceptance = list_ways_on(observed)
+def describe_other_database_remedies(observed: Observed) -> str:
+    old_store, removal, acceptance = list_other_database_remedies(observed)
     old_backups = {"restore_cluster": f"{observed.names.name}-{observed.cluster_id[:8]}"} if observed.cluster_id else {}
     rebuild = Remedy("rebuild", old_backups)
     return (
@@ -81,7 +81,7 @@ def refuse_other_database(spec: Spec, observed: Observed) -> None:
         raise Refusal(
             describe_other_database(observed),
             Reason.CLUSTER_ID,
-            describe_ways_on(observed),
-            remedies=list_ways_on(observed),
+            describe_other_database_remedies(observed),
+            remedies=list_other_database_remedies(observed),
             resumable=False,
         )

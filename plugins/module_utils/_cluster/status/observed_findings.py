@@ -58,7 +58,7 @@ def _build_hint(kind: FindingKind, text: str) -> Finding:
 
 def _find_other_database(observed: Observed) -> t.Iterator[Finding]:
     if other_database.serves_other_database(observed):
-        remedies = other_database.list_ways_on(observed)
+        remedies = other_database.list_other_database_remedies(observed)
         yield Finding(FindingKind.OTHER_DATABASE, State.BAD, facts={"id": observed.served_id}, remedies=remedies)
 
 

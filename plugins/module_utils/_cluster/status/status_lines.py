@@ -82,7 +82,7 @@ def _format_other_database(observed: Observed) -> list[str]:
         return []
     return [
         f"  DANGER   {other_database.describe_other_database(observed)}.",
-        f"           {other_database.describe_ways_on(observed)}",
+        f"           {other_database.describe_other_database_remedies(observed)}",
     ]
 
 

@@ -54,11 +54,13 @@ def plan_old_data_removal(
         raise _build_old_data_refusal(volume_or_claim, pod, is_foreign, former_node)
     identity = store_identity.identity_from_annotations(volume_or_claim)
     if local:
-        kind, title = Kind.REUSE, f"{policy} {identity or 'the old store'} on {kube_node_of(volume_or_claim)}"
+        kind = Kind.REUSE
+        title = f"{policy} {identity or 'the old store'} on {kube_node_of(volume_or_claim)}"
         title += ", as was begun" if is_wipe_unfinished else ""
     else:
         claim_name = volume_or_claim["metadata"]["name"]
-        kind, title = Kind.DROP, f"{policy} claim {claim_name}, {identity or 'the data of a node that left'}"
+        kind = Kind.DROP
+        title = f"{policy} claim {claim_name}, {identity or 'the data of a node that left'}"
     node_id = former_node.id if former_node else None
     return OldStoreStep(kind, pod, title=title, operation=operation, policy=policy, decommissioned_id=node_id)
 

@@ -138,9 +138,8 @@ def plan_larger_claims(spec: Spec, observed: Observed, can_expand_volumes: bool,
         if can_expand_volumes and not local:
             small_sizes.append(former_size)
             continue
-        kind, summary = Kind.RENEW, _EMPTY_VOLUME
-        if local:
-            kind, summary = Kind.REBIND, "a new claim for the same volume and data"
+        kind = Kind.REBIND if local else Kind.RENEW
+        summary = "a new claim for the same volume and data" if local else _EMPTY_VOLUME
         title = f"{former_size} → {spec.storage_size}, with {summary}"
         steps.append(
             Step(

@@ -113,6 +113,13 @@ def _run_directory_pods(
     return {pods[name]: message for name, message in messages.items()}
 
 
+def describe_archive(ctx: Context, directory: DataDirectory) -> str:
+    """Return where the data of an archived directory is. Only the helper pod knows whether it is a mount point."""
+    suffix = _archive_suffix(ctx, directory)
+    inside = f"{directory.path}/{ARCHIVE_DIRECTORY}/{suffix}"
+    return f"archived on {directory.node} as {directory.path}.{suffix} (of a mount point: {inside})"
+
+
 def _archive_suffix(ctx: Context, directory: DataDirectory) -> str:
     """Return the timestamp for an archive's name: when its node left the cluster, or else when the operation began.
 

@@ -21,7 +21,7 @@ from ..objects import set_annotations, wait_until_deleted
 from ..part import Part
 from .binding import read_claim, read_volume
 from .claims import delete_claims, retain_provisioned_volume
-from .directories import DataDirectory, run_script_in_directories
+from .directories import DataDirectory, describe_archive, run_script_in_directories
 from .wipe import erase_data_of_claims
 
 
@@ -63,6 +63,8 @@ def delete_local_volumes(
     delete_claims(ctx, bound, step_id)
     if policy == "archive":
         run_script_in_directories(ctx, directories, policy, step_id)
+        for directory in directories:
+            ctx.report_progress(describe_archive(ctx, directory))
     names = [ctx.observed.volume_name(ordinal) for ordinal in ordinals]
     deleted = [name for name in names if delete_by_name(ctx, "PersistentVolume", name)]
     wait_until_deleted(ctx, "PersistentVolume", deleted, step_id)  # a new volume may get the same name

@@ -89,8 +89,8 @@ def test_options_that_lose_the_store_or_open_it_twice_are_refused_even_if_confir
 def test_store_moves_within_its_volume_only_if_confirmed(before, after):
     state = live(options=spec(**before))
     with refused("invalid_option", "would look for it", option=next(iter(after))):
-        plan(state, confirm="other", **after)
-    assert plan(state, confirm="kw", **after).steps
+        plan(state, confirm="kw", **after)
+    assert plan(state, confirm=state.cluster_id, **after).steps
 
 
 def test_stopped_cluster_keeps_its_store_too():
