@@ -12,10 +12,12 @@ import re
 from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.dashboard import PANELS
 
 from tests.lab.apiserver.custom_kinds import PROMETHEUS_OPERATOR, custom_kinds
 from tests.support.kind.kindlab import admin_kubeconfig, kubectl, until
-from tests.support.prometheus import monitoring, run_prometheus
+from tests.support.prometheus import run_prometheus
 
 pytestmark = [
     pytest.mark.thorough,
@@ -144,7 +146,7 @@ def test_prometheus_scrapes_every_database_node_once_monitoring_is_enabled(opera
         instances = {item["metric"]["instance"] for item in prometheus.query(known)}
         assert way == "annotations" or instances == set(before)
         place.sql(NAME, "SELECT 1")
-        texts = [text for panel in monitoring.PANELS for text in panel.queries if "BACKUP" not in text]
+        texts = [text for panel in PANELS for text in panel.queries if "BACKUP" not in text]
         queries = [monitoring.fill_query_placeholders(text, place.namespace, NAME) for text in texts]
         until("every panel has figures", lambda: all(map(prometheus.query, queries)), 60)
     place.assert_settled(NAME)

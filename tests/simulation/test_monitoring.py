@@ -11,6 +11,13 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.remove import plan_removal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.alerts import ALERTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.dashboard import (
+    PANELS,
+    build_dashboard,
+    calculate_panel_position,
+    format_dashboard_json,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import KEPT_BY_ARGO
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 
@@ -63,7 +70,7 @@ def test_deploy_repairs_edited_monitoring_objects_and_shows_the_difference(world
     result = run_once(world)
     assert "PrometheusRule/kw spec.groups[0].rules[0].for: 9h\n" in result["diff"]["before"]
     assert len(result["diff"]["after"]) < 1000  # the text of the dashboard is not shown
-    assert world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] == monitoring.ALERTS[0].wait
+    assert world["PrometheusRule/kw"]["spec"]["groups"][0]["rules"][0]["for"] == ALERTS[0].wait
     assert list(world["ConfigMap/kw-dashboard"]["data"]) == ["mine.json", "kaiwudb.db.kw.json"]
     assert list_monitoring_objects(world) == OBJECTS
 
@@ -139,14 +146,14 @@ def test_run_with_monitoring_adds_monitoring_labels_to_each_object_that_it_creat
 
 
 def test_each_cluster_has_a_dashboard_with_a_unique_uid():
-    made = [monitoring.build_dashboard(*which) for which in (("db", "kw"), ("db", "kw2"), ("db2", "kw"), ())]
+    made = [build_dashboard(*which) for which in (("db", "kw"), ("db", "kw2"), ("db2", "kw"), ())]
     assert len({item["uid"] for item in made}) == 4
     assert max(len(item["uid"]) for item in made) <= 40
-    assert json.loads(monitoring.format_dashboard_json("db", "kw")) == made[0]
+    assert json.loads(format_dashboard_json("db", "kw")) == made[0]
 
 
 def test_dashboard_panels_fill_their_rows_without_overlap():
-    places = [monitoring.calculate_panel_position(index) for index in range(len(monitoring.PANELS))]
+    places = [calculate_panel_position(index) for index in range(len(PANELS))]
     rows = {place["y"]: [other for other in places if other["y"] == place["y"]] for place in places}
     for row in rows.values():
         ends = [0, *(place["x"] + place["w"] for place in row)]

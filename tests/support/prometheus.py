@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.alerts import build_alert_rules
 
 from tests.support.background import running
 from tests.support.local_cluster import reserve_port, until
@@ -36,7 +36,7 @@ def run_prometheus(directory: Path, *jobs: Mapping[str, Any], short_wait: str = 
     """
     directory.mkdir()
     rules, config = directory / "rules.yml", directory / "prometheus.yml"
-    alerts = monitoring.build_alert_rules(NAMESPACE, NAME)
+    alerts = build_alert_rules(NAMESPACE, NAME)
     for rule in alerts["groups"][0]["rules"]:
         if short_wait and rule["for"] == "5m":
             rule["for"] = short_wait

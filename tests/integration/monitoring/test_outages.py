@@ -9,15 +9,17 @@ from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.dashboard import PANELS
 
 from tests.support.background import serving
 from tests.support.local_cluster import Cluster, until
-from tests.support.prometheus import NAME, NAMESPACE, Prometheus, monitoring, run_prometheus, target_labels
+from tests.support.prometheus import NAME, NAMESPACE, Prometheus, run_prometheus, target_labels
 
 pytestmark = [pytest.mark.thorough, pytest.mark.subjects("monitoring"), pytest.mark.needs("prometheus")]
 
 DOWN, NO_MAJORITY, NODE_DOWN = "KaiwuDBDown", "KaiwuDBRangesUnavailable", "KaiwuDBNodeDown"
-TILES = [text for panel in monitoring.PANELS if panel.stat for text in panel.queries]
+TILES = [text for panel in PANELS if panel.stat for text in panel.queries]
 
 
 @dataclass

@@ -5,9 +5,12 @@
 import re
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.alerts import ALERTS
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.dashboard import PANELS
 
 from tests.support.local_cluster import Cluster, until
-from tests.support.prometheus import NAME, NAMESPACE, monitoring, run_prometheus, target_labels
+from tests.support.prometheus import NAME, NAMESPACE, run_prometheus, target_labels
 
 pytestmark = [pytest.mark.subjects("monitoring"), pytest.mark.needs("prometheus")]
 
@@ -35,7 +38,7 @@ def prometheus(kwbase, tmp_path_factory):
 
 
 # The age of backups comes from Kubernetes; test_rules.py checks it.
-QUERIES = [(panel.title, text) for panel in monitoring.PANELS for text in panel.queries if "BACKUP" not in text]
+QUERIES = [(panel.title, text) for panel in PANELS for text in panel.queries if "BACKUP" not in text]
 
 
 @pytest.mark.parametrize(("title", "text"), QUERIES)
@@ -44,7 +47,7 @@ def test_every_dashboard_panel_has_data(prometheus, title, text):
     assert found and all(item["value"][1] not in ("NaN", "+Inf", "-Inf") for item in found), found
 
 
-@pytest.mark.parametrize("alert", monitoring.ALERTS, ids=lambda alert: alert.name)
+@pytest.mark.parametrize("alert", ALERTS, ids=lambda alert: alert.name)
 def test_database_exports_every_metric_that_an_alert_uses(prometheus, alert):
     rules = {item["name"]: item for item in prometheus.ask("rules")["groups"][0]["rules"]}
     rule = rules[alert.name]

@@ -9,9 +9,12 @@ import json
 from dataclasses import dataclass
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec import monitoring
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.alerts import ALERTS, build_alert_rules
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.dashboard import PANELS
 
 from tests.support.background import output_of
-from tests.support.prometheus import CLUSTER, NAME, NAMESPACE, monitoring, target_labels
+from tests.support.prometheus import CLUSTER, NAME, NAMESPACE, target_labels
 
 pytestmark = [pytest.mark.subjects("monitoring"), pytest.mark.needs("promtool")]
 
@@ -244,7 +247,7 @@ def build_series(scenario):
 def check_alerts(directory, rules, series, scenario, only=None):
     """Check with promtool that exactly the scenario's alerts fire. `only` is the name of the one alert to look at."""
     tests, fires = [], {name: (labels, summary) for name, labels, summary in scenario.fires}
-    for rule in (rule for rule in monitoring.ALERTS if only in (None, rule.name)):
+    for rule in (rule for rule in ALERTS if only in (None, rule.name)):
         fired = []
         if rule.name in fires:
             labels, summary = fires[rule.name]
@@ -269,12 +272,12 @@ def run_promtool(directory, rules, test):
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_each_scenario_fires_exactly_the_expected_alerts(name, tmp_path):
     scenario = SCENARIOS[name]
-    check_alerts(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), build_series(scenario), scenario)
+    check_alerts(tmp_path, build_alert_rules(NAMESPACE, NAME), build_series(scenario), scenario)
 
 
 def test_every_alert_is_covered_by_a_test_scenario():
     fired = {name for scenario in SCENARIOS.values() for name, _labels, _summary in scenario.fires}
-    assert fired == {rule.name for rule in monitoring.ALERTS}
+    assert fired == {rule.name for rule in ALERTS}
 
 
 def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path):
@@ -285,7 +288,7 @@ def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path):
     name = "KaiwuDBRangesUnavailable"
     theirs = (name, {**CLUSTER, "namespace": "other"}, "orders in other: 9 ranges have lost their majority")
     series = build_series(SCENARIOS["healthy"])
-    check_alerts(tmp_path, monitoring.build_alert_rules(), series, Scenario({}, 2, [theirs]), name)
+    check_alerts(tmp_path, build_alert_rules(), series, Scenario({}, 2, [theirs]), name)
 
 
 @pytest.mark.parametrize(
@@ -302,7 +305,7 @@ def test_alert_from_the_shared_rule_file_names_the_affected_cluster(tmp_path):
 )
 def test_shared_rule_file_remembers_a_cluster_whose_targets_vanish(tmp_path, changes, minutes, fires):
     scenario = Scenario(changes, minutes, fires)
-    check_alerts(tmp_path, monitoring.build_alert_rules(), build_series(scenario), scenario, "KaiwuDBDown")
+    check_alerts(tmp_path, build_alert_rules(), build_series(scenario), scenario, "KaiwuDBDown")
 
 
 @pytest.mark.parametrize(
@@ -320,7 +323,7 @@ def test_shared_rule_file_remembers_a_cluster_whose_targets_vanish(tmp_path, cha
     ids=["none", "before Prometheus", "first", "second", "scheduled", "partial", "manual is newer", "manual is older"],
 )
 def test_dashboard_shows_the_age_of_the_newest_backup(tmp_path, changes, minutes):
-    (query,) = next(panel.queries for panel in monitoring.PANELS if panel.title == "Age of the last backup")
+    (query,) = next(panel.queries for panel in PANELS if panel.title == "Age of the last backup")
     check = {
         "expr": monitoring.fill_query_placeholders(query, NAMESPACE, NAME),
         "eval_time": "120m",
@@ -343,4 +346,4 @@ def test_alerts_distinguish_kubernetes_clusters_in_one_prometheus(tmp_path):
             for item in build_series(scenario)
         ]
     theirs = (name, {**CLUSTER, "cluster": "jinan"}, "orders in db of jinan: 1 nodes are down")
-    check_alerts(tmp_path, monitoring.build_alert_rules(NAMESPACE, NAME), found, Scenario({}, 6, [theirs]), name)
+    check_alerts(tmp_path, build_alert_rules(NAMESPACE, NAME), found, Scenario({}, 6, [theirs]), name)

@@ -33,10 +33,8 @@ def plan_certificates(spec: Spec, observed: Observed, changes: Changes) -> list[
     is_new_cluster = observed.statefulset is None
     if not spec.is_secure or (observed.secret_denied and not is_new_cluster):
         return []
-    secret, operation = (
-        f"Secret/{observed.names.certificates}",
-        OperationName.CREATE if is_new_cluster else OperationName.RECONFIGURE,
-    )
+    secret = f"Secret/{observed.names.certificates}"
+    operation = OperationName.CREATE if is_new_cluster else OperationName.RECONFIGURE
     current_files = observed.decoded_secret_data(observed.names.certificates)
     if spec.security == "cert_manager" and (explanation := cert_manager.describe_pending_certificate(spec, observed)):
         changes[secret] = ("(not shown)" if current_files else None, "as cert-manager issues it")

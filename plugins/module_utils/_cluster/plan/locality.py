@@ -71,11 +71,9 @@ def plan_topology_configmap(
     title = ", ".join(f"{pod} {zone}" for pod, zone in sorted(new_zones.items()))
     changes.update({f"ConfigMap/{name} {pod}": (recorded.get(pod), zone) for pod, zone in new_zones.items()})
     if existing is None:
-        return (
-            [ObjectStep(Kind.CREATE, f"ConfigMap/{name}", title=title, operation=operation, desired=desired)]
-            if new_zones
-            else []
-        )
+        if not new_zones:
+            return []
+        return [ObjectStep(Kind.CREATE, f"ConfigMap/{name}", title=title, operation=operation, desired=desired)]
     if not diff.find_differences(desired["data"], existing.get("data"), "data"):
         return []
     patch = diff.build_merge_patch(desired, existing)
@@ -130,8 +128,6 @@ def _plan_places_of_running_pods(
                 desired=desired,
             )
         ]
-    return (
-        [ObjectStep(Kind.REPAIR, f"ConfigMap/{name}", title=title, operation=operation, patch={"data": data})]
-        if moved
-        else []
-    )
+    if not moved:
+        return []
+    return [ObjectStep(Kind.REPAIR, f"ConfigMap/{name}", title=title, operation=operation, patch={"data": data})]

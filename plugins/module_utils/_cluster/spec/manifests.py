@@ -13,7 +13,9 @@ from ..._common.types import Object
 from ..._engine.profiles import Profile
 from ..._kube import secrets
 from . import backup_schedule, cert_manager, certificates, monitoring, pod_template
+from .alerts import build_alert_rules
 from .connection_secret import AppConnection
+from .dashboard import format_dashboard_json
 from .names import (
     BACKUP,
     CLAIM_TEMPLATE_NAME,
@@ -183,8 +185,8 @@ def _build_monitoring_objects(spec: Spec) -> list[Manifest]:
     }
     # The name must be unique, because Grafana's sidecar copies the files of all ConfigMaps into one directory.
     file = f"kaiwudb.{spec.namespace}.{spec.name}.json"
-    dashboard = {file: monitoring.format_dashboard_json(spec.namespace, spec.name)}
-    rules = monitoring.build_alert_rules(spec.namespace, spec.name, replicated=not spec.single_replica)
+    dashboard = {file: format_dashboard_json(spec.namespace, spec.name)}
+    rules = build_alert_rules(spec.namespace, spec.name, replicated=not spec.single_replica)
     manifests = [
         names.build_manifest("ConfigMap", names.dashboard, data=dashboard),
         names.build_manifest("PrometheusRule", names.name, spec=rules),

@@ -304,11 +304,10 @@ class Journal:
         if not self.operation:
             return self
         history = (*map(Operation.without_gate_results, self.history), self.operation.to_history_entry(now, outcome))
+        ends_upgrade = self.operation.name == OperationName.UPGRADE and outcome != Outcome.INTERRUPTED
         return replace(
             self,
             operation=self.operation.within or Operation(),
             history=history[-MAX_HISTORY:],
-            pulled={}
-            if self.operation.name == OperationName.UPGRADE and outcome != Outcome.INTERRUPTED
-            else self.pulled,
+            pulled={} if ends_upgrade else self.pulled,
         )

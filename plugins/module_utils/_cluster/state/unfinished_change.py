@@ -9,12 +9,13 @@ import typing as t
 from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..._kube.masking import mask_env_secrets, mask_secrets, restore_env_secrets
+from ..spec.operation_names import OperationName
 from ..spec.options import FORGETTABLE, OPTIONS, default_options
 from .journal import UNFINISHED_OUTCOMES
 from .observed import Observed
 from .records import EarlierCluster
 
-_ROLLOUTS = ("upgrade", "reconfigure")
+_ROLLOUTS = (OperationName.UPGRADE, OperationName.RECONFIGURE)
 POD_OPTIONS = tuple(
     option.name
     for option in OPTIONS

@@ -41,10 +41,9 @@ def plan_store_identity_corrections(spec: Spec, observed: Observed) -> list[Step
             summary = "nothing is recorded" if recorded_id is None else f"but node {recorded_id} is recorded"
             wrong_records.append(f"{pod} has the data of node {node.id}, {summary}")
     steps = _plan_record_step(spec, wrong_records)
-    # Every run has to do this for a replaced pod, whatever operations it allows.
-    return (
-        [Step(step.kind, title=step.title, local=step.local) for step in steps] if observed.journal.replacing else steps
-    )
+    if observed.journal.replacing:  # every run has to do this for a replaced pod, whatever operations it allows
+        return [replace(step, operation=OperationName.NONE) for step in steps]
+    return steps
 
 
 def _awaits_new_store(observed: Observed, pod: str) -> bool:
@@ -111,15 +110,7 @@ def find_local_volume_or_claim(spec: Spec, observed: Observed, ordinal: int) -> 
 
 
 def _plan_record_step(spec: Spec, reasons: t.Sequence[str]) -> list[Step]:
-    return (
-        [
-            Step(
-                Kind.RECORD,
-                title="; ".join(reasons),
-                operation=OperationName.RECONFIGURE,
-                local=spec.storage == "local",
-            )
-        ]
-        if reasons
-        else []
-    )
+    if not reasons:
+        return []
+    is_local = spec.storage == "local"
+    return [Step(Kind.RECORD, title="; ".join(reasons), operation=OperationName.RECONFIGURE, local=is_local)]
