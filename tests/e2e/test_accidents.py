@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""Somebody deletes each object of a cluster, one after the other, and at last its namespace."""
+"""Somebody deletes each object of a cluster, one after the other, and its namespace."""
 
 import os
 import subprocess
@@ -35,7 +35,7 @@ class KindScene:
         self.inventory = place.defaults | {"image": NEW, "replicas": nodes, "single_node": nodes == 1}
         self.inventory |= {"storage": storage, "cache": "256MiB", "termination_grace_period": 10}
         self.inventory["waive"] = ["ranges_steady"]
-        assert not self.play("deploy", **KEPT_OPTION)
+        self.set_kept_option()
         self.bind_volumes_to_their_nodes()
         values = ", ".join(f"(now(), {device}, {device})" for device in range(ROWS))
         place.sql(NAME, "CREATE TS DATABASE plant")
@@ -43,6 +43,9 @@ class KindScene:
         place.sql(NAME, f"INSERT INTO plant.ledger VALUES {values}")
         if nodes > 1:
             place.await_full_replication(NAME)
+
+    def set_kept_option(self):
+        assert not self.play("deploy", **KEPT_OPTION)
 
     def bind_volumes_to_their_nodes(self):
         """Keep each pod with its directory. The lab's storage class does not do that."""
@@ -115,10 +118,28 @@ class KindScene:
 def test_rows_survive_each_deletion_or_the_first_run_fails(tmp_path, nodes, storage):
     with temporary_place(tmp_path) as place:
         scene = KindScene(place, nodes, storage)
-        for name in (ORPHANING, *scene.list_objects(), NAMESPACE):
+        # A deleted local volume stays Terminating, so the namespace comes before it. A storage class erases the rows.
+        others = (ORPHANING, *scene.list_objects())
+        for name in (NAMESPACE, *others) if storage == "local" else (*others, NAMESPACE):
             runs = play_accident(scene, (name,), is_outdated=True)
             print(f"ACCIDENT {nodes} {storage} {name}:", *(run.outcome for run in runs))
             assert judge_accident(scene, (name,), runs, class_deletes=storage == "dynamic") == []
+            if name == NAMESPACE:
+                scene.set_kept_option()
+
+
+@pytest.mark.parametrize("nodes", [1, 3])
+def test_local_directories_survive_the_deletion_of_all_objects(tmp_path, nodes):
+    with temporary_place(tmp_path) as place:
+        scene = KindScene(place, nodes, "local")
+        volumes = [name for name in scene.list_objects() if name.startswith("persistentvolume/")]
+        for name in (*volumes, NAMESPACE):
+            scene.delete(name)
+        kubectl("wait", "--for=delete", *volumes)
+        reuse = place.refused(NAME, "volume_not_empty", **scene.inventory).data["remedies"][-1]
+        assert not scene.play("deploy", confirm=reuse["variables"]["kaiwudb_confirm"])
+        assert scene.serves_rows()
+        assert not scene.run_status()
 
 
 def test_printed_commands_rescue_a_claim_and_an_empty_successor_is_noticed(tmp_path):

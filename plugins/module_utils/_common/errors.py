@@ -242,6 +242,8 @@ class Refusal(TaskError):
 class InputError(TaskError):
     """An option has a value that is not allowed. This is raised before any request is sent."""
 
-    def __init__(self, name: str, problem: str) -> None:
+    def __init__(self, name: str, problem: str, *, right_value: str | None = None) -> None:
         super().__init__(f"{user_option_name(name)}: {problem}", Reason.INVALID_OPTION, option=name, resumable=False)
         self.remedies = (Remedy(first=f"Correct {user_option_name(name)}."),)
+        if right_value:
+            self.remedies = (Remedy("", {name: right_value}, changes_inventory=True),)

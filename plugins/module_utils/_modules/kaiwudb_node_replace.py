@@ -23,6 +23,7 @@ from .._cluster.state import lost_node
 from .._cluster.state.replica_check import describe_repair
 from .._common import values
 from .._common.errors import InputError, Reason, Refusal, TaskError
+from .._common.remedy import Remedy
 from .._common.wording import user_option_name
 from .._kube.errors import fallback_if_forbidden
 from .module import Result
@@ -144,6 +145,7 @@ class ReplaceTask(Task):
         if error.reason == Reason.VOLUME_NOT_EMPTY:
             advice = "to archive, which keeps the old data under another name"
             error.add_remedy(f"Or set {user_option_name('volumes')} {advice}.")
+            error.remedies += (Remedy("", {"volumes": "archive"}, is_decision=True),)
 
     def add_own_return_values(self, ctx: Context, result: Result) -> Result:
         loss = ctx.handover.notes["loss"]

@@ -44,7 +44,8 @@ argument_specs:
             to a snapshot, removes the cluster, opens an insecure one to the outside, or shortens the C(retentions)
             of a database.
           - To accept a new database that has taken the place of the recorded one, give the id of the new database.
-            If you have moved the store to another directory of its volume, give the cluster's id.
+            Give the cluster's id if you have moved the store within its volume, or if only its local directories
+            are left.
           - To remove nodes, you can also give their number (V(1) for 4→3); until 2.0.0 a run without it only warns.
             To shorten the C(retentions) of one database, you can also give the name of this database.
         type: str

@@ -41,6 +41,9 @@ def wait_for_gates(ctx: Context, evaluate_gates: t.Callable[[], t.Sequence[Gate]
     def refresh_state_and_judge_gates() -> Verdict:
         ctx.refresh_database_nodes()
         if _is_statefulset_controller_behind(ctx):
+            if ctx.observed.journal.recreate:
+                cause = f"an interrupted run has deleted StatefulSet {ctx.names.name}, to create it again"
+                raise Refusal(cause, Reason.INTERRUPTED, "Run playbook deploy first.", remedies=[Remedy("deploy")])
             # Until then its status has the old revision, with which every pod seems to be up to date.
             ctx.refresh_observed_state()
             return Verdict.not_yet("the StatefulSet controller has not seen the new template yet")

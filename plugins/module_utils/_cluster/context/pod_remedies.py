@@ -11,17 +11,17 @@ from ..._common.errors import Reason
 from ..._common.log import suppress
 from ..._common.remedy import RUN_AGAIN, Remedy
 from ..._kube.errors import KubeError
+from ..plan.maintenance import CordonedStep
+from ..plan.step import MaintenanceStep
 from ..spec.names import ordinal_in_name
-from ..spec.operation_names import OperationName
 from ..state import way_back
 from ..state.damaged_stores import shows_damaged_store
 from ..state.lost_majority import list_remedies_for_lost_majority
-from ..state.observed import Observed
 from ..state.pods import is_being_deleted
 from ..state.releases import is_upgrade_stuck
 from ..state.store_identity import identity_from_annotations
 from ..state.unfinished_change import POD_OPTIONS, build_undoing_remedy
-from ..state.verdict import Verdict
+from ..state.verdict import Cause, Verdict
 from .context import Context
 from .stuck_pods import read_pod_creation_error
 
@@ -40,8 +40,10 @@ def list_remedies_after_timeout(ctx: Context, verdict: Verdict) -> list[Remedy]:
     for pod in suspects:
         if remedies := way_back.list_remedies_for_kube_node(observed, pod):
             return remedies
-    if not verdict.pod and observed.nodes is not None and observed.unready_pods:  # the ranges wait for its replicas
-        return way_back.list_remedies_for_down_pod(observed, observed.unready_pods[0])
+    # The ranges wait for the replicas of a pod that is down, and the disruption budget for the pod itself.
+    down_pods = [pod for pod in observed.unready_pods if not verdict.pod or observed.is_certainly_down(pod)]
+    if down_pods and observed.nodes is not None:
+        return way_back.list_remedies_for_down_pod(observed, down_pods[0])
     refusal = read_pod_creation_error(ctx, verdict.pod)
     retry = Remedy(first=f"Correct the cause: {refusal}.") if refusal else RUN_AGAIN
     return [retry, *way_back.list_remedies_for_failed_change(observed, verdict.pod)]
@@ -60,25 +62,25 @@ def list_remedies_for_stuck_pod(ctx: Context, verdict: Verdict, advice: str, log
     if verdict.never == Reason.CONTAINER_CRASH and shows_damaged_store(observed, "\n".join(log)):
         return [way_back.build_replacement_of_store(observed, pod)]
     kube_node_remedies = way_back.list_remedies_for_kube_node(observed, pod)
-    ways_back = [*way_back.list_remedies_for_failed_change(observed, pod), *_list_scale_back(observed, pod)]
+    if any(isinstance(step, MaintenanceStep) and not isinstance(step, CordonedStep) for step in ctx.current_steps):
+        # This run is the end of the maintenance.
+        kube_node_remedies = [remedy for remedy in kube_node_remedies if remedy.playbook != "maintain_node"]
+    ways_back = [*way_back.list_remedies_for_failed_change(observed, pod), *way_back.list_scale_back(observed, pod)]
     if observed.initialized and ctx.spec.image != observed.image and not ways_back:  # the new image is only being tried
         ways_back = [build_undoing_remedy({"image": observed.image})]
     has_data = bool(identity_from_annotations(observed.claim(ordinal_in_name(pod) or 0)))
     is_replaceable = has_data and len(observed.ready_pods) > 1
-    if verdict.never == Reason.UNSCHEDULABLE and is_replaceable and not kube_node_remedies and not ways_back:
-        ways_back = [Remedy("replace_node", {"node": pod}, is_decision=True)]  # its volume may be on a lost machine
+    may_have_lost_machine = verdict.never == Reason.UNSCHEDULABLE and Cause.FEW_RESOURCES not in verdict.cause
+    if may_have_lost_machine and is_replaceable and not kube_node_remedies and not ways_back:
+        ways_back = [Remedy("replace_node", {"node": pod}, is_decision=True)]
     playbook = "" if pod in observed.journal.replacing else _choose_playbook(ctx)
-    return [*(kube_node_remedies or [Remedy(playbook, first=advice)]), *ways_back]
+    remedies = [*(kube_node_remedies or [Remedy(playbook, first=advice)]), *ways_back]
+    if sum(map(observed.is_certainly_down, observed.expected_pods())) * 2 >= observed.replicas:
+        # No pod can be replaced without a majority.
+        return [remedy for remedy in remedies if remedy.playbook != "replace_node"] or remedies
+    return remedies
 
 
 def _choose_playbook(ctx: Context) -> str:
     """Return the playbook that applies a corrected option; "" if this run does. Those such as start read none."""
     return "deploy" if ctx.spec.requested.isdisjoint(("image", *POD_OPTIONS)) else ""
-
-
-def _list_scale_back(observed: Observed, pod: str) -> list[Remedy]:
-    """Return the run that calls off a scale out, if the pod is the one that it adds."""
-    ordinal = ordinal_in_name(pod) or 0
-    if observed.journal.operation.name != OperationName.SCALE_OUT or pod not in observed.expected_pods()[-1:]:
-        return []
-    return [Remedy("scale", {"replicas": ordinal, "confirm": 1}, is_decision=True, changes_inventory=True)]

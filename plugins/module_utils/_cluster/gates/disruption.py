@@ -386,5 +386,6 @@ def check_rollout_finished(observed: Observed) -> Gate:
     unchanged = {"image": observed.image, "replicas": observed.replicas}
     remedies = [Remedy("upgrade" if "image" in earlier_values else "deploy", unchanged)]
     if earlier_values:
-        remedies.append(build_undoing_remedy(earlier_values))
+        undoing = build_undoing_remedy(earlier_values)
+        remedies.append(replace(undoing, variables={"replicas": observed.replicas, **undoing.variables}))
     return Gate("rollout_idle", "no" if old_pods else "yes", "yes", not old_pods, explanation, remedies=tuple(remedies))

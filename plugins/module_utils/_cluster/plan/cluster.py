@@ -13,6 +13,7 @@ from ..._common.types import Object
 from ..._common.wording import pluralize, user_option_name
 from ..._engine.profiles import Profile
 from ..._sql.objects.change import Change, refuse_unconfirmed_deletion
+from ..gates.disruption import check_rollout_finished
 from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.engine_health import EngineHealth
@@ -323,6 +324,10 @@ def _plan_scaling_and_rollout(
         *scale.plan_scale_in(spec, observed, changes),
     ]
     restarts, held_steps = plan_rollout(spec, observed, profile, changes, health) if observed.initialized else ([], [])
+    if restarts and not held_steps and not check_rollout_finished(observed).holds:
+        # No node may get an empty volume before an earlier rollout has ended.
+        restarts += [step for step in steps if step.kind is Kind.RENEW]
+        steps = [step for step in steps if step.kind is not Kind.RENEW]
     scale_outs = scale.plan_scale_out(spec, observed, changes)
     if held_steps:
         return [*steps, *restarts], [*held_steps, *scale_outs]

@@ -243,4 +243,5 @@ def _choose_node_for_volume(
         if loss.is_kube_node_ready and not target_kube_node:
             option = user_option_name("kubernetes_node")
             error.add_remedy(f"Or give {loss.kube_node} itself as {option}, when it has another disk.")
+            error.remedies += (Remedy("", {"kubernetes_node": loss.kube_node, "volumes": "archive"}, is_decision=True),)
         raise

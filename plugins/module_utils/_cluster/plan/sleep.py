@@ -93,7 +93,9 @@ def plan_change_of_stopped_cluster(spec: Spec, observed: Observed, profile: Prof
     """Return the plan that gives a stopped cluster another pod template. Raise Refusal if it needs none."""
     options = rollout.changed_template_options(spec, observed)
     changed = [*options, *(["image"] if spec.image != observed.image else ())]
-    if not changed or observed.pods:
+    operation = OperationName.UPGRADE if "image" in changed else OperationName.RECONFIGURE
+    is_allowed = operation in spec.operations or spec.defer
+    if not changed or observed.pods or not is_allowed:
         if (resumption := add_resume_step(spec, observed, Plan(f"{spec.name}: resume", ()))).steps:
             return resumption
         raise build_stopped_refusal(observed)
@@ -108,7 +110,6 @@ def plan_change_of_stopped_cluster(spec: Spec, observed: Observed, profile: Prof
         for step in objects.plan_objects(spec, observed, profile, {})
         if step.kind is Kind.REPAIR and step.writes_object("CronJob")
     ]
-    operation = OperationName.UPGRADE if "image" in changed else OperationName.RECONFIGURE
     title = f"{', '.join(changed)}: for the next start"
     steps.append(
         RestartStep(Kind.AMEND, spec.name, title=title, operation=operation, requested=True, options=tuple(options))

@@ -11,10 +11,11 @@ from ..context.context import Context
 from ..plan.plan import Plan
 from ..plan.snapshot import outdates_snapshot
 from ..plan.step import Step
-from ..plan.step_kinds import Trait
+from ..plan.step_kinds import Kind, Trait, parse_step_id
 from ..spec.operation_names import OperationName
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Journal, Operation, Outcome
 from ..state.records import OperationDetails, Rollback
+from ..state.revisions import has_newest_template
 from ..steps.close import build_journal_without_stale_pods
 from ..steps.rollout import release_gates, rollback
 from .task import Effect, Task
@@ -41,7 +42,8 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
         # Repairs of a node, and operations with more steps in this plan, continue later. Any other operation has ended.
         later_steps = plan.steps[plan.steps.index(step) :]
         resumes = current.name in INTERRUPTING_OPERATIONS or any(item.operation == current.name for item in later_steps)
-        outcome = Outcome.INTERRUPTED if resumes else _classify_completed_operation(plan, current)
+        is_unfinished = resumes or _has_left_pods_behind(ctx, current)
+        outcome = Outcome.INTERRUPTED if is_unfinished else _classify_completed_operation(plan, current)
         journal = journal.end_operation(format_utc(), outcome)
     begins = journal.operation.name != name
     ctx.handover.notes.setdefault("begins", begins)  # whether this run began the operation, or an earlier one did
@@ -59,6 +61,17 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
         origin = details.get("origin") or {"image": ctx.observed.image}
         details["was"] = {"image": origin.get("image"), "replicas": ctx.observed.replicas}
     ctx.write_journal(journal.begin_operation(name, who, format_utc(), **details))
+
+
+def _has_left_pods_behind(ctx: Context, operation: Operation) -> bool:
+    """Return whether this is a rollout of an earlier run, whose template does not serve in all pods yet."""
+    if not operation.origin or operation.step in ctx.handover.steps:
+        return False
+    observed = ctx.observed
+    return not all(
+        pod in observed.ready_pods and has_newest_template(observed, observed.pods[pod])
+        for pod in observed.expected_pods()
+    )
 
 
 def _suspends_current_operation(name: str, current: Operation) -> bool:
@@ -91,16 +104,25 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
     outcome = _classify_completed_operation(plan, ctx.observed.journal.operation)
     if rollback_cause:
         outcome = Outcome.ROLLED_BACK
-    elif plan.held:
+    elif plan.held or any(step.kind is Kind.AMEND for step in plan.steps):  # no pod has tried the amendment
         outcome = Outcome.HELD
     journal = ctx.observed.journal if operation in NODE_OPERATIONS else build_journal_without_stale_pods(ctx)
     journal = _move_completed_steps_into_journal(ctx, journal)
     if operation == OperationName.REPLACE_NODE:
         journal = journal.end_pod_replacement(journal.operation.pod)
+    if operation == OperationName.START:
+        journal = replace(journal, history=tuple(map(_complete_amendment, journal.history)))
     journal = journal.end_operation(format_utc(), outcome)
     if recommissions and journal.operation.name == OperationName.SCALE_IN and not journal.leaving_pods:
         journal = journal.end_operation(format_utc(), Outcome.UNDONE)  # no other pod was leaving
     ctx.write_journal(journal)
+
+
+def _complete_amendment(operation: Operation) -> Operation:
+    """Return a change of the stopped cluster as done, because the pods now serve with it. Other operations stay."""
+    if any(parse_step_id(item["step"]).kind is Kind.AMEND for item in operation.steps):
+        return replace(operation, outcome=Outcome.DONE, origin={})
+    return operation
 
 
 def remove_unstarted_operation_from_journal(ctx: Context) -> None:

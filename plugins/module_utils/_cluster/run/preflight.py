@@ -75,7 +75,8 @@ def check_first_gates(ctx: Context, plan: Plan) -> Plan:
     earlier_steps = plan.steps[: plan.steps.index(step)]
     if any(item.has(Trait.UNBLOCKS_RANGES) for item in earlier_steps):
         judged = [replace(gate, hopeless=False) for gate in judged if gate.name != "ranges_can_move"]
-    if all(item.has(Trait.HARMLESS) for item in earlier_steps):
+    # A StatefulSet that an interrupted run has deleted must come back first, because every remedy needs it.
+    if all(item.has(Trait.HARMLESS) for item in earlier_steps) and not ctx.observed.journal.recreate:
         refuse_failed_gates(ctx, [gate for gate in judged if not gate.may_pass_later], step)
     return replace(plan, gates=tuple(judged))
 

@@ -37,6 +37,7 @@ from ..spec.spec import resolve_spec
 from ..state import copied_namespace, look
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.rebuild import omit_options_that_wait
+from ..state.unfinished_change import build_undoing_remedy, find_earlier_values
 from .foreign_objects import check_names_of_plan
 from .preflight import add_deletions_to_plan
 from .reading import is_namespace_usable
@@ -52,6 +53,7 @@ from .transient_errors import BUSY_DATABASE_REASONS, convert_client_errors, is_t
 
 # How many temporary errors in a row a run tolerates.
 MAX_TEMPORARY_ERRORS = 2
+_WITHOUT_PLACE = (Reason.NO_NODE, "place_kept")
 
 
 def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
@@ -65,7 +67,11 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
         Guard(client, task.names, call).release_kept_lock()
         return {}
     try:
-        with convert_client_errors(), contextlib.closing(_prepare_context_with_retries(task, client, call)) as ctx:
+        with (
+            convert_client_errors(),
+            contextlib.closing(_prepare_context_with_retries(task, client, call)) as ctx,
+            _offering_way_back(ctx),
+        ):
             plan = _make_first_plan(task, ctx)
             is_no_op = call.check or not plan.steps
             outcome = _build_no_op_result(task, ctx, plan) if is_no_op else _apply_plan_with_lock(task, ctx, plan)
@@ -90,6 +96,17 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
         # nothing to do.
         if handover.locked and "handover" not in result:
             Guard(client, task.names, call).release_kept_lock()
+
+
+@contextlib.contextmanager
+def _offering_way_back(ctx: Context) -> t.Iterator[None]:
+    """If pods find no place during an unfinished change of their options, add the run that undoes it to the error."""
+    try:
+        yield
+    except TaskError as error:
+        if error.reason in _WITHOUT_PLACE and (earlier_values := find_earlier_values(ctx.observed)):
+            error.remedies = tuple(dict.fromkeys((*error.remedies, build_undoing_remedy(earlier_values))))
+        raise
 
 
 # ---- 1. read the cluster and determine the options

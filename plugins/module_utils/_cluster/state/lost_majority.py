@@ -74,9 +74,8 @@ def list_remedies_for_lost_majority(observed: Observed) -> list[Remedy]:
         return [build_removal_before_rebuild(observed)]
     for pod in observed.unready_pods:
         # No pod can be replaced without a majority.
-        if remedies := list_remedies_for_kube_node(observed, pod):
-            return [remedy for remedy in remedies if remedy.playbook != "replace_node"]
-        if remedies := list_remedies_for_failed_change(observed, pod):
+        remedies = [item for item in list_remedies_for_kube_node(observed, pod) if item.playbook != "replace_node"]
+        if remedies := remedies or list_remedies_for_failed_change(observed, pod):
             return remedies
     return [build_wait_for_pods(observed)] if observed.unready_pods else []
 

@@ -8,6 +8,7 @@ from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..._engine.parse import NodeRow
 from ..spec import names
+from ..spec.operation_names import OperationName
 from .not_serving import explain_pod_outage, find_kube_node_and_problem
 from .observed import Observed
 from .revisions import has_newest_template
@@ -103,7 +104,7 @@ def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
         return remedies
     if pod in observed.journal.replacing:
         return [Remedy("replace_node", {"node": pod})]
-    if undoing := list_remedies_for_failed_change(observed, pod):
+    if undoing := list_remedies_for_failed_change(observed, pod) or list_scale_back(observed, pod):
         return undoing
     are_most_down = len(observed.unready_pods) * 2 > observed.replicas
     if pod not in observed.pods or (are_most_down and not has_newest_template(observed, observed.pods[pod])):
@@ -121,6 +122,16 @@ def list_remedies_for_failed_change(observed: Observed, pod: str) -> list[Remedy
     if not earlier_values or was_down_before or (live_pod and not has_newest_template(observed, live_pod)):
         return []
     return [build_undoing_remedy(earlier_values)]
+
+
+def list_scale_back(observed: Observed, pod: str) -> list[Remedy]:
+    """Return the run that calls off a scale out, if the pod is the last one, and has not joined the cluster."""
+    ordinal = names.ordinal_in_name(pod) or 0
+    has_never_joined = observed.nodes is not None and ordinal >= _MIN_NODES and not observed.database_node_of(pod)
+    is_new = has_never_joined or observed.journal.operation.name == OperationName.SCALE_OUT
+    if not is_new or pod not in observed.expected_pods()[-1:]:
+        return []
+    return [Remedy("scale", {"replicas": ordinal, "confirm": 1}, is_decision=True, changes_inventory=True)]
 
 
 def list_remedies_for_leaving_node(observed: Observed, node: NodeRow) -> list[Remedy]:

@@ -75,7 +75,8 @@ def refuse_impossible_migration(spec: Spec, observed: Observed) -> None:
         problem = f"{spec.storage_size} would shrink the volumes from {size}"
         if spec.storage == "local":
             way = "To move a node to another disk, run playbooks decommission and replace_node"
-            raise InputError(option, f"{problem}, but a local volume can use its whole disk anyway. Keep {size}. {way}")
+            problem += f", but a local volume can use its whole disk anyway. Keep {size}. {way}"
+            raise InputError(option, problem, right_value=size)
     elif asks_for_other_class(spec, observed):
         option = "storage_class"
         problem = f"{spec.storage_class} would replace the volumes of class {find_class_of_new_claims(observed)}"

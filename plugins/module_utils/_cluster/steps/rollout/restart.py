@@ -26,6 +26,7 @@ from ...plan.restart_batches import choose_pods_to_restart_together
 from ...plan.step import RestartStep
 from ...plan.step_kinds import Kind
 from ...state import pods, releases, revisions, verdict
+from ...state.damaged_stores import shows_damaged_store
 from ...state.pods import find_database_container, is_pod_ready, is_within_grace_period
 from .. import health
 from ..part import Part
@@ -69,17 +70,19 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
         if down and outdated:
             _delete_old_pods(ctx, step, outdated)
     limit = _timeout_for_down_pod(ctx, step.pod) if step.pod in down else None
+    others_wait = any(pod not in batch and not statefulset.is_pod_up_to_date(ctx, pod) for pod in down)
     try:
         wait_until_done(ctx, lambda: _check_batch_and_delete_outdated_pods(ctx, batch), step.id, stall_limit=limit)
     except TaskError as error:
-        if step.pod not in down or error.reason not in NODE_OR_VOLUME_REASONS:
+        is_its_own_fault = error.reason in NODE_OR_VOLUME_REASONS or (others_wait and _has_damaged_store(ctx, error))
+        if step.pod not in down or not is_its_own_fault:
             raise
         pod = next((pod for pod in batch if not ctx.observed.is_serving(pod)), step.pod)
         ctx.report_progress(f"{pod} was down before and is still down ({error.why}); the run continues with the others")
         statefulset.restore_rolling_strategy(ctx)
         return
     statefulset.restore_rolling_strategy(ctx)
-    if step.pod in down and not all(statefulset.is_pod_up_to_date(ctx, pod) for pod in down):
+    if step.pod in down and others_wait:
         return  # the ranges cannot be whole before the other pods that are down have got the new template, too
     began = time.monotonic()
     _wait_for_pods_and_ranges(ctx, step, [pod for pod in down if pod not in batch])
@@ -87,6 +90,11 @@ def restart_pods(ctx: Context, step: RestartStep) -> None:
     node_id, build = (node.id, node.build) if node else ("?", ctx.spec.image)
     restarted = f"{step.pod} (node {node_id}) runs" if len(batch) == 1 else f"{', '.join(batch)} run"
     ctx.report_progress(f"{restarted} {build}   every range has all its replicas after {seconds:.0f} s")
+
+
+def _has_damaged_store(ctx: Context, error: TaskError) -> bool:
+    log = error.facts.get("evidence", {}).get("log", ())
+    return error.reason == Reason.CONTAINER_CRASH and shows_damaged_store(ctx.observed, "\n".join(log))
 
 
 def _choose_restartable_pods(ctx: Context, step: RestartStep) -> list[str]:

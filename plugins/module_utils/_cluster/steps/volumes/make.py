@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ...._common.errors import Reason, Refusal, TaskError
+from ...._common.remedy import Remedy
 from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...context.context import Context
@@ -63,20 +64,38 @@ def _create_directories(ctx: Context, steps: t.Sequence[VolumeStep]) -> None:
             if error.reason != Reason.VOLUME_NOT_EMPTY:
                 raise
             step = pending_steps.pop(error.facts["node"])
-            if step.operation == OperationName.SCALE_OUT or not _is_refused_store_of_this_pod(ctx, step.ordinal, error):
+            identity = store_identity.find_identity_in_output(error.facts["evidence"]["log"])
+            if step.operation == OperationName.SCALE_OUT or not _is_store_of_this_pod(ctx, step.ordinal, identity):
+                _offer_store_of_lost_cluster(ctx, step.ordinal, identity, error)
                 raise
             pod = ctx.names.pod_name(step.ordinal)
             ctx.report_progress(f"{step.directory} on {step.node} has the data of {pod}, which is used again")
 
 
-def _is_refused_store_of_this_pod(ctx: Context, ordinal: int, error: TaskError) -> bool:
-    """Return whether the data that `error` reports is the store of this ordinal's pod, and its node is still a member."""
-    identity = store_identity.find_identity_in_output(error.facts["evidence"]["log"])
+def _is_store_of_this_pod(ctx: Context, ordinal: int, identity: store_identity.StoreIdentity | None) -> bool:
+    """Return whether this is the store of the ordinal's pod, and its node is still a member.
+
+    If no object records the cluster's id any more, the user has to confirm it.
+    """
     return (
         identity is not None
-        and (identity.cluster_id, identity.ordinal) == (ctx.observed.cluster_id, ordinal)
+        and (identity.cluster_id, identity.ordinal) == (ctx.observed.cluster_id or ctx.spec.confirm, ordinal)
         and identity.node_id not in (None, *decommissioned_node_ids(ctx))
     )
+
+
+def _offer_store_of_lost_cluster(
+    ctx: Context, ordinal: int, identity: store_identity.StoreIdentity | None, error: TaskError
+) -> None:
+    """Add the run that uses the data again, if it belonged to this pod before all objects of the cluster were deleted."""
+    if identity is None or identity.node_id is None or ctx.observed.cluster_id:
+        return
+    if (identity.cluster, identity.ordinal) != (f"{ctx.spec.namespace}/{ctx.spec.name}", ordinal):
+        return
+    first = f"Check that {user_option_name('image')} is the release that ran last, or a later one."
+    reuse = Remedy("", {"confirm": identity.cluster_id}, first=first, is_decision=True)
+    error.add_remedy(f"Or use the data again, with {user_option_name('confirm')}={identity.cluster_id}. {first}")
+    error.remedies += (reuse,)
 
 
 def reuse_kept_volumes(ctx: Context, steps: t.Sequence[ReuseVolumeStep]) -> None:
