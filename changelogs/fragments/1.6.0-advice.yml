@@ -11,3 +11,6 @@ bugfixes:
   - A pod that joined after its replacement had stopped could fail to start again after ``upgrade`` or ``stop``. These runs now write its start mode first.
   - A pod that never joined can be scaled in during an unfinished rollout.
   - An upgrade that began while no node answered, and that has not reached every pod, can be undone.
+  - An unfinished rollout that another operation follows is recorded as interrupted, and a change of a stopped cluster as held until it has started. Failures can then print the way back.
+  - If an interrupted change of the volumes has deleted the StatefulSet, ``deploy`` creates it again also while a node is down.
+  - After an interrupted restart, ``deploy`` completes it before it replaces volumes, instead of refusing both.

@@ -205,6 +205,52 @@ STORIES = {
         edit(memory="256Mi", image=MISSING_IMAGE),
         wish("upgrade"),
     ],
+    "start with an option that the inventory no longer has": [
+        *THREE,
+        run("stop"),
+        edit(node_selector={"planet": "mars"}),
+        run("deploy"),
+        edit(node_selector=None),
+        wish("start"),
+    ],
+    "damaged store and too much memory at start": [
+        *THREE,
+        run("stop"),
+        suffer("damaged store", 1),
+        edit(memory="1Ti"),
+        run("deploy"),
+        wish("start"),
+    ],
+    "deleted machine and a crashing option at start": [
+        *FOUR,
+        run("stop"),
+        suffer("machine deleted", 0),
+        edit(env={"CRASH": "yes"}),
+        run("deploy"),
+        wish("start"),
+    ],
+    "scale of a stopped cluster": [*FOUR, run("stop"), edit(replicas=3, memory="1Ti"), wish("scale")],
+    "start after a failed change": [*THREE, edit(memory="1Ti"), run("deploy"), wish("start")],
+    "start after a failed scale out": [*FIVE, edit(replicas=6), run("scale"), edit(replicas=5), wish("start")],
+    "maintenance of a crashing pod's machine": [
+        *THREE,
+        suffer("damaged store", 2),
+        lambda user: user.pursue(user.maintain(2, "drained")),
+    ],
+    "damaged store without a StatefulSet": [
+        *THREE,
+        edit(storage_size="2Gi"),
+        run("deploy", 5),
+        suffer("damaged store", 1),
+        wish("replace_node", node="kw-1"),
+    ],
+    "smaller volumes during a restart": [
+        edit(storage_size="2Gi"),
+        *FOUR,
+        run("restart", 7),
+        edit(storage_size="1Gi"),
+        wish("deploy"),
+    ],
 }
 
 

@@ -240,7 +240,8 @@ def _choose_node_for_volume(
     try:
         return placement.choose_kube_nodes(narrowed_spec, [ordinal], other_volumes, nodes)[ordinal]
     except TaskError as error:
-        if loss.is_kube_node_ready and not target_kube_node:
+        obstacle = placement.obstacles_by_kube_node(spec, kube_nodes).get(loss.kube_node)
+        if loss.is_kube_node_ready and not obstacle and not target_kube_node:
             option = user_option_name("kubernetes_node")
             error.add_remedy(f"Or give {loss.kube_node} itself as {option}, when it has another disk.")
             error.remedies += (Remedy("", {"kubernetes_node": loss.kube_node, "volumes": "archive"}, is_decision=True),)

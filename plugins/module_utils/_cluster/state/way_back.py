@@ -93,7 +93,9 @@ def build_wait_for_pods(observed: Observed) -> Remedy:
 def build_replacement_of_store(observed: Observed, pod: str) -> Remedy:
     """Return the remedy that puts a pod's store aside, and gives it an empty one on the same Kubernetes node."""
     variables = {"node": pod, "volumes": "archive"}
-    if observed.stored_options.get("storage") == "local" and (kube_node := observed.kube_node_of(pod)):
+    kube_node = observed.kube_node_of(pod)
+    is_in_maintenance = kube_node == observed.journal.window.get("node")
+    if observed.stored_options.get("storage") == "local" and kube_node and not is_in_maintenance:
         variables["kubernetes_node"] = kube_node
     return Remedy("replace_node", variables, is_decision=True)
 
