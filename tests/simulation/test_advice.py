@@ -244,6 +244,20 @@ STORIES = {
         suffer("damaged store", 1),
         wish("replace_node", node="kw-1"),
     ],
+    "upgrade with another option that is undone": [
+        *THREE,
+        edit(image=BROKEN, cpu="500m"),
+        run("upgrade"),
+        edit(image=OLD_IMAGE),
+        wish("upgrade"),
+    ],
+    "upgrade after too much memory": [
+        *FOUR,
+        edit(memory="1Ti"),
+        run("deploy"),
+        edit(image=NEW_IMAGE),
+        wish("upgrade"),
+    ],
     "smaller volumes during a restart": [
         edit(storage_size="2Gi"),
         *FOUR,

@@ -206,7 +206,10 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
 
     Raise TaskError after a rollback, or if a restarted pod is down.
     """
-    operation = next((step.operation for step in plan.steps if step.operation), "")
+    # A plan that was made again lacks the steps that are done.
+    current = ctx.observed.journal.operation
+    completed_operation = current.name if current.step in ctx.handover.steps else ""
+    operation = next((step.operation for step in plan.steps if step.operation), completed_operation)
     if operation and task.effect is Effect.CHANGES_CLUSTER:
         journal_entries.write_operation_end(ctx, plan, operation, rollback_cause)
     range_state = None

@@ -14,6 +14,7 @@ from ..plan.step import Step
 from ..plan.step_kinds import Kind, Trait, parse_step_id
 from ..spec.operation_names import OperationName
 from ..state.journal import INTERRUPTING_OPERATIONS, NODE_OPERATIONS, Journal, Operation, Outcome
+from ..state.observed import Observed
 from ..state.records import OperationDetails, Rollback
 from ..state.revisions import has_newest_template
 from ..steps.close import build_journal_without_stale_pods
@@ -65,10 +66,12 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
 
 def _has_left_pods_behind(ctx: Context, operation: Operation) -> bool:
     """Return whether this is a rollout of an earlier run, whose template does not serve in all pods yet."""
-    if not operation.origin or operation.step in ctx.handover.steps:
-        return False
-    observed = ctx.observed
-    return not all(
+    return bool(operation.origin) and operation.step not in ctx.handover.steps and not _is_rolled_out(ctx.observed)
+
+
+def _is_rolled_out(observed: Observed) -> bool:
+    """Return whether all pods are ready with the newest template."""
+    return all(
         pod in observed.ready_pods and has_newest_template(observed, observed.pods[pod])
         for pod in observed.expected_pods()
     )
@@ -110,19 +113,18 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
     journal = _move_completed_steps_into_journal(ctx, journal)
     if operation == OperationName.REPLACE_NODE:
         journal = journal.end_pod_replacement(journal.operation.pod)
-    if operation == OperationName.START:
-        journal = replace(journal, history=tuple(map(_complete_amendment, journal.history)))
+    if _is_rolled_out(ctx.observed):
+        journal = replace(journal, history=tuple(map(_complete_rollout, journal.history)))
     journal = journal.end_operation(format_utc(), outcome)
     if recommissions and journal.operation.name == OperationName.SCALE_IN and not journal.leaving_pods:
         journal = journal.end_operation(format_utc(), Outcome.UNDONE)  # no other pod was leaving
     ctx.write_journal(journal)
 
 
-def _complete_amendment(operation: Operation) -> Operation:
-    """Return a change of the stopped cluster as done, because the pods now serve with it. Other operations stay."""
-    if any(parse_step_id(item["step"]).kind is Kind.AMEND for item in operation.steps):
-        return replace(operation, outcome=Outcome.DONE, origin={})
-    return operation
+def _complete_rollout(operation: Operation) -> Operation:
+    """Return an earlier operation without its way back, because all pods have started with its change."""
+    is_amendment = any(parse_step_id(item["step"]).kind is Kind.AMEND for item in operation.steps)
+    return replace(operation, outcome=Outcome.DONE if is_amendment else operation.outcome, origin={})
 
 
 def remove_unstarted_operation_from_journal(ctx: Context) -> None:

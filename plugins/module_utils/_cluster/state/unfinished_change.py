@@ -11,7 +11,6 @@ from ..._common.wording import user_option_name
 from ..._kube.masking import mask_env_secrets, mask_secrets, restore_env_secrets
 from ..spec.operation_names import OperationName
 from ..spec.options import FORGETTABLE, OPTIONS, default_options
-from .journal import UNFINISHED_OUTCOMES
 from .observed import Observed
 from .records import EarlierCluster
 
@@ -24,15 +23,15 @@ POD_OPTIONS = tuple(
 
 
 def _find_origin(observed: Observed) -> EarlierCluster:
-    """Return the image and options from before an unfinished rollout; {} if there is none."""
+    """Return the image and options from before the first of the unfinished rollouts; {} if there is none."""
     journal = observed.journal
-    operation = journal.operation
-    while operation.name not in _ROLLOUTS and operation.within:
-        operation = operation.within
-    if operation.name in _ROLLOUTS:
-        return operation.origin
-    last = next((item for item in reversed(journal.history) if item.name in _ROLLOUTS), None)
-    return last.origin if last and last.outcome in UNFINISHED_OUTCOMES else {}
+    current = journal.operation
+    while current.name not in _ROLLOUTS and current.within:
+        current = current.within
+    operations = [*journal.history, current]
+    last_of_each_kind = {item.name: index for index, item in enumerate(operations) if item.name in _ROLLOUTS}
+    origins = (operations[index].origin for index in sorted(last_of_each_kind.values()))
+    return next(filter(None, origins), {})
 
 
 def find_earlier_values(observed: Observed) -> dict[str, t.Any]:

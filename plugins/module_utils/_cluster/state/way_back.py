@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from ..._common.errors import Reason
 from ..._common.remedy import Remedy
 from ..._common.wording import user_option_name
 from ..._engine.parse import NodeRow
@@ -11,9 +12,11 @@ from ..spec import names
 from ..spec.operation_names import OperationName
 from .not_serving import explain_pod_outage, find_kube_node_and_problem
 from .observed import Observed
+from .pods import find_start_failure
 from .revisions import has_newest_template
 from .scheduling import CORDONED, GONE, NOT_READY, Tainted
 from .unfinished_change import build_undoing_remedy, find_earlier_values
+from .verdict import Cause
 from .volumes import is_retired
 
 _MIN_NODES = 3
@@ -111,7 +114,9 @@ def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
     are_most_down = len(observed.unready_pods) * 2 > observed.replicas
     if pod not in observed.pods or (are_most_down and not has_newest_template(observed, observed.pods[pod])):
         return [build_wait_for_pods(observed)]
-    if observed.nodes is None:  # no pod can be replaced without a majority
+    failure = find_start_failure(observed.pods[pod])
+    is_store_innocent = failure and (failure.never == Reason.IMAGE_PULL or Cause.FEW_RESOURCES in failure.cause)
+    if is_store_innocent or observed.nodes is None:  # no pod can be replaced without a majority
         return [Remedy("deploy", first=f"Correct the cause: {explain_pod_outage(observed, pod)}.")]
     return [Remedy(first=f"Bring {pod} back."), build_replacement_of_store(observed, pod)]
 

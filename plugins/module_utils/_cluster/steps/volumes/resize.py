@@ -162,7 +162,8 @@ def _build_spare_node(ctx: Context, step: Step) -> Remedy:
     if storage_class := ctx.observed.stored_options.get("storage_class"):
         variables["storage_class"] = storage_class
     first = f"Set {user_option_name('replicas')} to {replicas} in the inventory."
-    return Remedy("scale", variables, first=first, is_decision=True)
+    has_new_template = volumes.claim_template_size(ctx.observed.statefulset) != variables["storage_size"]
+    return Remedy("deploy" if has_new_template else "scale", variables, first=first, is_decision=True)
 
 
 def gates_before_decommission_for_resize(ctx: Context, step: Step) -> list[Gate]:
