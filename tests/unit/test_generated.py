@@ -48,7 +48,7 @@ def test_generated_files_are_up_to_date():
 def test_generated_tables_of_alerts_are_the_same_in_both_languages():
     row = re.compile(r"^\| (\**`KaiwuDB\w+`\**) \| (\w+) \|", re.MULTILINE)
     english, chinese = (row.findall(read(f"docs/{language}/monitoring.md")) for language in ("en", "zh"))
-    assert english == chinese and len(english) == len(generate.MONITORING.ALERTS)
+    assert english == chinese and len(english) == len(generate.ALERTS.ALERTS)
 
 
 def test_generated_rbac_rules_have_every_right_that_the_code_uses():

@@ -149,7 +149,8 @@ def warn_of_other_database(
     """Warn if `query` reaches another database than the recorded one. This is for runs without a plan, and never fails."""
     with suppress(KubeError, SqlError, TaskError):
         recorded_id = Journal.from_configmap(client.get("ConfigMap", names.journal, names.namespace)).cluster_id
-        if recorded_id and query("SELECT kwdb_internal.cluster_id()::STRING AS id")[0]["id"] != recorded_id:
+        rows = query("SELECT kwdb_internal.cluster_id()::STRING AS id") if recorded_id else ()
+        if any(row["id"] != recorded_id for row in rows):
             warn(
                 f"{names.name}: the pods serve ANOTHER DATABASE than the recorded one, {recorded_id}. "
                 "Playbook status tells where the old data may still be."

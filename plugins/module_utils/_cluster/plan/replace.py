@@ -22,7 +22,7 @@ from ..spec.names import ordinal_in_name
 from ..spec.operation_names import OperationName
 from ..spec.spec import Spec
 from ..state.engine_health import EngineHealth, may_hold_replicas
-from ..state.kube_nodes import zones_by_kube_node
+from ..state.kube_nodes import obstacles_by_kube_node, zones_by_kube_node
 from ..state.lost_majority import check_majority
 from ..state.lost_node import (
     LOST_WITH_MACHINE,
@@ -240,7 +240,7 @@ def _choose_node_for_volume(
     try:
         return placement.choose_kube_nodes(narrowed_spec, [ordinal], other_volumes, nodes)[ordinal]
     except TaskError as error:
-        obstacle = placement.obstacles_by_kube_node(spec, kube_nodes).get(loss.kube_node)
+        obstacle = obstacles_by_kube_node(spec, kube_nodes).get(loss.kube_node)
         if loss.is_kube_node_ready and not obstacle and not target_kube_node:
             option = user_option_name("kubernetes_node")
             error.add_remedy(f"Or give {loss.kube_node} itself as {option}, when it has another disk.")

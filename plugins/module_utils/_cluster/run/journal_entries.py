@@ -66,7 +66,9 @@ def record_step_start_in_journal(task: Task, ctx: Context, plan: Plan, step: Ste
 
 def _has_left_pods_behind(ctx: Context, operation: Operation) -> bool:
     """Return whether this is a rollout of an earlier run, whose template does not serve in all pods yet."""
-    return bool(operation.origin) and operation.step not in ctx.handover.steps and not _is_rolled_out(ctx.observed)
+    step = parse_step_id(operation.step)
+    has_changed_template = step.has(Trait.RESTARTS_PODS) or step.kind is Kind.AMEND
+    return has_changed_template and operation.step not in ctx.handover.steps and not _is_rolled_out(ctx.observed)
 
 
 def _is_rolled_out(observed: Observed) -> bool:

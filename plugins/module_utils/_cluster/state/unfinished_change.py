@@ -31,7 +31,7 @@ def _find_origin(observed: Observed) -> EarlierCluster:
     operations = [*journal.history, current]
     last_of_each_kind = {item.name: index for index, item in enumerate(operations) if item.name in _ROLLOUTS}
     origins = (operations[index].origin for index in sorted(last_of_each_kind.values()))
-    return next(filter(None, origins), {})
+    return next(filter(None, origins), EarlierCluster())
 
 
 def find_earlier_values(observed: Observed) -> dict[str, t.Any]:
