@@ -150,6 +150,7 @@ def test_interval_of_checkpoints_returns_after_a_killed_run_whatever_comes_next(
 
 
 @pytest.mark.parametrize("before", [False, True])
+@pytest.mark.exhaustive
 def test_scale_in_can_be_killed_at_any_write(clock, kill_at_each_write, before):
     def scale_in(world):
         run_once(world, options=SCALE_IN)
@@ -250,6 +251,7 @@ def test_repair_is_refused_if_a_damaged_node_that_cannot_be_drained_would_send_c
 
 
 @pytest.mark.parametrize("seed", range(6))
+@pytest.mark.exhaustive
 def test_printed_repairs_never_add_a_damaged_replica_to_a_range(clock, seed):
     chance = random.Random(seed)
     nodes = chance.choice((3, 4, 5))

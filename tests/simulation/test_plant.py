@@ -53,6 +53,7 @@ def test_scale_in_shows_bytes_speed_and_the_true_time_left(clock):
     assert world.ranges_whole()
 
 
+@pytest.mark.exhaustive
 def test_transfer_that_is_slower_than_the_database_allows_is_a_stall(clock):
     with refused("stalled", "none has moved for 7 h"):
         run_once(PlantWorld(clock, replicas=4, speed=MIB), options={"replicas": 3})

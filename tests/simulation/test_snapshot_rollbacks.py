@@ -107,6 +107,7 @@ def kill_in_stage(make_world, stage):
 
 
 @pytest.mark.parametrize("stage", [stage for stage in Stage if stage is not Stage.SPENT])
+@pytest.mark.exhaustive
 def test_each_printed_command_leads_from_each_stage_to_a_serving_database(make_world, stage):
     start = kill_in_stage(make_world, stage)
     [warning] = (line for line in read_cluster_info(start, KW, ModuleCall("ann"))["status"] if "NO CLIENT" in line)

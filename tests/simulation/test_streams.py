@@ -35,6 +35,7 @@ def read_status(world):
 
 
 @pytest.mark.parametrize("name", ["options", "upgrade", "scale_out", "scale_in", "lost_node"])
+@pytest.mark.exhaustive
 def test_stream_misses_no_node_wherever_the_run_is_killed(clock, name, kill_at_each_write):
     story = STORY_BY_NAME[name]
 

@@ -209,6 +209,7 @@ def test_killed_upgrade_leaves_no_probe(make_world, kill_at_each_write):
 
 @pytest.mark.parametrize("image", [OLD, NEW])
 @pytest.mark.parametrize("is_giving_up", [False, True])
+@pytest.mark.exhaustive
 def test_killed_rollback_goes_on_in_either_direction(make_world, kill_at_each_write, image, is_giving_up):
     start = make_world(upgraded=True)
     if is_giving_up:

@@ -43,6 +43,7 @@ def find_tricks(source):
     return list(map(ast.unparse, tricks))
 
 
+@pytest.mark.exhaustive
 def test_only_the_adapter_reaches_into_ansible():
     files = set(PLUGINS.rglob("*.py")) - {ADAPTER}
     assert [(path.name, trick) for path in files for trick in find_tricks(path.read_text(encoding="utf-8"))] == []

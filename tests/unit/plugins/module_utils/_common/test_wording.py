@@ -19,6 +19,7 @@ def test_message_contains_the_variable_that_sets_the_option(monkeypatch):
     assert error.msg == "kaiwudb_pause: must be true or false" and error.facts["option"] == "paused"
 
 
+@pytest.mark.exhaustive
 def test_user_option_name_is_never_called_at_import_time():
     """A constant would keep the option's name instead of the user's variable."""
     for path in Path(wording.__file__).parents[1].rglob("*.py"):

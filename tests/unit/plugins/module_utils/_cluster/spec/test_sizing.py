@@ -81,6 +81,7 @@ def simulate_peak_days(retention, interval):
     return peak
 
 
+@pytest.mark.exhaustive
 def test_peak_use_of_the_proposed_disk_is_at_most_75_percent_for_retentions_up_to_five_years():
     for days in range(1, 5 * 365 + 2):
         text = "\n".join(sizing.format_size_proposal(sizing.parse_load(3000, "1s", 10, f"{days}d", "fast")))

@@ -58,6 +58,7 @@ def test_store_comes_back_whole_after_a_kill(tmp_path, killed_action):
 
 
 @pytest.mark.parametrize("killed_action", ["return", "undo"])
+@pytest.mark.exhaustive
 def test_newer_store_comes_back_after_a_kill_and_the_snapshot_stays(tmp_path, killed_action):
     for kill_at in itertools.count(1):
         store = tmp_path / str(kill_at)
