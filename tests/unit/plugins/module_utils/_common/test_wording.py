@@ -6,6 +6,7 @@ import ast
 import json
 from pathlib import Path
 
+import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common import wording
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError
 
