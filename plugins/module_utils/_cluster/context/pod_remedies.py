@@ -40,11 +40,11 @@ def list_remedies_after_timeout(ctx: Context, verdict: Verdict) -> list[Remedy]:
     for pod in suspects:
         if remedies := way_back.list_remedies_for_kube_node(observed, pod):
             return remedies
+    refusal = read_pod_creation_error(ctx, verdict.pod)
     # The ranges wait for the replicas of a pod that is down, and the disruption budget for the pod itself.
     down_pods = [pod for pod in observed.unready_pods if not verdict.pod or observed.is_certainly_down(pod)]
-    if down_pods and observed.nodes is not None:
+    if down_pods and observed.nodes is not None and not refusal:
         return way_back.list_remedies_for_down_pod(observed, down_pods[0])
-    refusal = read_pod_creation_error(ctx, verdict.pod)
     retry = Remedy(first=f"Correct the cause: {refusal}.") if refusal else RUN_AGAIN
     return [retry, *way_back.list_remedies_for_failed_change(observed, verdict.pod)]
 

@@ -111,6 +111,8 @@ def write_operation_end(ctx: Context, plan: Plan, operation: str, rollback_cause
         outcome = Outcome.ROLLED_BACK
     elif plan.held or any(step.kind is Kind.AMEND for step in plan.steps):  # no pod has tried the amendment
         outcome = Outcome.HELD
+    elif any(step.has(Trait.RESTARTS_PODS) for step in plan.steps) and not ctx.observed.ready_pods:
+        outcome = Outcome.INTERRUPTED
     journal = ctx.observed.journal if operation in NODE_OPERATIONS else build_journal_without_stale_pods(ctx)
     journal = _move_completed_steps_into_journal(ctx, journal)
     if operation == OperationName.REPLACE_NODE:

@@ -20,6 +20,7 @@ from .verdict import Cause
 from .volumes import is_retired
 
 _MIN_NODES = 3
+_PLACEMENT_OPTIONS = frozenset({"anti_affinity", "node_selector", "tolerations", "pod_labels", "pod_overrides"})
 
 
 def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
@@ -117,7 +118,9 @@ def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
     failure = find_start_failure(observed.pods[pod])
     is_store_innocent = failure and (failure.never == Reason.IMAGE_PULL or Cause.FEW_RESOURCES in failure.cause)
     if is_store_innocent or observed.nodes is None:  # no pod can be replaced without a majority
-        return [Remedy("deploy", first=f"Correct the cause: {explain_pod_outage(observed, pod)}.")]
+        correction = Remedy("deploy", first=f"Correct the cause: {explain_pod_outage(observed, pod)}.")
+        earlier_values = find_earlier_values(observed)
+        return [correction, build_undoing_remedy(earlier_values)] if earlier_values else [correction]
     return [Remedy(first=f"Bring {pod} back."), build_replacement_of_store(observed, pod)]
 
 
@@ -127,6 +130,10 @@ def list_remedies_for_failed_change(observed: Observed, pod: str) -> list[Remedy
     earlier_values = find_earlier_values(observed)
     was_down_before = len(observed.journal.operation.down) * 2 > observed.replicas
     if not earlier_values or was_down_before or (live_pod and not has_newest_template(observed, live_pod)):
+        return []
+    failure = find_start_failure(live_pod) if live_pod else None
+    has_no_place = failure and failure.never == Reason.UNSCHEDULABLE and Cause.FEW_RESOURCES not in failure.cause
+    if has_no_place and _PLACEMENT_OPTIONS.isdisjoint(earlier_values):
         return []
     return [build_undoing_remedy(earlier_values)]
 
