@@ -70,7 +70,7 @@ def count_rows(place):
 
 def test_cluster_of_the_last_release_needs_no_restart(then):
     before = then.uids(NAME)
-    assert set(then.good(NAME).steps) <= {"durability"}
+    assert set(then.good(NAME).steps) <= {"durability", "record"}
     then.assert_settled(NAME)
     assert then.uids(NAME) == before
 

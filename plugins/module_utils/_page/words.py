@@ -26,8 +26,8 @@ WORDS: dict[str, tuple[str, str]] = {
         "ID {id} 与记录不符，数据库可能是空的。旧数据可能还在某个卷上或备份中",
     ),
     "claim_deleted": (
-        "Its claim was deleted. Keep the pod running until its volume has a new claim",
-        "它的 PVC 已被删除。在卷绑定新的 PVC 之前，请保持 Pod 运行",
+        "uses a claim that was deleted. Keep the pod running until its volume has a new claim",
+        "使用的 PVC 已被删除。在卷绑定新的 PVC 之前，请保持 Pod 运行",
     ),
     "live": ("{live} of {wanted:node} live", "{wanted} 个节点中 {live} 个在线"),
     "data_unknown": ("the state of the data is unknown", "数据状态未知"),

@@ -37,7 +37,7 @@ from ..spec.spec import resolve_spec
 from ..state import copied_namespace, look
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.rebuild import omit_options_that_wait
-from ..state.unfinished_change import build_undoing_remedy, find_earlier_values
+from ..state.unfinished_change import PLACEMENT_OPTIONS, build_undoing_remedy, find_earlier_values
 from .foreign_objects import check_names_of_plan
 from .preflight import add_deletions_to_plan
 from .reading import is_namespace_usable
@@ -100,11 +100,12 @@ def run_task(task: Task, client: Client, call: ModuleCall) -> Result:
 
 @contextlib.contextmanager
 def _offering_way_back(ctx: Context) -> t.Iterator[None]:
-    """If pods find no place during an unfinished change of their options, add the run that undoes it to the error."""
+    """If pods find no place during an unfinished change of their placement, add the run that undoes it to the error."""
     try:
         yield
     except TaskError as error:
-        if error.reason in _WITHOUT_PLACE and (earlier_values := find_earlier_values(ctx.observed)):
+        earlier_values = find_earlier_values(ctx.observed) if error.reason in _WITHOUT_PLACE else {}
+        if PLACEMENT_OPTIONS.intersection(earlier_values):
             error.remedies = tuple(dict.fromkeys((*error.remedies, build_undoing_remedy(earlier_values))))
         raise
 

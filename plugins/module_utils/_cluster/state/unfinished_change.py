@@ -15,6 +15,7 @@ from .observed import Observed
 from .records import EarlierCluster
 
 _ROLLOUTS = (OperationName.UPGRADE, OperationName.RECONFIGURE)
+PLACEMENT_OPTIONS = frozenset({"anti_affinity", "node_selector", "tolerations", "pod_labels", "pod_overrides"})
 POD_OPTIONS = tuple(
     option.name
     for option in OPTIONS

@@ -15,12 +15,11 @@ from .observed import Observed
 from .pods import find_start_failure
 from .revisions import has_newest_template
 from .scheduling import CORDONED, GONE, NOT_READY, Tainted
-from .unfinished_change import build_undoing_remedy, find_earlier_values
+from .unfinished_change import PLACEMENT_OPTIONS, build_undoing_remedy, find_earlier_values
 from .verdict import Cause
 from .volumes import is_retired
 
 _MIN_NODES = 3
-_PLACEMENT_OPTIONS = frozenset({"anti_affinity", "node_selector", "tolerations", "pod_labels", "pod_overrides"})
 
 
 def describe_kube_node_remedy(observed: Observed, pod: str) -> str:
@@ -133,7 +132,7 @@ def list_remedies_for_failed_change(observed: Observed, pod: str) -> list[Remedy
         return []
     failure = find_start_failure(live_pod) if live_pod else None
     has_no_place = failure and failure.never == Reason.UNSCHEDULABLE and Cause.FEW_RESOURCES not in failure.cause
-    if has_no_place and _PLACEMENT_OPTIONS.isdisjoint(earlier_values):
+    if has_no_place and PLACEMENT_OPTIONS.isdisjoint(earlier_values):
         return []
     return [build_undoing_remedy(earlier_values)]
 
