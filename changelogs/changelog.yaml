@@ -839,3 +839,201 @@ releases:
     - 1.5.0-sql.yml
     - 1.5.0.yml
     release_date: '2027-01-02'
+  1.6.0:
+    changes:
+      bugfixes:
+      - A ``VARBYTES`` value that fills half of its width, minus infinity in a time
+        series, and Unicode spaces at the ends of an array's elements can be restored.
+      - A ``stop`` or ``start`` that takes minutes no longer raises ``KaiwuDBRangesUnavailable``.
+      - A backup could take an empty replica for deleted rows, and then delete the
+        backups that had them.
+      - A backup waits only seconds for the estimate of its size.
+      - A cluster whose first ``deploy`` asked for more nodes than Kubernetes can
+        place can be scaled in before it is initialised.
+      - A failure beside a failed Kubernetes node, a maintenance or a damaged store
+        prints the command for that cause.
+      - A full disk and a store that is still in use are recognised in the messages
+        of a database with RocksDB.
+      - A pod that joined after its replacement had stopped could fail to start again
+        after ``upgrade`` or ``stop``. These runs now write its start mode first.
+      - A pod that never joined can be scaled in during an unfinished rollout.
+      - A rebuild, migration or rollback succeeded although a device had lost its
+        tags. They now compare the devices, as a restore does.
+      - A restart no longer fails because of a mount error that the old pod has overcome.
+      - A restore leaves out settings that void the durability, unless that is ``fast``.
+        It sets ``ts.dedup.rule`` before it loads rows, and so does ``verify_backup``.
+      - A row of a time series in the year 0 no longer stops all backups.
+      - A run no longer accepts an empty database that has taken the place of the
+        recorded one. It fails with the reason ``cluster_id``, and so does the alert
+        of ``status``. To accept the new database, give its id as ``confirm``.
+      - A run that completed an interrupted backup succeeded without the rows that
+        were written since. It now adds a current backup.
+      - A run that continues an interrupted change of an option which the inventory
+        no longer has warns of it, and prints the command that undoes the change.
+      - A scale in could succeed and wipe the leaving node although a replica of a
+        time series had arrived empty.
+      - A second mount of the data volume in ``kaiwudb_pod_overrides`` no longer replaces
+        the mount of the store. Mounts are merged by their ``mountPath``.
+      - A text that is not UTF-8 no longer stops all backups, and keeps its bytes.
+      - After a scale in or a crash, a restart no longer waits until Kubernetes kills
+        each pod at the end of its grace period.
+      - After a scale out failed beside pods that a wrong option keeps down, ``deploy``
+        with the corrected option restarts them, instead of waiting for them.
+      - After an interrupted restart, ``deploy`` completes it before it replaces volumes,
+        instead of refusing both.
+      - After the StatefulSet was deleted, ``deploy`` keeps the cluster's options,
+        and refuses a release that would damage its time series.
+      - An empty extra variable, such as a blank answer of a survey, hid the inventory's
+        value in silence. Options of the cluster and the waves of a rollout now take
+        the inventory's value. For others, such as ``kaiwudb_volumes`` and ``kaiwudb_confirm``,
+        the run warns.
+      - An unfinished rollout that another operation follows is recorded as interrupted,
+        and a change of a stopped cluster as held until it has started. Failures can
+        then print the way back.
+      - An upgrade that began while no node answered, and that has not reached every
+        pod, can be undone.
+      - Dry runs and helper pods use the cluster's ServiceAccount instead of ``default``.
+        ``serviceAccountName`` in ``kaiwudb_pod_overrides`` no longer trips the gate
+        ``template_expected``.
+      - Helper pods that mount a directory of a Kubernetes node get the SELinux type
+        ``spc_t``.
+      - If all pods are down because of a wrong option, ``deploy`` with the corrected
+        option no longer times out after the first pods.
+      - If an interrupted change of the volumes has deleted the StatefulSet, ``deploy``
+        creates it again also while a node is down.
+      - If the pods serve another database than the recorded one, ``backup``, ``restore``
+        and ``migrate`` warn.
+      - Incremental backups notice numbers that were corrected to or from NULL, and
+        corrections beside an infinite value.
+      - Options that an ext4 has as its own defaults (``tune2fs -o``) count for durability
+        ``journal``. That holds for ``data=journal`` and for ``nobarrier``.
+      - Overrides and arguments that would take the store away, or open it twice,
+        are refused before a pod restarts.
+      - Playbooks ignored the variables of other playbooks in silence, so ``stop -e
+        kaiwudb_node=db-2`` stopped the whole cluster. An extra variable that selects
+        a node, table, database, time or state now gets a warning if no playbook of
+        the run reads it, and is refused where ignoring it would do harm. Other variables
+        of another playbook, such as ``kaiwudb_waves`` for ``upgrade``, get a warning
+        if they are typed on the command line.
+      - The alert of ``status`` fails for a deleted claim, while its pod still has
+        the data.
+      - The example writer for devices retries an INSERT that fails with ``failed
+        to send RPC``.
+      - The gate ``space`` counts the temporary copy of a range, and watches the receivers
+        during the move.
+      - The live page lists tables that share a range with another table, and no longer
+        calls one copy of the data replicated.
+      - The log of a complete scheduled backup no longer says that it has 0 databases
+        and 0 tables.
+      - The playbook ``recover_table`` refuses a paused cluster in check mode, too.
+      - The playbook ``start`` warns of a changed ``kaiwudb_durability``, and ``state=started``
+        of every changed option, because they do not apply it.
+      - The tiles of the dashboard no longer stay green on the last values before
+        an outage.
+      - Two hosts of a run that are the same cluster overwrote each other's changes
+        in silence. The playbooks now warn of them.
+      - When all nodes were down, no critical alert fired. The new alert ``KaiwuDBDown``
+        now fires instead of ``KaiwuDBNodeDown``, also if the pods are gone. It needs
+        kube-state-metrics to tell a stopped cluster from an outage.
+      - While a decommissioned node still has its pod, ``stop`` and rolling changes
+        waited for the whole time limit, and then advised to wait. They now refuse
+        at once and print the commands that lead on.
+      - While a new CA was not yet in use, the report and the live page advised ``finalize``,
+        which locks out clients that lack the new ``ca.crt``. They now show the day
+        from which it is used, and name this condition in both phases.
+      - With fewer nodes and another image in the inventory, ``scale`` and ``upgrade``
+        named each other. Both now name ``rollout``.
+      - '``kaiwudb_durability=auto`` chooses ``sync`` if ``ts.txn.atomicity.enabled``
+        is set, which excludes ``journal``.'
+      - kaiwudb_backup_info - with ``max_age``, a recent backup of one database hid
+        that the last backup of all databases was overdue. The module now warns of
+        that.
+      - kaiwudb_cluster - a cluster whose image has a company's own version as its
+        tag can be restarted. Runs that change it warn of the tag.
+      - kaiwudb_cluster - a new ``ca_certificate`` without ``ca_key`` changes nothing
+        and gets a warning. Without the key, a run no longer returns to the CA that
+        the collection had created earlier.
+      - kaiwudb_sql - YAML changes values without quotes, such as ``012`` and ``NO``.
+        Such a placeholder is now refused if a pending file uses it; only the numbers
+        0 to 7 need no quotes. Such a baseline is refused if it may stand for another
+        file's version, and otherwise gets a warning.
+      - kaiwudb_sql - if Flyway's history is in another schema than ``public``, pending
+        files that name neither this schema nor a ``search_path`` are refused. They
+        created their tables in ``public``.
+      - "kaiwudb_sql - the body of ``CREATE FUNCTION \u2026 BEGIN \u2026; END`` stays
+        one statement."
+      minor_changes:
+      - Before Linux 5.10, ext4 with ``data=journal`` may not mount after a crash.
+        There ``kaiwudb_durability=auto`` chooses ``sync``, and ``prepare_nodes``,
+        ``deploy`` and ``status`` warn of that mount.
+      - Failures return ``remedies``, each with a playbook, its variables, what you
+        must do first, and the command to paste.
+      - If the claim of a storage class is deleted while its pod runs, ``deploy``
+        binds the volume to a new claim without a restart. Without the rights for
+        that, it prints the commands for an administrator.
+      - If the namespace and the PersistentVolumes are gone, ``deploy`` uses the local
+        directories again when ``confirm`` is the cluster's id.
+      - Local volumes and claims record the release that runs on them. The first ``deploy``
+        adds that to existing clusters, without a restart.
+      - Runs that archive a local directory print where its data is.
+      - The dashboard shows processors, memory and the age of the last backup.
+      - The report and the live page show damaged stores and a shortage of memory
+        maps, and advise the same commands as ``status``.
+      - The start script of the pods has one command on a line. Existing pods keep
+        theirs until a changed option restarts them.
+      - The variable reference names the playbooks that read each variable. The warning
+        about ``kaiwudb_version`` names ``kaiwudb_image``.
+      - '``account`` tries the kubeconfig that it has written, and warns if a proxy
+        such as Rancher''s refuses the token.'
+      - '``ansible-doc`` shows an example for each role, and the release that added
+        an option.'
+      - '``deploy`` and ``status`` warn of a store on ``overlay`` or ``tmpfs``, which
+        a restart of its Kubernetes node may erase.'
+      - '``prepare_nodes`` warns of mount options that are not in force, and tells
+        how to get ``data=journal`` without a spare disk.'
+      - kaiwudb_backup - if a table cannot be read, all others are saved, the run
+        fails, and no complete backup is deleted. Backups have format 5, which 1.5
+        cannot read.
+      - kaiwudb_cluster - a changed value that leaves an existing cluster as it is
+        gets a warning, for example ``outside_port`` without ``outside``, ``cpu``
+        beside ``resources``, or another ``local_path`` or ``profile``.
+      - kaiwudb_cluster - the new option ``service_labels`` adds labels to all Services,
+        for policies that demand them.
+      - kaiwudb_cluster - the plan of an upgrade to KWDB 3.2.2 names the Lua functions
+        that it breaks. A declared setting that voids the durability gets a warning.
+      - kaiwudb_cluster, kaiwudb_cluster_info - the new return value ``cluster.single_replica``
+        says whether several nodes keep only one copy of the data.
+      - kaiwudb_cluster, kaiwudb_node_decommission, kaiwudb_node_replace - the gate
+        ``replicas_equal`` compares the row counts in the replicas of time series,
+        and reads the nodes' logs, before and after data moves. On releases of KWDB
+        after 3.2.1, checkpoints are frequent while a run moves ranges.
+      - kaiwudb_cluster_info - returns ``findings``, the problems and hints of a cluster
+        with their severity, facts and remedies.
+      - kaiwudb_cluster_info - the new return value ``replica_check`` has the same
+        check. The status, its alert, the report and the live page show damaged replicas.
+      - kaiwudb_node_replace - a live node with damaged or suspect replicas is stopped
+        and replaced, and its store is kept.
+      - kaiwudb_sql and the modules for users, databases, grants, settings, zones
+        and streams - in check mode, a missing cluster is only a warning, because
+        an earlier task may create it. The playbooks ``sql`` and ``migrate`` still
+        fail.
+      - size - the proposal names the space and the downtime of an upgrade's snapshot.
+        With durability ``journal``, the proposed disks have room for it, and are
+        therefore about half as large again.
+      release_summary: Operations that move time series compare the replicas, and
+        a damaged replica is found and repaired. Backups keep every byte of texts
+        and tags. Runs notice a database that has lost its data, and rescue a deleted
+        claim. Failures and the status return their remedies as data. ``docs/en/update.md``
+        says what to check.
+    fragments:
+    - 1.6.0-accidents.yml
+    - 1.6.0-advice.yml
+    - 1.6.0-alerts.yml
+    - 1.6.0-findings.yml
+    - 1.6.0-hosts.yml
+    - 1.6.0-manual.yml
+    - 1.6.0-release.yml
+    - 1.6.0-values.yml
+    - 1.6.0-variables.yml
+    - 1.6.0.yml
+    release_date: '2027-01-04'
