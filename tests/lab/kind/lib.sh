@@ -12,6 +12,7 @@ bin=$lab/bin                                      # the programs that the lab in
 cluster=${KAIWUDB_LAB_CLUSTER:-kaiwudb}
 kubeconfig=$lab/kubeconfig                        # the lab's own; ~/.kube/config is never touched
 engine_dir=/var/lib/kaiwudb-lab                   # what a Docker engine started by the lab needs on the host
+# shellcheck disable=SC2034 # other scripts use it
 label=kaiwudb.lab=1                               # on every image the lab builds, so that `down` finds them
 usual_kubernetes=1.34.3
 kubernetes=${KAIWUDB_LAB_KUBERNETES:-$usual_kubernetes}

@@ -99,6 +99,7 @@ JSON
 }
 
 busybox
+# shellcheck disable=SC2086 # each name becomes an argument
 [ $# -gt 0 ] || set -- $all
 for name in "$@"; do
     case $name in
