@@ -9,4 +9,5 @@ bugfixes:
   - A run no longer accepts an empty database that has taken the place of the recorded one. It fails with the reason ``cluster_id``,
     and so does the alert of ``status``. To accept the new database, give its id as ``confirm``.
   - The alert of ``status`` fails for a deleted claim, while its pod still has the data.
+  - The alert of ``status`` fails for a node that keeps crashing, also if it is ready at that moment.
   - After the StatefulSet was deleted, ``deploy`` keeps the cluster's options, and refuses a release that would damage its time series.

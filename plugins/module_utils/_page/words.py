@@ -81,6 +81,7 @@ WORDS: dict[str, tuple[str, str]] = {
         "时序数据的 {ranges} 个 range 中已比较 {compared:number} 个：{why}",
     ),
     "restarted": ("restarted {count:time}", "容器重启过 {count} 次"),
+    "keeps_crashing": ("keeps crashing, last within the past hour ({why})", "反复崩溃，最近一次在一小时之内（{why}）"),
     "store_lost": (
         "lost its data and joined as a new node; the cluster still expects node {id}",
         "恢复后是空的，已作为新节点提供服务；集群仍在等待节点 {id}",

@@ -70,6 +70,8 @@ _HOPELESS = {
     "CrashLoopBackOff": (Reason.CONTAINER_CRASH, 0.0),
 }
 _SHORT_LIFE_SECONDS = 120  # KWDB 3.2.1 beside 3.2.2 crashes about 20 s after each start
+_MANY_RESTARTS = 3  # after a hard kill, a pod fails twice while the old process holds the store
+_LATELY_SECONDS = 3600
 
 
 def _container_status(pod: Object, container_name: str = "") -> Object:
@@ -114,6 +116,16 @@ def is_in_crash_loop(pod: Object, now: float) -> bool:
     has_crashed_early = last.get("exitCode") and began and ended and ended - began < _SHORT_LIFE_SECONDS
     is_young = began_again and abs(now - began_again) < _SHORT_LIFE_SECONDS
     return is_crashing(pod) or bool(has_crashed_early and is_young and not is_being_deleted(pod))
+
+
+def has_crashed_again_lately(pod: Object, now: float) -> bool:
+    """Return whether the database was restarted several times, and has lately crashed soon after a start."""
+    last = _last_termination_state(pod)
+    began = to_unix_time(last.get("startedAt"))
+    ended = to_unix_time(last.get("finishedAt"))
+    if restart_count_of(pod) < _MANY_RESTARTS or not (last.get("exitCode") and began and ended):
+        return False
+    return max(ended - began, now - ended) < _LATELY_SECONDS
 
 
 def image_digest_of(pod: Object) -> str:

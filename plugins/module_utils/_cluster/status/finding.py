@@ -33,6 +33,7 @@ class FindingKind(StrEnum):
     NOT_LIVE = "not_live"
     DRAINING = "draining"
     RESTARTED = "restarted"
+    KEEPS_CRASHING = "keeps_crashing"
     STORE_LOST = "store_lost"
     STORE_DAMAGED = "store_damaged"
     MAJORITY_DAMAGED = "majority_damaged"

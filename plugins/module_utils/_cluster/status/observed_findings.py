@@ -20,6 +20,7 @@ from ..state.damaged_stores import is_majority_damaged
 from ..state.engine_health import EngineHealth
 from ..state.lost_majority import build_removal_before_rebuild, explain_lost_majority, list_remedies_for_lost_majority
 from ..state.observed import Observed
+from ..state.pods import describe_last_termination, has_crashed_again_lately, is_pod_ready
 from ..state.way_back import build_replacement_of_store, list_remedies_for_down_pod, list_remedies_for_leaving_node
 from .condition import State
 from .finding import Finding, FindingKind
@@ -33,6 +34,7 @@ def list_observed_findings(ctx: Context, health: EngineHealth | None, damaged_po
     return [
         *_find_other_database(observed),
         *(_find_damaged_stores(observed, health, damaged_pods) if damaged_pods else _find_lost_majority(observed)),
+        *_find_repeated_crashes(observed),
         *_find_single_copy(observed),
         *_find_ca_replacement(ctx),
         *(_build_hint(FindingKind.VOLUME, text) for text in claims.list_terminating_volume_warnings(observed)),
@@ -78,6 +80,15 @@ def _find_lost_majority(observed: Observed) -> t.Iterator[Finding]:
         return
     remedies = list_remedies_for_lost_majority(observed)
     yield Finding(FindingKind.MAJORITY_LOST, State.BAD, facts={"why": why}, remedies=remedies)
+
+
+def _find_repeated_crashes(observed: Observed) -> t.Iterator[Finding]:
+    """Yield the pods that are ready between their crashes. A pod that is down is a finding of its own."""
+    for name, pod in observed.pods.items():
+        if is_pod_ready(pod) and has_crashed_again_lately(pod, observed.at.timestamp()):
+            facts = {"why": describe_last_termination(pod)}
+            bundle = Remedy("support_bundle")
+            yield Finding(FindingKind.KEEPS_CRASHING, State.WARNING, about=name, facts=facts, remedies=[bundle])
 
 
 def _find_single_copy(observed: Observed) -> t.Iterator[Finding]:
