@@ -24,7 +24,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.preparation import keep_former_durability
 
-from tests.support.cluster.factories import live, spec, uninitialized
+from tests.support.cluster.factories import live, pod, spec, uninitialized
 from tests.support.cluster.living_world import BEFORE_NEW_ROWS, NEW_ROWS, LivingWorld
 from tests.support.cluster.runs import killed, run_once
 from tests.support.cluster.snapshot_world import SnapshotWorld
@@ -263,6 +263,24 @@ def test_added_node_whose_mount_cannot_be_read_fails_the_run(clock):
     world.mounts["w4"] = ""
     with pytest.raises(TaskError, match="mount of kw-3, which cannot be read"):
         run_once(world, options={"replicas": 4})
+
+
+@pytest.mark.parametrize("mount", [JOURNALED, "xfs rw"])
+def test_start_fails_if_a_node_crashes_just_after_it_was_ready(clock, monkeypatch, mount):
+    world, _result = deploy(clock, mount)
+    run_once(world, SleepTask, state="stopped")
+    answer = world._answer_about_disk
+
+    def crash_when_asked(name, script):
+        if name != "kw-2" or "mounts" not in script:
+            return answer(name, script)
+        world["Pod/kw-2"]["status"] = pod(2, ready=False, exit_code=2)["status"]
+        monkeypatch.setattr(world, "settle", lambda: None)  # its kubelet would start the database again
+        return ""
+
+    monkeypatch.setattr(world, "_answer_about_disk", crash_when_asked)
+    with pytest.raises(TaskError, match="pod kw-2 has crashed after it was ready"):
+        run_once(world, SleepTask, state="started")
 
 
 def test_stopped_cluster_does_not_take_journal_unchecked(clock):

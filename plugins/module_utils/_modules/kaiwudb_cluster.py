@@ -95,7 +95,7 @@ class ClusterTask(Task):
         return draft.with_preflight(self._warn_of_earlier_backups, partial(check_role_call, self.role_call))
 
     def _warn_of_earlier_backups(self, ctx: Context, plan: Plan) -> Plan:
-        return lost_cluster.add_warning_of_earlier_backups(plan, ctx.observed, self.backup_options)
+        return lost_cluster.add_warning_of_earlier_backups(plan, ctx.observed, self.backup_options, ctx.spec.confirm)
 
     def describe_plan(self, ctx: Context, plan: Plan) -> Result:
         build = partial(build_statefulset, ctx, ctx.spec)

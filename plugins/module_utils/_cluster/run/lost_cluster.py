@@ -36,7 +36,9 @@ def list_backups_of_name(options: Options, name: str) -> list[Summary]:
     return backup_files.list_backups(destination, name).backups
 
 
-def add_warning_of_earlier_backups(plan: Plan, observed: Observed, options: Options | None) -> Plan:
+def add_warning_of_earlier_backups(
+    plan: Plan, observed: Observed, options: Options | None, confirm: str | None
+) -> Plan:
     """Return the plan with an early warning if it creates an empty cluster beside backups of that name."""
     if options is None or observed.initialized or not any(step.creates_object("StatefulSet") for step in plan.steps):
         return plan
@@ -46,7 +48,8 @@ def add_warning_of_earlier_backups(plan: Plan, observed: Observed, options: Opti
         earlier = predecessors.find_newest_of_each_cluster(list_backups_of_name(options, observed.names.name))
     except TaskError as error:
         return plan.with_notices(f"{_NOT_CHECKED}: {error.msg}")
-    if not earlier:
+    # With the id of the lost cluster, the run uses its directories again.
+    if not earlier or any(backup.cluster["id"] == confirm for backup in earlier):
         return plan
     warning = (
         f"this run creates an EMPTY cluster {observed.names.name}, but {options['location']} has backups of that name: "

@@ -24,6 +24,7 @@ from ..state.power_failure import (
 )
 from ..state.releases import running_releases
 from .hardening import set_and_wait
+from .health import raise_if_silent_pod_has_crashed
 from .part import Part
 
 # After these steps, a pod may have another volume, or the cluster another mode.
@@ -85,21 +86,24 @@ def _report_mode(ctx: Context, reason: str = "") -> None:
     ctx.report_progress(planned.describe_write_limit(ctx.spec, mode, disks.measure_sync_seconds(ctx)))
 
 
-def check_volumes_after_run(ctx: Context, done: t.Iterable[Kind | None]) -> None:
+def check_volumes_after_run(ctx: Context, done: t.Sequence[Kind | None]) -> None:
     """Warn of unsafe mounts, and if mode `journal` does not hold in a pod.
 
     For the latter, raise TaskError instead if the kinds of steps in `done` call for it. This comes last in a run, so that
     it never holds up a repair or the renewal of certificates.
     """
     mounts = disks.read_mounts(ctx, ctx.observed.ready_pods)
+    silent = [pod for pod in ctx.observed.ready_pods if pod not in mounts]
+    if silent and done:
+        raise_if_silent_pod_has_crashed(ctx, silent)
     for warning in warn_of_mounts(ctx.spec.name, mounts):
         ctx.warn(warning)
     if resolve_mode(ctx.spec.durability, ctx.observed.journal) is not Mode.JOURNAL:
         return
     if unfit := describe_unfit_mounts(mounts):
         problem, remedy = f"with durability journal a power failure can lose rows: {unfit}", format_cure_for_mounts()
-    elif silent := ", ".join(pod for pod in ctx.observed.ready_pods if pod not in mounts):
-        problem = f"durability journal depends on the mount of {silent}, which cannot be read"
+    elif silent:
+        problem = f"durability journal depends on the mount of {', '.join(silent)}, which cannot be read"
         remedy = "Run playbook status, and look at its line about power"
     else:
         return

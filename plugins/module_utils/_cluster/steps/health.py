@@ -7,16 +7,20 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.errors import Reason, TaskError
-from ..context.context import Context
+from ..._common.log import suppress
+from ..._common.remedy import Remedy
+from ..context.context import CallTimeOver, Context
 from ..context.waiting import wait_until_done
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
 from ..state.lost_majority import check_majority
 from ..state.not_serving import explain_pod_outage
-from ..state.pods import check_database_container_running, check_pod_ready
+from ..state.pods import check_database_container_running, check_pod_ready, is_crashing
 from ..state.verdict import DONE, Verdict, check_each_pod
 from ..state.way_back import list_remedies_for_down_pod
 from .part import Part
+
+_CRASH_REPORT_SECONDS = 5.0  # a kubelet looks at its containers every second
 
 
 def wait_until_pods_serve(ctx: Context, step: Step) -> None:
@@ -55,6 +59,22 @@ def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:
                 f"pod {pod} is ready, but the database does not report its node as live yet", pod=pod
             )
     return DONE
+
+
+def raise_if_silent_pod_has_crashed(ctx: Context, silent: t.Sequence[str]) -> None:
+    """Raise TaskError if one of these pods, which were ready but have not answered, has crashed meanwhile."""
+    with suppress(CallTimeOver):  # no later call follows the end of a run
+        ctx.wait_for_pod_change(_CRASH_REPORT_SECONDS)
+    pods = ctx.refresh_pods()
+    for pod in silent:
+        if pod in pods and is_crashing(pods[pod]):
+            raise TaskError(
+                f"all steps are done, but the database in pod {pod} has crashed after it was ready",
+                Reason.CONTAINER_CRASH,
+                "Playbook deploy waits for the pod, and names the cause.",
+                remedies=[Remedy("deploy")],
+                node=pod,
+            )
 
 
 PARTS = {

@@ -93,8 +93,10 @@ def _offer_store_of_lost_cluster(
     if (identity.cluster, identity.ordinal) != (f"{ctx.spec.namespace}/{ctx.spec.name}", ordinal):
         return
     first = f"Check that {user_option_name('image')} is the release that ran last, or a later one."
-    reuse = Remedy("", {"confirm": identity.cluster_id}, first=first, is_decision=True)
-    error.add_remedy(f"Or use the data again, with {user_option_name('confirm')}={identity.cluster_id}. {first}")
+    reuse = Remedy("deploy", {"confirm": identity.cluster_id}, first=first, is_decision=True)
+    error.add_remedy(
+        f"Or use the data again: run playbook deploy with the cluster's id as {user_option_name('confirm')}. {first}"
+    )
     error.remedies += (reuse,)
 
 
