@@ -12,7 +12,7 @@ from ..spec import names
 from ..spec.operation_names import OperationName
 from .not_serving import explain_pod_outage, find_kube_node_and_problem
 from .observed import Observed
-from .pods import find_start_failure
+from .pods import find_start_failure, is_crashing
 from .revisions import has_newest_template
 from .scheduling import CORDONED, GONE, NOT_READY, Tainted
 from .unfinished_change import PLACEMENT_OPTIONS, build_undoing_remedy, find_earlier_values
@@ -132,7 +132,8 @@ def list_remedies_for_failed_change(observed: Observed, pod: str) -> list[Remedy
         return []
     failure = find_start_failure(live_pod) if live_pod else None
     has_no_place = failure and failure.never == Reason.UNSCHEDULABLE and Cause.FEW_RESOURCES not in failure.cause
-    if has_no_place and PLACEMENT_OPTIONS.isdisjoint(earlier_values):
+    do_others_crash = any(map(is_crashing, observed.pods.values()))
+    if has_no_place and PLACEMENT_OPTIONS.isdisjoint(earlier_values) and not do_others_crash:
         return []
     return [build_undoing_remedy(earlier_values)]
 
