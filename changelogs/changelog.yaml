@@ -863,6 +863,8 @@ releases:
       - A restore leaves out settings that void the durability, unless that is ``fast``.
         It sets ``ts.dedup.rule`` before it loads rows, and so does ``verify_backup``.
       - A row of a time series in the year 0 no longer stops all backups.
+      - A run fails if a node that it has started crashes before its last check, although
+        its pod was ready.
       - A run no longer accepts an empty database that has taken the place of the
         recorded one. It fails with the reason ``cluster_id``, and so does the alert
         of ``status``. To accept the new database, give its id as ``confirm``.
@@ -917,6 +919,8 @@ releases:
         if they are typed on the command line.
       - The alert of ``status`` fails for a deleted claim, while its pod still has
         the data.
+      - The alert of ``status`` fails for a node that keeps crashing, also if it is
+        ready at that moment.
       - The example writer for devices retries an INSERT that fails with ``failed
         to send RPC``.
       - The gate ``space`` counts the temporary copy of a range, and watches the receivers
