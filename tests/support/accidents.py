@@ -29,9 +29,11 @@ class Run:
 
 
 class Scene(Protocol):
-    def delete(self, name: str) -> None: ...
+    def delete(self, name: str) -> None:
+        """Delete one object of the cluster."""
 
-    def delete_pods(self) -> None: ...
+    def delete_pods(self) -> None:
+        """Delete all pods of the cluster."""
 
     def run_status(self) -> str:
         """Return why the alert fails; "" if it does not."""
@@ -39,9 +41,11 @@ class Scene(Protocol):
     def run_deploy(self, *, is_outdated: bool) -> str:
         """Return why the run fails; "" if it does not. An outdated inventory has the old release and lacks an option."""
 
-    def serves_rows(self) -> bool: ...
+    def serves_rows(self) -> bool:
+        """Tell whether the database has the rows that were written."""
 
-    def has_kept_option(self) -> bool: ...
+    def has_kept_option(self) -> bool:
+        """Tell whether the option that the outdated inventory lacks still applies."""
 
 
 def play_accident(scene: Scene, deleted: tuple[str, ...], *, is_outdated: bool) -> list[Run]:

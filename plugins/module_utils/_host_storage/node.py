@@ -36,7 +36,8 @@ _UNSYNCHRONISED = 0x40  # STA_UNSYNC of adjtimex(2)
 class RunCommand(t.Protocol):
     """The type of `AnsibleModule.run_command`, which returns exit code, stdout and stderr."""
 
-    def __call__(self, args: list[str], **options: t.Any) -> tuple[int, str, str]: ...
+    def __call__(self, args: list[str], **options: t.Any) -> tuple[int, str, str]:
+        """Run the command."""
 
 
 class Node:

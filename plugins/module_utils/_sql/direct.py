@@ -19,7 +19,8 @@ class Address(AbstractContextManager["tuple[str, int]"]):
     def __enter__(self) -> tuple[str, int]:
         return self._host, self._port
 
-    def __exit__(self, *_exc: object) -> None: ...
+    def __exit__(self, *_exc: object) -> None:
+        """Do nothing: there is no port-forward to close."""
 
     def close_all_connections(self) -> None:
         """Do nothing: there is no port-forward to close, and the session closes its own socket."""

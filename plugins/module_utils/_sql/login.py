@@ -28,7 +28,8 @@ class ClusterNames(Protocol):
     """The namespace of a cluster, and the Secret with its certificates."""
 
     @property
-    def namespace(self) -> str: ...
+    def namespace(self) -> str:
+        """The namespace of the cluster."""
 
     @property
     def certificates(self) -> str:

@@ -407,9 +407,11 @@ def _build_connection_class_without_cancel(psycopg: Any) -> Any:
     """
 
     class Connection(psycopg.Connection):  # type: ignore[misc]
-        def cancel(self) -> None: ...
+        def cancel(self) -> None:
+            """Send nothing."""
 
-        def cancel_safe(self, **_options: Any) -> None: ...
+        def cancel_safe(self, **_options: Any) -> None:
+            """Send nothing."""
 
     return Connection
 

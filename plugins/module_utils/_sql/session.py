@@ -61,8 +61,11 @@ class Session(Protocol):
     def read_syntax(self, statement: Statement, arguments: Arguments) -> Row:
         """Let the database parse the statement without running it, and return the answer of `parse_in_engine`."""
 
-    def begin(self) -> None: ...
+    def begin(self) -> None:
+        """Begin a transaction."""
 
-    def commit(self) -> None: ...
+    def commit(self) -> None:
+        """Commit the open transaction."""
 
-    def rollback(self) -> None: ...
+    def rollback(self) -> None:
+        """Roll the open transaction back."""

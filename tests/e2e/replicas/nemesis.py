@@ -60,8 +60,8 @@ class Nemesis:
         if fault.ended or (fault.pod and (fault.kind, fault.role) != (FULL_DISK, RECEIVER)):
             return
         receivers = {node for node, pod in self.site.list_pods_by_node().items() if fault.pod in ("", pod)}
-        placement = self.site.readings.read_placement().items()
-        moves = [(number, old, new) for number, (nodes, _) in placement for old in nodes for new in receivers - nodes]
+        holders = {number: place[0] for number, place in self.site.readings.read_placement().items()}
+        moves = [(number, old, new) for number, nodes in holders.items() for old in nodes for new in receivers - nodes]
         if moves:
             with suppress(psycopg.Error):
                 Session(self.site.readings.addresses, 30.0).execute(f"SELECT relocate_range{self.random.choice(moves)}")

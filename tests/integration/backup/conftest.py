@@ -57,9 +57,11 @@ class LocalAddress(contextlib.AbstractContextManager):
     def __enter__(self) -> tuple[str, int]:
         return self.address
 
-    def __exit__(self, *_exc: object) -> None: ...
+    def __exit__(self, *_exc: object) -> None:
+        pass
 
-    def close_all_connections(self) -> None: ...
+    def close_all_connections(self) -> None:
+        pass
 
 
 class ClusterUnderTest:

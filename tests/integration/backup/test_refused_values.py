@@ -43,7 +43,7 @@ def test_rebuild_names_a_refused_device_before_it_opens(node, place):
     backup = node.back_up(place)
     [table] = backup.catalogue.items
     narrow = change_catalogue(backup, items=(replace(table, create=table.create.replace("(30)", "(3)")),))
-    [problem] = restore_as_copy(node, place, narrow, history_later=True).unfinished.values()
+    [problem] = list(restore_as_copy(node, place, narrow, history_later=True).unfinished.values())
     assert "again.meters has 1 device with other tags than in the backup (such as device 1)" in problem
     assert "too long" in problem
 

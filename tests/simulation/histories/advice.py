@@ -322,7 +322,7 @@ class History:
                     Command("maintain_node", {"kubernetes_node": machine, "maintenance_state": "ready"}),
                 ]
             )
-        names = [draw([self.change_inventory] * 3 + [self.wish_the_impossible])() for _ in range(draw([1, 1, 2]))]
+        names = [draw([self.change_inventory] * 3 + [self.wish_the_impossible])() for _n in range(draw([1, 1, 2]))]
         fitting = {"replicas": "scale", "image": "upgrade"}.get(names[0], "deploy")
         return Command(draw([fitting, fitting, "deploy"]))
 

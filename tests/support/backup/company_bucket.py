@@ -71,7 +71,8 @@ class CompanyBucket:
         bucket, lock = self, threading.Lock()
 
         class Handler(BaseHTTPRequestHandler):
-            def log_message(self, *_more): ...
+            def log_message(self, *_more):
+                pass
 
             def answer(self):
                 url, content = urlsplit(self.path), self.rfile.read(int(self.headers.get("Content-Length", 0)))

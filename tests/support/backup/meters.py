@@ -51,7 +51,7 @@ class Database(FakeDatabase):
         if "meters" not in sql:
             return self._describe_replicas(sql) if self.replicas else []
         if self.error:
-            raise self.error
+            raise self.error  # pylint: disable=raising-bad-type
         keys = self._select_rows(sql)
         if sql.startswith("SELECT count(*)"):
             return [{"rows": len(keys)}]

@@ -56,9 +56,11 @@ class NewerRows(t.Protocol):
     def save(self, *, is_read_only: bool) -> str:
         """Make a backup with all that was written until now, and return its folder."""
 
-    def list_sparse_tables(self) -> list[str]: ...
+    def list_sparse_tables(self) -> list[str]:
+        """Return the names of the sparse time series tables."""
 
-    def end_client_sessions(self) -> None: ...
+    def end_client_sessions(self) -> None:
+        """Cancel the sessions of all clients, where the database can do that."""
 
     def list_unsaved_tables(self, folder: str) -> list[str]:
         """Return the relational tables that clients have changed since the backup, in spite of the read-only mode."""

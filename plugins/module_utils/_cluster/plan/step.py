@@ -33,7 +33,7 @@ class Step:
 
     kind: Kind
     subject: str = ""  # what it acts on, such as a pod, or an object as KIND/NAME
-    _: KW_ONLY
+    _: KW_ONLY  # pylint: disable=disallowed-name
     title: str
     operation: OperationName = OperationName.NONE  # the entry of option `operations` that allows it
     requested: bool = False  # whether the user asked for it in this run: if it is not allowed, the run is refused

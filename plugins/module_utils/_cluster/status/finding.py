@@ -88,7 +88,7 @@ class Finding:
 
     kind: FindingKind
     severity: State  # BAD, WARNING or HINT
-    _: KW_ONLY
+    _: KW_ONLY  # pylint: disable=disallowed-name
     about: str = ""  # the pod, node or table; "" for the whole cluster
     facts: t.Mapping[str, t.Any] = field(default_factory=dict, hash=False)
     remedies: t.Sequence[Remedy] = field(default=(), hash=False)  # alternatives, the best one first

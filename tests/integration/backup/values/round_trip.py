@@ -27,7 +27,8 @@ _LATER = 3000  # seconds; a row of this time closes the window of the others, so
 _UNSET = {"login_user": "root", "login_password": None, "ssl_mode": "verify-full"}
 
 
-def _ignore(_line): ...
+def _ignore(_line):
+    pass
 
 
 class RoundTrip:

@@ -49,8 +49,8 @@ class Action(module_action.ModuleAction):
         self.answers, self.now = answers, 100.0
         self.calls = []
 
-    def _update_module_args(self, _name, arguments, _variables):
-        arguments["_ansible_check_mode"] = self._task.check_mode
+    def _update_module_args(self, _name, module_args, _variables):
+        module_args["_ansible_check_mode"] = self._task.check_mode
 
     def _compute_environment_string(self, wanted):  # pylint: disable=arguments-renamed
         wanted["TOLD"] = "by the task"

@@ -26,11 +26,20 @@ from .record import get_snapshot, update_snapshot, write_snapshot
 class Storage(t.Protocol):
     """A way to keep the snapshot of all stores. Each function can be repeated."""
 
-    def take(self, ctx: Context, step_id: str, /) -> None: ...
-    def check(self, ctx: Context, step_id: str, /) -> str: ...
-    def put_back(self, ctx: Context, step_id: str, /) -> None: ...
-    def undo_put_back(self, ctx: Context, step_id: str, /) -> None: ...
-    def delete(self, ctx: Context, step_id: str, /) -> None: ...
+    def take(self, ctx: Context, step_id: str, /) -> None:
+        """Take the snapshot of the stopped stores."""
+
+    def check(self, ctx: Context, step_id: str, /) -> str:
+        """Return why the snapshot is not whole; "" if it is."""
+
+    def put_back(self, ctx: Context, step_id: str, /) -> None:
+        """Replace the stores with the snapshot, and keep the replaced ones."""
+
+    def undo_put_back(self, ctx: Context, step_id: str, /) -> None:
+        """Give the pods the replaced stores again."""
+
+    def delete(self, ctx: Context, step_id: str, /) -> None:
+        """Delete the snapshot."""
 
 
 def get_storage(ctx: Context) -> Storage:

@@ -102,7 +102,8 @@ class Oss(BaseHTTPRequestHandler):
     cuts: list[int]
     supports_ranges = True
 
-    def log_message(self, *_more): ...
+    def log_message(self, *_more):
+        pass
 
     def answer(self, status, content=b"", cut=None):
         self.send_response(status)

@@ -16,12 +16,12 @@ STORE = "/kaiwudb/deploy/kaiwudb-container"
 START = ["/kaiwudb/bin/kwbase", "start", "--insecure"]
 OWN = {"name": "datadir", "mountPath": STORE}
 LOGS = {"name": "datadir", "mountPath": "/var/log/kaiwudb", "subPath": "logs"}
-SCRATCH = [{"name": "scratch", "emptyDir": {}}]
+SCRATCH = ({"name": "scratch", "emptyDir": {}},)
 
 
 def override(*mounts, volumes=SCRATCH, **fields):
     container = {"name": "kaiwudb", "volumeMounts": list(mounts), **fields}
-    return {"pod_overrides": {"spec": {"containers": [container], "volumes": volumes}}}
+    return {"pod_overrides": {"spec": {"containers": [container], "volumes": list(volumes)}}}
 
 
 @pytest.mark.parametrize(
