@@ -60,9 +60,9 @@ def _list_wrong_texts(node: ast.expr | ast.stmt) -> t.Iterator[str]:
             yield _unparse_with(node, op=WRONG_OPERATORS[type(operator)]())
         case ast.UnaryOp(op=ast.Not(), operand=operand):
             yield ast.unparse(operand)
-        case ast.Constant(value=bool(value)):
+        case ast.Constant(value=bool() as value):
             yield str(not value)
-        case ast.Constant(value=int(value) | float(value)):
+        case ast.Constant(value=int() | float() as value):
             yield str(value * 2 or 1)
         case ast.Call(func=ast.Name(id=name)) if name in WRONG_FUNCTIONS:
             yield _unparse_with(node, func=ast.Name(WRONG_FUNCTIONS[name]))

@@ -46,7 +46,7 @@ def run_credential_plugin(plugin: Mapping[str, Any], cluster: KubeconfigEntry) -
     variables = {str(item["name"]): str(item.get("value") or "") for item in plugin.get("env") or ()}
     try:
         with LoggedRequest("login program of the kubeconfig") as logged:
-            done = subprocess.run(
+            done = subprocess.run(  # pylint: disable=ansible-bad-function  # run_command has no timeout
                 [command, *map(str, plugin.get("args") or ())],
                 env={**os.environ, **variables, "KUBERNETES_EXEC_INFO": json.dumps(info)},
                 stdin=subprocess.DEVNULL,
