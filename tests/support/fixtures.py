@@ -8,7 +8,6 @@ import io
 import json
 
 import pytest
-from ansible.module_utils import testing
 
 from tests.support.kind.kindlab import temporary_place
 from tests.support.local_cluster import find_binary
@@ -33,6 +32,7 @@ def call():
 
     Arguments that are None are left out.
     """
+    from ansible.module_utils import testing  # not at the top: the unit tests also run on ansible-core before 2.19
 
     def run(module, arguments, *, check=False):
         given = {key: value for key, value in arguments.items() if value is not None}
