@@ -109,10 +109,18 @@ def _explain_invalid_value(kind: Kind, value: t.Any) -> str:
             return f"{word[:80]!r} is not a boolean; allowed are true and false"
     if choices and not isinstance(value, bool) and (wrong := [repr(item) for item in items if item not in choices]):
         return f"{', '.join(wrong)[:80]} is not allowed; allowed are {', '.join(choices)}"
-    is_text = isinstance(value, str) and re.fullmatch(r"\{.*\}|\w+=.*", word, re.DOTALL)
-    if kind.get("type") == "dict" and options and not (is_text or isinstance(value, t.Mapping)):
+    if kind.get("type") == "dict" and options and not _is_dictionary(value):
         return f"must be a dictionary with some of {', '.join(options)}"
+    if kind.get("elements") == "dict" and options and not all(map(_is_dictionary, items)):
+        return f"must be a list of dictionaries with some of {', '.join(options)}"
     return ""
+
+
+def _is_dictionary(value: t.Any) -> bool:
+    """Return whether a value is a dictionary, or a text in one of the forms that Ansible converts to one."""
+    if isinstance(value, str):
+        return bool(re.fullmatch(r"\{.*\}|\w+=.*", value.strip(), re.DOTALL))
+    return isinstance(value, t.Mapping)
 
 
 def explain_unquoted_values(arguments: Spec, given: Values, names: t.Mapping[str, str]) -> list[str]:
