@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from ..._common.errors import Reason
 from ..._common.remedy import Remedy
+from ..._common.types import Object
 from ..._common.wording import user_option_name
 from ..._engine.parse import NodeRow
 from ..spec import names
@@ -130,12 +131,17 @@ def list_remedies_for_failed_change(observed: Observed, pod: str) -> list[Remedy
     was_down_before = len(observed.journal.operation.down) * 2 > observed.replicas
     if not earlier_values or was_down_before or (live_pod and not has_newest_template(observed, live_pod)):
         return []
-    failure = find_start_failure(live_pod) if live_pod else None
-    has_no_place = failure and failure.never == Reason.UNSCHEDULABLE and Cause.FEW_RESOURCES not in failure.cause
-    do_others_crash = any(map(is_crashing, observed.pods.values()))
-    if has_no_place and PLACEMENT_OPTIONS.isdisjoint(earlier_values) and not do_others_crash:
+    failing_pods = [each for each in observed.pods.values() if is_crashing(each) or find_start_failure(each)]
+    are_only_places_missing = live_pod in failing_pods and all(map(_has_no_place, failing_pods))
+    if are_only_places_missing and PLACEMENT_OPTIONS.isdisjoint(earlier_values):
         return []
     return [build_undoing_remedy(earlier_values)]
+
+
+def _has_no_place(pod: Object) -> bool:
+    """Return whether a pod cannot be scheduled, for another reason than its processors or memory."""
+    failure = find_start_failure(pod)
+    return bool(failure and failure.never == Reason.UNSCHEDULABLE and Cause.FEW_RESOURCES not in failure.cause)
 
 
 def list_scale_back(observed: Observed, pod: str) -> list[Remedy]:
