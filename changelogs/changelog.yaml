@@ -979,6 +979,10 @@ releases:
         directories again when ``confirm`` is the cluster's id.
       - Local volumes and claims record the release that runs on them. The first ``deploy``
         adds that to existing clusters, without a restart.
+      - On releases of KWDB after 3.2.1, ``stop``, ``remove`` and offline upgrades
+        wait up to a minute for frequent checkpoints. Before, the killed nodes could
+        mix up devices if some had just been deleted or moved. A start, upgrade or
+        rollback now checks the replicas at its end.
       - Runs that archive a local directory print where its data is.
       - The dashboard shows processors, memory and the age of the last backup.
       - The report and the live page show damaged stores and a shortage of memory

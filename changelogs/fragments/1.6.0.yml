@@ -8,6 +8,9 @@ minor_changes:
   - >-
     kaiwudb_cluster, kaiwudb_node_decommission, kaiwudb_node_replace - the gate ``replicas_equal`` compares the row counts in the replicas of time series, and
     reads the nodes' logs, before and after data moves. On releases of KWDB after 3.2.1, checkpoints are frequent while a run moves ranges.
+  - >-
+    On releases of KWDB after 3.2.1, ``stop``, ``remove`` and offline upgrades wait up to a minute for frequent checkpoints. Before, the killed nodes
+    could mix up devices if some had just been deleted or moved. A start, upgrade or rollback now checks the replicas at its end.
   - kaiwudb_cluster_info - the new return value ``replica_check`` has the same check. The status, its alert, the report and the live page show damaged replicas.
   - kaiwudb_node_replace - a live node with damaged or suspect replicas is stopped and replaced, and its store is kept.
   - kaiwudb_backup - if a table cannot be read, all others are saved, the run fails, and no complete backup is deleted. Backups have format 5, which 1.5 cannot read.

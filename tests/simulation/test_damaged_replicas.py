@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
@@ -22,6 +23,9 @@ from tests.support.cluster.series_world import INTERVAL, SeriesWorld
 
 GATE = "replicas_equal"
 SCALE_IN = {"replicas": 3, "volumes": "wipe"}
+STOP = {"task_class": SleepTask, "state": "stopped"}
+START = {"task_class": SleepTask, "state": "started"}
+OFFLINE_UPGRADE = {"options": {"image": "kwdb/kwdb:3.2.2", "upgrade_offline": True, "pre_pull": False}}
 PROOF = "replicas equal: equal row counts in all 6 ranges of 1 time series (6,000 rows), and no fault in the logs of"
 
 
@@ -136,6 +140,53 @@ def test_checkpoints_are_frequent_while_ranges_move_on_a_release_that_needs_it(c
     assert interval / 2 < max(seconds_at_risk) <= interval
     assert world.settings[INTERVAL] == "1m0s"
     assert any(INTERVAL in write for write in world.writes) == (release == "3.2.2")
+
+
+def watch_time_at_risk(world):
+    """Return a list that gets the seconds until the next checkpoint whenever a pod is deleted."""
+    seconds = []
+    delete = world.delete
+
+    def watch(kind, *arguments, **options):
+        if kind == "Pod":
+            seconds.append(world.checkpoint_due - world.clock.now)
+        return delete(kind, *arguments, **options)
+
+    world.delete = watch
+    return seconds
+
+
+@pytest.mark.parametrize("has_just_moved", [False, True])
+@pytest.mark.parametrize(("release", "task"), [("3.2.2", STOP), ("3.2.1", OFFLINE_UPGRADE)])
+def test_checkpoints_are_frequent_when_all_nodes_stop(clock, release, task, has_just_moved):
+    world = SeriesWorld(clock, replicas=4, release=release)
+    for node in world.engine if has_just_moved else ():
+        world.series_logs[node].checkpoints().checkpoints()
+    seconds_at_risk = watch_time_at_risk(world)
+    run_once(world, **task)
+    assert max(seconds_at_risk) <= 5
+    run_once(world, **START)
+    assert world.settings[INTERVAL] == "1m0s"
+
+
+def test_removal_that_keeps_the_stores_writes_a_checkpoint_and_keeps_the_interval(clock):
+    world = SeriesWorld(clock)
+    world.uncovered.add(1)
+    run_once(world, RemovalTask, {"volumes": "retain", "deletion_protection": False})
+    assert not world.uncovered
+    assert world.settings[INTERVAL] == "1m0s"
+
+
+def test_start_fails_if_a_node_was_killed_after_a_range_had_left(clock):
+    world = SeriesWorld(clock, replicas=4)
+    run_once(world, **STOP)
+    world.series_logs[1].gives_up().starts()
+    error = failure(run_once, world, **START)
+    assert "all steps are done, but kw-0 (node 1) is suspect" in error.msg
+
+
+def test_offline_upgrade_fails_over_an_empty_replica(clock):
+    assert failure(run_once, with_empty_replica(clock), **OFFLINE_UPGRADE).reason == GATE
 
 
 def test_interval_of_checkpoints_returns_after_a_killed_run_whatever_comes_next(clock):

@@ -91,6 +91,7 @@ class Notes(t.TypedDict, total=False):
     loss: dict[str, str | None]  # the first diagnosis of a lost node
     replica_check: dict[str, t.Any]  # the last check of replicas, its time, and the processes that ran then
     move_watched_at: float  # when the nodes were last looked at during a move
+    first_checkpoints: dict[str, str]  # by pod: its last checkpoints when the run began to wait for a new one
 
 
 @dataclass

@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps the time short in which a killed node would mix up its devices: from a range's leaving to the next checkpoint.
+"""Keeps the time short in which a killed node would mix up its devices: from their leaving to the next checkpoint.
 
 The journal has the interval of checkpoints from before, so that any later run restores it.
 """
@@ -13,14 +13,14 @@ from dataclasses import replace
 from ..._common.times import parse_duration
 from ..._engine import series_log
 from ..._engine.errors import EngineError
+from ..._engine.profiles import Version
 from ..._engine.series_log import CHECKPOINT_INTERVAL, DEFAULT_INTERVAL, SHORT_INTERVAL_SECONDS
 from ..._sql.objects.change import quote_literal
 from ..context.context import Context
 from ..context.pod_scripts import run_in_each_pod
 from ..context.replica_check import read_logs
 from ..context.waiting import wait_until_done
-from ..plan.step import Step
-from ..state.releases import running_releases
+from ..state.releases import find_release_of_image, running_releases
 from ..state.verdict import DONE, Verdict
 from .rollout.release_gates import find_time_series
 
@@ -28,11 +28,18 @@ _LONGEST_WAIT = 75.0  # seconds; the running interval ends first, which by defau
 
 
 def _may_mix_devices(ctx: Context) -> bool:
-    return ctx.profile.has_time_series and any(map(series_log.may_mix_devices, running_releases(ctx.observed)))
+    """Return whether a release that may replay the nodes' logs has the fault. In an upgrade, the new one does that."""
+    releases: set[Version | None] = {*running_releases(ctx.observed)}
+    if ctx.spec.image and ctx.spec.image != ctx.observed.image:
+        releases.add(find_release_of_image(ctx.observed, ctx.spec.image))
+    return ctx.profile.has_time_series and any(map(series_log.may_mix_devices, releases))
 
 
-def make_frequent(ctx: Context) -> None:
-    """Shorten the interval of checkpoints, if there are time series and a running release needs that."""
+def make_frequent(ctx: Context, duration: str) -> None:
+    """Shorten the interval of checkpoints, if there are time series and a release needs that.
+
+    `duration` tells the user how long that lasts.
+    """
     if not _may_mix_devices(ctx):
         return
     interval = ctx.engine.read_settings([CHECKPOINT_INTERVAL]).get(CHECKPOINT_INTERVAL)
@@ -48,7 +55,7 @@ def make_frequent(ctx: Context) -> None:
         ctx.write_journal(journal)  # a read-only cluster refuses settings, but can move ranges
         ctx.report_progress(f"{CHECKPOINT_INTERVAL} stays {interval}: {error.text}")
         return
-    ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {SHORT_INTERVAL_SECONDS}s while ranges move")
+    ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {SHORT_INTERVAL_SECONDS}s {duration}")
 
 
 def restore_interval(ctx: Context) -> None:
@@ -58,6 +65,7 @@ def restore_interval(ctx: Context) -> None:
         return
     _set_interval(ctx, "DEFAULT" if interval == DEFAULT_INTERVAL else quote_literal(interval))
     ctx.write_journal(replace(ctx.observed.journal, hardened=hardened))
+    ctx.handover.notes.pop("first_checkpoints", None)
     ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {interval} again")
 
 
@@ -65,22 +73,34 @@ def _set_interval(ctx: Context, value: str) -> None:
     ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {CHECKPOINT_INTERVAL} = {value}", repeatable=True)
 
 
-def wait_until_frequent(ctx: Context, step: Step) -> None:
-    """Wait until the step's node has taken up the short interval."""
+def wait_until_frequent(ctx: Context, pods: t.Collection[str]) -> None:
+    """Wait until the nodes of these pods have taken up the short interval.
+
+    Each has to log a new checkpoint: its last ones may be those of an earlier run, with a long interval since.
+    """
+
+    def is_frequent(pod: str, output: str) -> bool:
+        first_output = ctx.handover.notes.setdefault("first_checkpoints", {}).setdefault(pod, output)
+        return output != first_output and series_log.has_frequent_checkpoints(output)
 
     def is_waiting() -> bool:
-        output = run_in_each_pod(ctx, [step.pod], series_log.READ_LAST_CHECKPOINTS).get(step.pod)
-        return output is not None and not series_log.has_frequent_checkpoints(output)
+        outputs = run_in_each_pod(ctx, pods, series_log.READ_LAST_CHECKPOINTS)
+        return bool([pod for pod, output in outputs.items() if not is_frequent(pod, output)])
 
     if CHECKPOINT_INTERVAL in ctx.observed.journal.hardened:
-        _wait_for_checkpoint(ctx, is_waiting, f"{step.pod} ends its running interval of checkpoints, within a minute")
+        _wait_for_checkpoint(ctx, is_waiting, "the running interval of checkpoints has to end, within a minute")
 
 
-def wait_until_moves_are_covered(ctx: Context) -> None:
-    """Wait until each node that has just given up a range has written a checkpoint, so that it may be killed."""
-    if _may_mix_devices(ctx):
-        why = "a range has just left a node, which writes a checkpoint within a minute"
-        _wait_for_checkpoint(ctx, lambda: any(log.needs_checkpoint for log in read_logs(ctx).values()), why)
+def prepare_for_kill(ctx: Context) -> None:
+    """Let checkpoints cover the devices that have left a node, and those that leave until all nodes have drained."""
+    if ctx.observed.nodes is None:  # a removal has not asked for them
+        ctx.refresh_database_nodes()
+    if not _may_mix_devices(ctx):
+        return
+    make_frequent(ctx, "until the nodes have stopped")
+    wait_until_frequent(ctx, ctx.observed.ready_pods)
+    why = "a range has just left a node, which writes a checkpoint within a minute"
+    _wait_for_checkpoint(ctx, lambda: any(log.needs_checkpoint for log in read_logs(ctx).values()), why)
 
 
 def _wait_for_checkpoint(ctx: Context, is_waiting: t.Callable[[], bool], why: str) -> None:

@@ -44,7 +44,7 @@ def make_rows_durable(ctx: Context) -> None:
             wait_until_done(ctx, lambda: _check_each_node_is_durable(ctx), ctx.run_progress.step, poll_seconds=1.0)
             changed = ", ".join(f"{name} is {_DURABLE_VALUES[name][0]}" for name in names)
             ctx.report_progress(f"every node has its rows on disk: {changed} until the nodes have started again")
-        checkpoints.wait_until_moves_are_covered(ctx)
+        checkpoints.prepare_for_kill(ctx)
     except EngineError as error:
         if should_database_answer(ctx.observed):
             raise

@@ -22,6 +22,7 @@ from . import checkpoints
 from .part import Part
 
 _WATCH_SECONDS = 10.0
+_STARTING_OLD_STORES = {Trait.RESTARTS_PODS, Trait.STOPS_ALL_PODS, Trait.WAKES_PODS}
 
 
 def needs_check_before(ctx: Context, step: Step) -> bool:
@@ -63,11 +64,11 @@ def prepare_move(ctx: Context, step: Step) -> None:
     node = ctx.observed.database_node_of(step.pod)
     is_emptied = step.has(Trait.EMPTIES_NODE)
     if not isinstance(step, OldStoreStep):
-        checkpoints.make_frequent(ctx)
+        checkpoints.make_frequent(ctx, "while ranges move")
     if is_emptied and node and node.is_decommissioning:  # it is watched while it has replicas, and checked afterwards
         return
     if is_emptied and node and node.is_live:
-        checkpoints.wait_until_frequent(ctx, step)
+        checkpoints.wait_until_frequent(ctx, [step.pod])
     require_equal_replicas(ctx, step)
 
 
@@ -97,7 +98,7 @@ def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
     Raise TaskError if one is damaged or suspect.
     """
     traits = {trait for step in map(parse_step_id, step_ids) for trait in Trait if step.has(trait)}
-    has_restarted = Trait.RESTARTS_PODS in traits and ctx.spec.is_replicated
+    has_restarted = bool(traits & _STARTING_OLD_STORES) and ctx.spec.is_replicated
     if Trait.MOVES_DATA not in traits and not has_restarted:
         return
     check = replica_check.check_replicas_once(ctx, None if Trait.MOVES_DATA in traits else replica_check.STATUS_SECONDS)
