@@ -92,9 +92,10 @@ def read_backup_state(client: Client, names: Names, cronjob: Object | None, now:
 
 
 def read_last_message(client: Client, names: Names, pod: Object, container: str) -> str:
-    """Return the last line of a backup pod's output that is not from its log of requests."""
+    """Return the last line of a backup pod's output that is neither from its log of requests nor its report."""
     lines = client.logs(names.namespace, pod["metadata"]["name"], container).splitlines()
-    return next((line.strip() for line in reversed(lines) if not LOG_LINE.match(line)), "")
+    messages = (line for line in reversed(lines) if not LOG_LINE.match(line) and not line.startswith("{"))
+    return next(messages, "").strip()
 
 
 def _read_job_whose_pod_is_refused(client: Client, names: Names) -> tuple[str, str] | None:

@@ -133,6 +133,11 @@ def test_running_backup_is_shown_and_not_the_one_that_waits_for_it():
     assert state_of(cronjob(active=[{}]), *pods).running == STARTED
 
 
+def test_report_of_a_pod_that_is_just_ending_is_not_its_last_message():
+    client = SimpleNamespace(logs=lambda *_pod: 'plant.meters: 9 rows\n{"rows": 9}\n')
+    assert backups.read_last_message(client, NAMES, {"metadata": {"name": "b"}}, "backup") == "plant.meters: 9 rows"
+
+
 def test_backup_whose_pod_is_missing_has_failed():
     state = state_of(cronjob(lastScheduleTime=STARTED))
     assert state.failed == STARTED and "events" in state.why
