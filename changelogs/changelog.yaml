@@ -907,6 +907,8 @@ releases:
         and ``migrate`` warn.
       - Incremental backups notice numbers that were corrected to or from NULL, and
         corrections beside an infinite value.
+      - Nodes that are still opening their stores are no longer reported as running
+        without their data.
       - Options that an ext4 has as its own defaults (``tune2fs -o``) count for durability
         ``journal``. That holds for ``data=journal`` and for ``nobarrier``.
       - Overrides and arguments that would take the store away, or open it twice,

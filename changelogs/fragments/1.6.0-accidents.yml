@@ -10,5 +10,6 @@ bugfixes:
     and so does the alert of ``status``. To accept the new database, give its id as ``confirm``.
   - The alert of ``status`` fails for a deleted claim, while its pod still has the data.
   - The alert of ``status`` fails for a node that keeps crashing, also if it is ready at that moment.
+  - Nodes that are still opening their stores are no longer reported as running without their data.
   - A run fails if a node that it has started crashes before its last check, although its pod was ready.
   - After the StatefulSet was deleted, ``deploy`` keeps the cluster's options, and refuses a release that would damage its time series.

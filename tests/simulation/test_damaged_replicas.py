@@ -177,6 +177,13 @@ def test_removal_that_keeps_the_stores_writes_a_checkpoint_and_keeps_the_interva
     assert world.settings[INTERVAL] == "1m0s"
 
 
+def test_removal_of_a_stopped_cluster_says_how_to_restore_the_interval(clock):
+    world = SeriesWorld(clock)
+    run_once(world, **STOP)
+    result = run_once(world, RemovalTask, {"volumes": "retain", "deletion_protection": False})
+    assert any(f"SET CLUSTER SETTING {INTERVAL} = '1m0s'" in warning for warning in result["warnings"])
+
+
 def test_start_fails_if_a_node_was_killed_after_a_range_had_left(clock):
     world = SeriesWorld(clock, replicas=4)
     run_once(world, **STOP)

@@ -8,16 +8,19 @@ import http.client
 from contextlib import closing
 
 from ..._common.log import LoggedRequest, suppress
+from ..._common.types import Object
 from ..._common.unverified_tls import build_unverified_context
+from ..._engine.profiles import PROFILES
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..spec.spec import Spec
 from ..state.not_serving import find_kube_node_and_problem
 from ..state.observed import Observed
-from ..state.pods import is_pod_ready, may_database_be_running
+from ..state.pods import data_mount_path, find_database_container, is_pod_ready, may_database_be_running
 
 _REQUEST_TIMEOUT = 5.0  # seconds
 _NOT_INITIALIZED = b"waiting for cluster initialization"  # kwbase/pkg/server/server.go
+_LIST_TABLE_FILE = 'ls "$1" | grep -m 1 "[.]sst$"'
 _EXPIRED = b"expired"  # in `tls: expired certificate`, and in `x509: certificate has expired`
 
 
@@ -36,7 +39,18 @@ def list_pods_without_data(client: Client, spec: Spec, observed: Observed) -> fr
         and not is_pod_ready(live_pod)
         and not find_kube_node_and_problem(observed, pod)
         and _NOT_INITIALIZED in _ask_why_not_ready(client, spec, pod)
+        and not _has_table_files(client, spec, live_pod)
     )
+
+
+def _has_table_files(client: Client, spec: Spec, pod: Object) -> bool:
+    """Return whether the pod's store has data. A node also says that it waits for `init` while it opens its store."""
+    store = data_mount_path(pod) or PROFILES[spec.engine].store
+    command = ["timeout", "-s", "KILL", "5", "sh", "-c", _LIST_TABLE_FILE, "sh", store]
+    container = find_database_container(pod)["name"]
+    with suppress(KubeError):
+        return ".sst" in client.exec(spec.namespace, pod["metadata"]["name"], container, command, timeout=10).stdout
+    return False
 
 
 def keeps_expired_certificate(client: Client, spec: Spec, pod: str) -> bool:

@@ -10,6 +10,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ..._common.log import suppress
 from ..._common.times import parse_duration
 from ..._engine import series_log
 from ..._engine.errors import EngineError
@@ -67,6 +68,17 @@ def restore_interval(ctx: Context) -> None:
     ctx.write_journal(replace(ctx.observed.journal, hardened=hardened))
     ctx.handover.notes.pop("first_checkpoints", None)
     ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {interval} again")
+
+
+def restore_interval_or_warn(ctx: Context) -> None:
+    """Restore the interval before the journal is deleted. If the database is down, tell the user how to do it later."""
+    with suppress(EngineError):
+        restore_interval(ctx)
+    if interval := ctx.observed.journal.hardened.get(CHECKPOINT_INTERVAL):
+        ctx.warn(
+            f"The stores keep {CHECKPOINT_INTERVAL} at {SHORT_INTERVAL_SECONDS}s, because the database is down. "
+            f"If you use them again, run: SET CLUSTER SETTING {CHECKPOINT_INTERVAL} = {quote_literal(interval)}"
+        )
 
 
 def _set_interval(ctx: Context, value: str) -> None:

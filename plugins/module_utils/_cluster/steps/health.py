@@ -44,6 +44,8 @@ def check_pods_serve(ctx: Context, ignored: t.Collection[str] = ()) -> Verdict:
     readiness = check_each_pod(pods, expected, check_pod_ready, "pods ready")
     if readiness.done:
         return check_nodes_live(ctx, expected)
+    if ctx.observed.emptied:  # they may only have been starting
+        ctx.refresh_database_state()
     majority = check_majority(ctx.observed)
     return majority if majority.never else readiness
 

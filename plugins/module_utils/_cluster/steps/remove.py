@@ -111,8 +111,7 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
     """
     if ctx.spec.volumes != "wipe":
         hardening.make_rows_durable(ctx)
-        with suppress(EngineError):
-            checkpoints.restore_interval(ctx)  # now, because the journal will be gone
+        checkpoints.restore_interval_or_warn(ctx)
     if ctx.spec.volumes == "retain":
         last_release.record_last_release(ctx)
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})

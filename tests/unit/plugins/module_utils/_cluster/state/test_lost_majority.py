@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     explain_lost_majority,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.health import check_pods_serve
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
@@ -114,6 +115,24 @@ def test_error_names_pods_that_run_without_their_data(clock):
         world.settle()
         with refused("engine_answers", "kw-1 runs without its data.* kw-2 runs without", untouched=world):
             run_once(world, ReplaceTask, node="2")
+
+
+def test_node_that_is_opening_its_store_has_not_lost_its_data(clock):
+    world = WorldWithEmptyDisks(clock)
+    world._answer_about_disk = lambda pod, _script: "000041.sst\n" * (pod == "kw-1")
+    with serve(UninitializedHealthEndpoint) as world.address:
+        world.settle()
+        assert context(world).refresh_observed_state().emptied == {"kw-2"}
+
+
+def test_wait_for_pods_asks_again_whether_they_have_their_data(clock):
+    world = WorldWithEmptyDisks(clock)
+    with serve(UninitializedHealthEndpoint) as world.address:
+        world.settle()
+        ctx = context(world)
+        ctx.refresh_observed_state()
+        assert check_pods_serve(ctx).never == "majority_lost"
+    assert not check_pods_serve(ctx).never
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Remedies and their commands. These tests need Ansible's controller, which ansible-test hides from those of module_utils."""
+
+import json
+import shlex
 
 import pytest
+from ansible.parsing.splitter import parse_kv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import InputError, Refusal, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy import INVENTORY_ARGUMENTS, Remedy
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.short_failures import shorten_for_terminal
@@ -20,6 +25,23 @@ def test_awx_gets_a_job_template_but_its_report_a_command(monkeypatch):
     monkeypatch.setenv("AWX_JOB_ID", "7")
     assert REPLACE.format_command() == "the job template of replace_node.yml, with kaiwudb_node=kw-2"
     assert REPLACE.format_command("-i hosts").startswith("ansible-playbook -i hosts ")
+
+
+@pytest.mark.parametrize(
+    ("value", "read"),
+    [
+        ("SET a.b = 0", "SET a.b = 0"),
+        ("it's so", "it's so"),
+        (False, "false"),
+        (4, "4"),
+        ("daily 02:30", "daily 02:30"),
+        (["--a=b"], ["--a=b"]),
+        ({"A": "b"}, {"A": "b"}),
+    ],
+)
+def test_ansible_reads_the_value_from_the_command(value, read):
+    argument = shlex.split(Remedy("deploy", {"x": value}).format_command())[-1]
+    assert (json.loads if argument.startswith("{") else parse_kv)(argument) == {"kaiwudb_x": read}
 
 
 def test_failure_returns_its_remedies():
