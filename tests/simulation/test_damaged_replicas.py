@@ -18,6 +18,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
 
+from tests.support.cluster import stories
 from tests.support.cluster.runs import KW, failure, killed, list_printed_options, refused, run_in_calls, run_once
 from tests.support.cluster.series_world import INTERVAL, SeriesWorld
 
@@ -25,6 +26,7 @@ GATE = "replicas_equal"
 SCALE_IN = {"replicas": 3, "volumes": "wipe"}
 STOP = {"task_class": SleepTask, "state": "stopped"}
 START = {"task_class": SleepTask, "state": "started"}
+RETAIN = {"volumes": "retain", "deletion_protection": False}
 OFFLINE_UPGRADE = {"options": {"image": "kwdb/kwdb:3.2.2", "upgrade_offline": True, "pre_pull": False}}
 PROOF = "replicas equal: equal row counts in all 6 ranges of 1 time series (6,000 rows), and no fault in the logs of"
 
@@ -169,19 +171,15 @@ def test_checkpoints_are_frequent_when_all_nodes_stop(clock, release, task, has_
     assert world.settings[INTERVAL] == "1m0s"
 
 
-def test_removal_that_keeps_the_stores_writes_a_checkpoint_and_keeps_the_interval(clock):
+@pytest.mark.parametrize("is_stopped", [False, True])
+def test_checkpoints_are_frequent_from_a_removal_until_the_stores_are_used_again(clock, is_stopped):
     world = SeriesWorld(clock)
-    world.uncovered.add(1)
-    run_once(world, RemovalTask, {"volumes": "retain", "deletion_protection": False})
-    assert not world.uncovered
+    if is_stopped:
+        run_once(world, **STOP)
+    run_once(world, RemovalTask, RETAIN)
+    assert world.settings[INTERVAL] == "5s"
+    assert run_once(world, options=stories.NEW | {"image": "kwdb/kwdb:3.2.2"})["progress"][-1].startswith(PROOF)
     assert world.settings[INTERVAL] == "1m0s"
-
-
-def test_removal_of_a_stopped_cluster_says_how_to_restore_the_interval(clock):
-    world = SeriesWorld(clock)
-    run_once(world, **STOP)
-    result = run_once(world, RemovalTask, {"volumes": "retain", "deletion_protection": False})
-    assert any(f"SET CLUSTER SETTING {INTERVAL} = '1m0s'" in warning for warning in result["warnings"])
 
 
 def test_start_fails_if_a_node_was_killed_after_a_range_had_left(clock):

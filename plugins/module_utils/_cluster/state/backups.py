@@ -272,8 +272,8 @@ def explain_why_pod_waits(pod: Object) -> str:
     statuses = pod.get("status", {}).get("containerStatuses") or ()
     if find_end_time_and_report(pod):
         others = ", ".join(item["name"] for item in statuses if "running" in item.get("state", {}))
-        return (
-            f"the backup has ended, but container {others or 'unknown'} of pod {pod['metadata']['name']} still runs "
+        return others and (
+            f"the backup has ended, but container {others} of pod {pod['metadata']['name']} still runs "
             "and blocks the next backup. Exclude this container with kaiwudb_pod_annotations or kaiwudb_pod_labels"
         )
     return ": ".join(filter(None, find_waiting_reason_and_message(pod)))

@@ -21,6 +21,7 @@ from ..context.context import Context
 from ..context.pod_scripts import run_in_each_pod
 from ..context.replica_check import read_logs
 from ..context.waiting import wait_until_done
+from ..plan.step import Step
 from ..state.releases import find_release_of_image, running_releases
 from ..state.verdict import DONE, Verdict
 from .rollout.release_gates import find_time_series
@@ -70,15 +71,15 @@ def restore_interval(ctx: Context) -> None:
     ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {interval} again")
 
 
-def restore_interval_or_warn(ctx: Context) -> None:
-    """Restore the interval before the journal is deleted. If the database is down, tell the user how to do it later."""
-    with suppress(EngineError):
-        restore_interval(ctx)
-    if interval := ctx.observed.journal.hardened.get(CHECKPOINT_INTERVAL):
-        ctx.warn(
-            f"The stores keep {CHECKPOINT_INTERVAL} at {SHORT_INTERVAL_SECONDS}s, because the database is down. "
-            f"If you use them again, run: SET CLUSTER SETTING {CHECKPOINT_INTERVAL} = {quote_literal(interval)}"
-        )
+def reset_interval_after_removal(ctx: Context, _step: Step) -> None:
+    """Reset the short interval with which a removed cluster has left its stores. Its journal is gone."""
+    if not ctx.profile.has_time_series or CHECKPOINT_INTERVAL in (ctx.spec.values.get("settings") or ()):
+        return
+    with suppress(EngineError):  # a read-only cluster refuses settings
+        interval = ctx.engine.read_settings([CHECKPOINT_INTERVAL]).get(CHECKPOINT_INTERVAL)
+        if interval and parse_duration(interval) == SHORT_INTERVAL_SECONDS:
+            _set_interval(ctx, "DEFAULT")
+            ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {DEFAULT_INTERVAL} again")
 
 
 def _set_interval(ctx: Context, value: str) -> None:

@@ -26,6 +26,7 @@ from ..state.records import Completed
 from ..state.verdict import DONE, Verdict
 from ..state.way_back import list_remedies_for_leaving_node
 from . import health
+from .checkpoints import reset_interval_after_removal
 from .durability import refuse_unfit_volumes, set_first_mode
 from .part import Part
 from .spread import set_range_split_setting_once
@@ -149,5 +150,5 @@ PARTS = {
         Part(initialize_cluster, gates=gates_before_init),
         Part(verify_and_record_initialization),
     ],
-    Kind.REMEMBER: [Part(verify_and_record_initialization)],
+    Kind.REMEMBER: [Part(verify_and_record_initialization), Part(reset_interval_after_removal)],
 }

@@ -22,7 +22,8 @@ from . import checkpoints
 from .part import Part
 
 _WATCH_SECONDS = 10.0
-_STARTING_OLD_STORES = {Trait.RESTARTS_PODS, Trait.STOPS_ALL_PODS, Trait.WAKES_PODS}
+_RESTARTING = {Trait.RESTARTS_PODS, Trait.STOPS_ALL_PODS, Trait.WAKES_PODS}
+_AWAITING_OLD_STORES = {Kind.REMEMBER, Kind.SETTLE}  # such as after a removal, or the deletion of the StatefulSet
 
 
 def needs_check_before(ctx: Context, step: Step) -> bool:
@@ -97,8 +98,10 @@ def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
 
     Raise TaskError if one is damaged or suspect.
     """
-    traits = {trait for step in map(parse_step_id, step_ids) for trait in Trait if step.has(trait)}
-    has_restarted = bool(traits & _STARTING_OLD_STORES) and ctx.spec.is_replicated
+    steps = list(map(parse_step_id, step_ids))
+    traits = {trait for step in steps for trait in Trait if step.has(trait)}
+    has_started_nodes = traits & _RESTARTING or any(step.kind in _AWAITING_OLD_STORES for step in steps)
+    has_restarted = has_started_nodes and ctx.spec.is_replicated
     if Trait.MOVES_DATA not in traits and not has_restarted:
         return
     check = replica_check.check_replicas_once(ctx, None if Trait.MOVES_DATA in traits else replica_check.STATUS_SECONDS)

@@ -32,7 +32,7 @@ from ..state.pods import describe_pod_stuck_terminating
 from ..state.scheduling import GONE, NOT_READY, is_kube_node_ready
 from ..state.verdict import DONE, Verdict
 from ..state.volumes import kube_node_of, ordinals_of
-from . import checkpoints, hardening, login_secrets
+from . import hardening, login_secrets
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
 from .part import Part
@@ -111,7 +111,6 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
     """
     if ctx.spec.volumes != "wipe":
         hardening.make_rows_durable(ctx)
-        checkpoints.restore_interval_or_warn(ctx)
     if ctx.spec.volumes == "retain":
         last_release.record_last_release(ctx)
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})

@@ -138,6 +138,11 @@ def test_report_of_a_pod_that_is_just_ending_is_not_its_last_message():
     assert backups.read_last_message(client, NAMES, {"metadata": {"name": "b"}}, "backup") == "plant.meters: 9 rows"
 
 
+def test_pod_that_is_just_ending_blocks_nothing():
+    ended = {"name": "backup", "state": {"terminated": {"exitCode": 0}}}
+    assert backups.explain_why_pod_waits({"status": {"phase": "Running", "containerStatuses": [ended]}}) == ""
+
+
 def test_backup_whose_pod_is_missing_has_failed():
     state = state_of(cronjob(lastScheduleTime=STARTED))
     assert state.failed == STARTED and "events" in state.why
