@@ -20,7 +20,7 @@ def play(folder, playbook, hosts, *arguments):
     """Run a playbook of the collection for these hosts with their variables, and return what it prints."""
     (folder / "hosts.yml").write_text(yaml.safe_dump({"kaiwudb": {"vars": BASE, "hosts": hosts}}))
     done = run_playbook(folder, "-i", "hosts.yml", f"kaiwudb.kubernetes.{playbook}", *arguments)
-    return done.stdout + done.stderr
+    return done.stdout + " ".join(done.stderr.split())  # ansible-core before 2.19 wraps its warnings
 
 
 def find_row(output, host):
