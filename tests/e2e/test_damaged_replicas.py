@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from tests.support.kind.kindlab import INFO, REPLACE, STANDIN, on_node, until
+from tests.support.kind.kindlab import INFO, REPLACE, STANDIN, kubectl, on_node, until
 
 pytestmark = [
     pytest.mark.subjects("scaling", "replacement", "series"),
@@ -30,7 +30,7 @@ def find_receiver(place):
 
 
 def test_status_compares_the_replicas(place):
-    place.good(NAME, replicas=4, databases=[{"name": NAME, "engine": "time_series"}])
+    place.good(NAME, replicas=4, storage="local", storage_class=place.namespace, databases=[{"name": NAME, "engine": "time_series"}])
     place.sql(NAME, f"CREATE TABLE {TABLE}")
     place.sql(NAME, f"INSERT INTO plant.meters VALUES {', '.join(f'(now(), {n}, {n})' for n in range(100))}")
     place.await_full_replication(NAME)
@@ -48,9 +48,20 @@ def test_scale_in_stops_and_keeps_the_volume_if_a_copy_arrives_empty(place):
     assert any(key.startswith("findings-of-node-") for key in place.get("configmap", f"{NAME}-journal")["data"])
 
 
-def test_scale_in_is_proven_after_the_repair(place):
+@pytest.fixture
+def free_volume(place):
+    """Return the name of somebody else's volume, which has the cluster's class and is reserved for no claim."""
+    name = f"{place.namespace}.free"
+    body = {key: value for key, value in place.volume(NAME, 0)["spec"].items() if key != "claimRef"}
+    place.create({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name}, "spec": body})
+    yield name
+    kubectl("delete", "persistentvolume", name, "--wait=false")
+
+
+def test_scale_in_is_proven_after_the_repair(place, free_volume):
     while pod := read_check(place)["replace"]:
         assert place.run(NAME, module=REPLACE, node=pod).data.get("reason") in (None, "replicas_equal")
+    assert place.get("persistentvolume", free_volume)["status"]["phase"] == "Available"
     result = place.good(NAME, **SCALE_IN)
     assert result.data["progress"][-1].startswith("replicas equal: equal row counts in all")
     assert place.first_row(NAME, "SELECT count(*) FROM plant.meters") == "100"

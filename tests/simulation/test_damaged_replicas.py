@@ -190,6 +190,23 @@ def test_start_fails_if_a_node_was_killed_after_a_range_had_left(clock):
     assert "all steps are done, but kw-0 (node 1) is suspect" in error.msg
 
 
+def test_start_of_a_single_node_fails_if_it_was_killed_after_devices_were_deleted(clock):
+    world = SeriesWorld(clock, replicas=1, single_node=True)
+    run_once(world, **STOP)
+    world.series_logs[1].starts(tables_with_deleted_devices=[78])
+    error = failure(run_once, world, **START)
+    assert "all steps are done, but kw-0 (node 1) is suspect" in error.msg
+    assert "restore_tables=plant.meters=plant.meters_restored" in error.msg
+
+
+@pytest.mark.parametrize("seconds_to_checkpoint", [60, 600])
+def test_stop_warns_if_no_checkpoint_comes_in_time(clock, seconds_to_checkpoint):
+    world = SeriesWorld(clock)
+    world.checkpoint_due = clock.now + seconds_to_checkpoint
+    warnings = run_once(world, **STOP)["warnings"]
+    assert any("in vain for a checkpoint" in warning for warning in warnings) == (seconds_to_checkpoint > 60)
+
+
 def test_offline_upgrade_fails_over_an_empty_replica(clock):
     assert failure(run_once, with_empty_replica(clock), **OFFLINE_UPGRADE).reason == GATE
 

@@ -230,12 +230,14 @@ def format_options_annotation(spec: Spec) -> str:
 
 def build_statefulset(spec: Spec, profile: Profile, *, supports_sleep_action: bool) -> Manifest:
     names = spec.names
+    # While a local volume is being replaced, its new claim would otherwise take any free volume of the class.
+    own_volumes = {"matchLabels": names.volume_selector} if spec.storage == "local" else None
     claim = {
         "metadata": {"name": CLAIM_TEMPLATE_NAME, "labels": names.labels, "annotations": dict(KEPT_BY_ARGO)},
         "spec": {
             "accessModes": ["ReadWriteOnce"],
             "resources": {"requests": {"storage": spec.storage_size}},
-            **drop_empty_fields(storageClassName=spec.storage_class),
+            **drop_empty_fields(storageClassName=spec.storage_class, selector=own_volumes),
         },
     }
     body = {

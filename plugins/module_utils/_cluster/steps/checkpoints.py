@@ -27,6 +27,11 @@ from ..state.verdict import DONE, Verdict
 from .rollout.release_gates import find_time_series
 
 _LONGEST_WAIT = 75.0  # seconds; the running interval ends first, which by default is a minute
+_NO_CHECKPOINT = (
+    f"the run has waited {_LONGEST_WAIT:.0f} s in vain for a checkpoint of the time series, and has gone on without. "
+    "A node that is killed before its next one can give devices the values of others (docs/en/known-issues.md). "
+    "Playbook status reports such a node as suspect."
+)
 
 
 def _may_mix_devices(ctx: Context) -> bool:
@@ -117,11 +122,16 @@ def prepare_for_kill(ctx: Context) -> None:
 
 
 def _wait_for_checkpoint(ctx: Context, is_waiting: t.Callable[[], bool], why: str) -> None:
-    """Wait for a condition, but go on without it after the longest wait: it only lowers a risk."""
+    """Wait for a condition, but warn and go on after the longest wait: it only lowers a risk."""
     step_id = ctx.run_progress.step
 
     def check_checkpoint() -> Verdict:
         waited = ctx.handover.timers.checkpoint.count_seconds_true(step_id)
-        return Verdict.not_yet(why, may_last=_LONGEST_WAIT * 2) if waited < _LONGEST_WAIT and is_waiting() else DONE
+        if not is_waiting():
+            return DONE
+        if waited < _LONGEST_WAIT:
+            return Verdict.not_yet(why, may_last=_LONGEST_WAIT * 2)
+        ctx.warn(_NO_CHECKPOINT)
+        return DONE
 
     wait_until_done(ctx, check_checkpoint, step_id)

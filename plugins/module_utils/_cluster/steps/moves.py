@@ -101,8 +101,7 @@ def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
     steps = list(map(parse_step_id, step_ids))
     traits = {trait for step in steps for trait in Trait if step.has(trait)}
     has_started_nodes = traits & _RESTARTING or any(step.kind in _AWAITING_OLD_STORES for step in steps)
-    has_restarted = has_started_nodes and ctx.spec.is_replicated
-    if Trait.MOVES_DATA not in traits and not has_restarted:
+    if Trait.MOVES_DATA not in traits and not has_started_nodes:
         return
     check = replica_check.check_replicas_once(ctx, None if Trait.MOVES_DATA in traits else replica_check.STATUS_SECONDS)
     if check:

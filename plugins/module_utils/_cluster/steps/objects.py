@@ -59,6 +59,8 @@ def _create_statefulset_and_wait_for_pods(ctx: Context, step: Step) -> None:
     if is_missing and ctx.observed.pods:
         # The pods have lost their StatefulSet. Let them run on; differences are rolled out later, with gates.
         desired["spec"]["updateStrategy"]["rollingUpdate"]["partition"] = ctx.spec.replicas
+    if existing := ctx.observed.statefulset:  # its claim templates are immutable
+        desired["spec"]["volumeClaimTemplates"] = existing["spec"].get("volumeClaimTemplates") or []
     # Before the cluster is initialised, pods can be replaced at once.
     outdated_pods = [] if ctx.observed.initialized else rollout.list_outdated_pods(ctx.spec, ctx.observed)
     has_old_image = not ctx.observed.initialized and ctx.observed.image != ctx.spec.image

@@ -108,13 +108,16 @@ def test_statefulset_has_given_replicas_and_storage():
     assert template["metadata"] == {"labels": {**LABELS, "app.kubernetes.io/component": "database"}}
     claim = {"metadata": {"name": "datadir", "labels": LABELS, "annotations": KEPT_BY_ARGO},
              "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "7Gi"}}, "storageClassName": "mine"}}  # fmt: skip
+    own_volumes = {"app.kubernetes.io/name": "kaiwudb", "app.kubernetes.io/instance": "kw"}
+    claim["spec"]["selector"] = {"matchLabels": {**own_volumes, "kaiwudb.kubernetes/namespace": "db"}}
     assert made["spec"] == {
         "replicas": 5, "serviceName": "kw", "podManagementPolicy": "Parallel", "selector": {"matchLabels": POD_LABELS},
         "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}}, "volumeClaimTemplates": [claim],
     }  # fmt: skip
     options = json.loads(made["metadata"]["annotations"]["kaiwudb.kubernetes/options"])
     assert options["storage_size"] == "7Gi" and list(options) == sorted(options)
-    assert "storageClassName" not in statefulset(spec(storage="dynamic"))["spec"]["volumeClaimTemplates"][0]["spec"]
+    [provisioned] = statefulset(spec(storage="dynamic"))["spec"]["volumeClaimTemplates"]
+    assert provisioned["spec"].keys() == {"accessModes", "resources"}
 
 
 def test_default_options_give_the_expected_pod_spec():
