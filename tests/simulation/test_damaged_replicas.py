@@ -191,7 +191,8 @@ def test_start_fails_if_a_node_was_killed_after_a_range_had_left(clock):
 
 
 def test_start_of_a_single_node_fails_if_it_was_killed_after_devices_were_deleted(clock):
-    world = SeriesWorld(clock, replicas=1, single_node=True)
+    world = SeriesWorld(clock, empty=True)
+    run_once(world, options=stories.NEW | {"image": "kwdb/kwdb:3.2.2", "replicas": 1, "single_node": True})
     run_once(world, **STOP)
     world.series_logs[1].starts(tables_with_deleted_devices=[78])
     error = failure(run_once, world, **START)

@@ -87,6 +87,11 @@ class SeriesWorld(LivingWorld):
                 self.series_logs[node].checkpoints()
                 self.uncovered.discard(node)
 
+    def _cannot_serve(self, pod, directory):
+        if self.replicas == 1 and not self.initialized:  # a single node needs no `init`
+            self.initialized, self.ranges, self.zone = True, {1: {1}}, 1
+        return super()._cannot_serve(pod, directory)
+
     def _build_version(self, _ordinal):
         return f"V{self.release}"
 
