@@ -161,9 +161,8 @@ def compare_replicas(
         """Count a doubtful range, and end the doubt if its replicas are equal or cannot be counted."""
         rounds = doubtful[item]
         try:
-            rounds.append(_count_rows(run_sql, item.id, item.nodes & live_nodes))
-            if not _are_same(rounds[-1]):
-                rounds.append(_count_rows(run_sql, item.id, item.nodes & live_nodes))
+            once = _count_rows(run_sql, item.id, item.nodes & live_nodes, times=1)
+            rounds += once if _are_same(once[0]) else _count_rows(run_sql, item.id, item.nodes & live_nodes, times=2)
         except (EngineError, TaskError) as error:  # it may have moved, or its node has just stopped
             log_ignored_error()
             result.error = error.text if isinstance(error, EngineError) else error.why
@@ -204,10 +203,11 @@ def compare_replicas(
     return result
 
 
-def _count_rows(run_sql: RunSql, range_id: int, nodes: t.Iterable[int]) -> Counts:
+def _count_rows(run_sql: RunSql, range_id: int, nodes: t.Collection[int], *, times: int) -> list[Counts]:
+    """Count the replicas several times in one statement. Between two statements, a short pause of writes is missed."""
     calls = ", ".join(f"get_range_count({range_id}, {node}) AS n{node}" for node in sorted(nodes))
-    [row] = run_sql(f"SELECT {calls}")
-    return {node: int(row[f"n{node}"]) for node in nodes}
+    rows = run_sql(f"SELECT {calls} FROM generate_series(1, {times}) LIMIT ALL")
+    return [{node: int(row[f"n{node}"]) for node in nodes} for row in rows]
 
 
 def _are_same(counts: Counts) -> bool:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -258,8 +259,21 @@ class Trial:
     def recover(self, image: str) -> str:
         """Complete an upgrade that has failed, as the collection advises, and return the figures."""
         subprocess.run([*PLACE.play.split(), "kaiwudb.kubernetes.status"], cwd=REPO, check=False)
-        self.upgrade(image, *(() if self.is_allowed(image) else ("kaiwudb_upgrade_offline=true",)))
-        return f"after playbook upgrade {self.judge()}"
+        offline = () if self.is_allowed(image) else ("kaiwudb_upgrade_offline=true",)
+        repairs = self.play_and_repair("upgrade", f"kaiwudb_image={image}", *offline)
+        return f"after playbook upgrade and {repairs} repairs {self.judge()}"
+
+    def play_and_repair(self, playbook: str, *variables: str) -> int:
+        """Run a playbook and the repairs that it prints, and return their number. A crash can cost a node rows."""
+        lines: list[str] = []
+        try:
+            self.cluster.play(f"kaiwudb.kubernetes.{playbook}", *variables, each_line=lines.append)
+        except Failed:
+            repair = re.search(r"all steps are done.*replace_node -e (kaiwudb_node=[\w-]+)", "".join(lines))
+            if not repair:
+                raise
+            return 1 + self.play_and_repair("replace_node", repair[1])
+        return 0
 
 
 def try_all_ways(data: Data, old: str, new: str) -> tuple[list[str], dict[str, Outcome]]:

@@ -64,11 +64,12 @@ class Database(FakeDatabase):
 
     def _describe_replicas(self, sql):
         bounds = {"start_pretty": "/Table/80", "end_pretty": "/Max"}
+        times = 2 if "generate_series(1, 2)" in sql else 1
         answers = {
             "TS_RANGE": [{"range_id": 7, "replicas": list(self.replicas), "learner_replicas": [], **bounds}],
             "state != 'DROP'": [{"table_id": 80, "database_name": "plant", "name": "meters"}],
             "WHERE is_live": [{"node_id": node, "sql_address": ""} for node in self.replicas],
-            "get_range_count": [{f"n{node}": rows for node, rows in self.replicas.items()}],
+            "get_range_count": [{f"n{node}": rows for node, rows in self.replicas.items()}] * times,
         }
         return next((rows for words, rows in answers.items() if words in sql), [])
 

@@ -125,8 +125,9 @@ class SeriesWorld(LivingWorld):
             return "SET CLUSTER SETTING\n"
         if calls := re.findall(r"get_range_count\((\d+), (\d+)\)", statement):
             self.counted += 1
+            times = int(re.search(r"generate_series\(1, (\d)\)", statement)[1])
             counts = [ROWS * ((int(key), int(node)) not in self.empty) for key, node in calls]
-            return csv_of(" ".join(f"n{node}" for _key, node in calls), [counts])
+            return csv_of(" ".join(f"n{node}" for _key, node in calls), [counts] * times)
         if "learner_replicas" in statement and "'TS_RANGE'" in statement:
             rows = [
                 (key, f"/Table/78/{(key - 1) * _HASHES}", f"/Table/78/{key * _HASHES}", set(nodes), "{}")

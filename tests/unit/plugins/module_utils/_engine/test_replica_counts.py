@@ -23,10 +23,13 @@ class Database:
         self.clock, self.count, self.began = clock, count, clock.now
         self.bounds, self.replicas, self.live = ("/Table/78/400", "/Table/78/800"), [1, 2, 3], [1, 2, 3]
         self.metrics = {"behind": 0, "incoming": 0, "waiting": 0}
+        self.latency = 0.0  # seconds until a statement begins
 
     def __call__(self, statement):
         if nodes := re.findall(r"get_range_count\(9, (\d)\)", statement):
-            return [{f"n{node}": self._count_slowly(int(node)) for node in nodes}]
+            self.clock.now += self.latency
+            times = int(re.search(r"generate_series\(1, (\d)\)", statement)[1])
+            return [{f"n{node}": self._count_slowly(int(node)) for node in nodes} for _ in range(times)]
         if "TS_RANGE" in statement:
             start, end = self.bounds
             return [
@@ -149,8 +152,10 @@ def test_range_that_moves_during_the_check_is_counted_in_its_new_place(clock):
     assert list(database.compare().equal.values()) == [{1: 900, 3: 900, 4: 900}]
 
 
-def test_last_write_that_a_killed_node_has_lost_is_found_between_writes(clock):
+@pytest.mark.parametrize("latency", [0, 0.3, 0.6, 1.2])
+def test_last_write_that_a_killed_node_has_lost_is_found_between_writes(clock, latency):
     database = Database(clock, lambda node, seconds: 900 + 20 * int(seconds * 2) - 3 * (node == 1))
+    database.latency = latency
     [short] = database.compare().short
     assert (short.node, short.expected_rows - short.rows) == (1, 3)
 
