@@ -94,7 +94,8 @@ class Nemesis:
         worker, disk = self.place.kube_node_of_volume(NAME, _ordinal_of(pod)), self.place.local_path
         room = int(self.copy_bytes * self.random.uniform(0.5, 2))
         shrink = f'mount -o remount,size=$(($(df -B1 --output=used "$1" | tail -n 1) + {room})) "$1"'
-        on_node(worker, "sh", "-c", shrink, "sh", disk)
+        # The kernel refuses the size if the node has written more than that in between.
+        on_node(worker, "sh", "-c", f"for try in $(seq 20); do {shrink} && exit; done; exit 1", "sh", disk)
         time.sleep(_FULL_SECONDS)
         on_node(worker, "mount", "-o", f"remount,size={DISK_SIZE}", disk)
 
