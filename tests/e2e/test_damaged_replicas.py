@@ -30,7 +30,13 @@ def find_receiver(place):
 
 
 def test_status_compares_the_replicas(place):
-    place.good(NAME, replicas=4, storage="local", storage_class=place.namespace, databases=[{"name": NAME, "engine": "time_series"}])
+    place.good(
+        NAME,
+        replicas=4,
+        storage="local",
+        storage_class=place.namespace,
+        databases=[{"name": NAME, "engine": "time_series"}],
+    )
     place.sql(NAME, f"CREATE TABLE {TABLE}")
     place.sql(NAME, f"INSERT INTO plant.meters VALUES {', '.join(f'(now(), {n}, {n})' for n in range(100))}")
     place.await_full_replication(NAME)

@@ -206,7 +206,7 @@ def compare_replicas(
 def _count_rows(run_sql: RunSql, range_id: int, nodes: t.Collection[int], *, times: int) -> list[Counts]:
     """Count the replicas several times in one statement. Between two statements, a short pause of writes is missed."""
     calls = ", ".join(f"get_range_count({range_id}, {node}) AS n{node}" for node in sorted(nodes))
-    rows = run_sql(f"SELECT {calls} FROM generate_series(1, {times}) LIMIT ALL")
+    rows = run_sql(f"SELECT {calls} FROM generate_series(1, {times}) LIMIT ALL")  # noqa: S608 - only numbers
     return [{node: int(row[f"n{node}"]) for node in nodes} for row in rows]
 
 
