@@ -124,7 +124,7 @@ def test_rows_survive_each_deletion_or_the_first_run_fails(tmp_path, nodes, stor
             runs = play_accident(scene, (name,), is_outdated=True)
             print(f"ACCIDENT {nodes} {storage} {name}:", *(run.outcome for run in runs))
             assert judge_accident(scene, (name,), runs, class_deletes=storage == "dynamic") == []
-            if name == NAMESPACE:
+            if name == NAMESPACE and storage == "local":
                 scene.set_kept_option()
 
 
