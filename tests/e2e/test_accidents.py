@@ -93,7 +93,12 @@ class KindScene:
             self.place.kubectl("delete", name, "--wait=false")
 
     def delete_pods(self):
-        self.place.kubectl("delete", "pods", OWN, seconds=120)
+        def list_uids():
+            return {pod["metadata"]["uid"] for pod in self.place.pods(NAME).values()}
+
+        old_uids = list_uids()
+        self.place.kubectl("delete", "pods", OWN, "--wait=false")  # their successors have the same names
+        until("the old pods are gone", lambda: not old_uids & list_uids(), 120)
 
     def run_status(self):
         return self.play("status", alert=True)

@@ -89,7 +89,9 @@ class SeriesWorld(LivingWorld):
 
     def _cannot_serve(self, pod, directory):
         if self.replicas == 1 and not self.initialized:  # a single node needs no `init`
-            self.initialized, self.ranges, self.zone = True, {1: {1}}, 1
+            self.initialized = True
+            self.ranges = {1: {1}}
+            self.zone = 1
         return super()._cannot_serve(pod, directory)
 
     def _build_version(self, _ordinal):
