@@ -93,12 +93,9 @@ class KindScene:
             self.place.kubectl("delete", name, "--wait=false")
 
     def delete_pods(self):
-        def list_uids():
-            return {pod["metadata"]["uid"] for pod in self.place.pods(NAME).values()}
-
-        old_uids = list_uids()
+        old_uids = set(self.place.uids(NAME).values())
         self.place.kubectl("delete", "pods", OWN, "--wait=false")  # their successors have the same names
-        until("the old pods are gone", lambda: not old_uids & list_uids(), 120)
+        until("the old pods are gone", lambda: old_uids.isdisjoint(self.place.uids(NAME).values()), 120)
 
     def run_status(self):
         return self.play("status", alert=True)
