@@ -324,14 +324,28 @@ def test_repair_is_refused_if_a_damaged_node_that_cannot_be_drained_would_send_c
     assert len(world.empty) == 3
 
 
-@pytest.mark.parametrize("seed", range(6))
+def test_repair_leaves_every_range_a_node_for_its_lease(clock):
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    world.empty |= {(1, 1), (6, 2), (4, 5)}
+    assert world.ranges[5] == {1, 2, 5}
+    while pod := read_status(world)["replica_check"]["replace"]:
+        with suppress(TaskError):  # it names the next node
+            repair(world, pod)
+        assert len([node for node in world.drained if world.engine[node]["live"]]) <= 1
+    assert world.is_sound()
+
+
+@pytest.mark.parametrize("seed", [*range(12), 138, 166])  # the last ones can copy a bad replica in a circle
 @pytest.mark.exhaustive
 def test_printed_repairs_never_add_a_damaged_replica_to_a_range(clock, seed):
     chance = random.Random(seed)
-    nodes = chance.choice((3, 4, 5))
+    nodes = chance.choice((3, 4, 5, 6))
     world = SeriesWorld(clock, replicas=nodes, workers=nodes)
     replicas = sorted((number, node) for number, holders in world.ranges.items() for node in holders)
-    world.empty |= set(chance.sample(replicas, chance.choice((2, 3, 4))))
+    world.empty |= set(chance.sample(replicas, chance.choice((2, 3, 4, 5))))
+    for number, holders in world.ranges.items():
+        if world.empty >= {(number, node) for node in holders}:  # their counts would be equal
+            world.empty.remove((number, min(holders)))
     for _repair in range(2 * nodes):
         before = Counter(number for number, _node in world.empty)
         if not (pod := read_status(world)["replica_check"]["replace"]):

@@ -30,7 +30,7 @@ class SeriesWorld(LivingWorld):
 
     def __init__(self, clock, *, release="3.2.2", move_seconds=4.0, **arguments):
         self.release, self.move_seconds, self.moved_at = release, move_seconds, clock.now
-        self.empty, self.wrong, self.full, self.drained = set(), set(), set(), set()
+        self.empty, self.wrong, self.full = set(), set(), set()
         self.series_logs = defaultdict(lambda: SeriesLog(clock.time).starts(release))
         self.uncovered = set()  # nodes that a range has left since their last checkpoint
         self.checkpoint_due = clock.now + 60
@@ -53,6 +53,7 @@ class SeriesWorld(LivingWorld):
     def move(self, range_id, old, new):
         before = self.ranges[range_id]
         senders = sorted(node for node in before - self.drained if self.engine[node]["live"])
+        assert senders, f"no node can hold the lease of range {range_id}"
         sender = max(senders, key=lambda node: (range_id, node) in self.empty | self.wrong)
         hashes = _format_hashes(range_id)
         self.clock.now += 0.01

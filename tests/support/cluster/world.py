@@ -16,6 +16,7 @@ from __future__ import annotations
 import csv
 import io
 import json
+import random
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -47,6 +48,7 @@ def use_fake_clock(monkeypatch: pytest.MonkeyPatch) -> Clock:
     """Create a clock that all parts of the collection use."""
     clock = Clock()
     use_clock(monkeypatch, clock)
+    random.seed(0)  # ranges and tables are looked at in random order
     # This thread follows the real time. On a slow machine its writes would be counted, and killed in place of the run's.
     monkeypatch.setattr(Lock, "_renew_repeatedly", lambda _lock: None)
     return clock
@@ -102,6 +104,7 @@ class World(Client):
         self.stuck: set[str] = set()  # names of pods that stay Terminating
         # Engine nodes that were down during a full restart. They have no address until they are back.
         self.forgotten: set[int] = set()
+        self.drained: set[int] = set()
         self.pod_logs: dict[str, str] = {}  # name of a helper pod -> its log
         self.mounted: dict[str, str] = {}  # uid of a pod -> its directory, even after the volume is deleted
         self.crashing: set[str] = set()  # directories on which the database does not start
@@ -472,7 +475,8 @@ class World(Client):
         for node_id, row in self.engine.items():
             live, build, leaving = row["live"], self._build_version(row["ordinal"]), self._is_reported_leaving(row)
             address = NAMES.pod_address(row["ordinal"], 26257) if live or node_id not in self.forgotten else "NULL"
-            rows.append((node_id, address, build, "start", live, live, self._count_replicas(node_id), leaving, False))
+            replicas = self._count_replicas(node_id)
+            rows.append((node_id, address, build, "start", live, live, replicas, leaving, node_id in self.drained))
         columns = "id address build start_mode is_available is_live gossiped_replicas is_decommissioning is_draining"
         if self.zones:
             columns += " locality"

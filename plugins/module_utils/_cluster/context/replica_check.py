@@ -207,12 +207,13 @@ def _build_check(
     if not findings:
         return check
     sound_nodes = replica_damage.find_sound_nodes(findings, observed, layout)
+    draining = {node.id for node in observed.live_nodes() if node.is_draining}
+    drained = {
+        node.id: replica_damage.choose_nodes_to_drain(sound_nodes, node.id, draining) for node in observed.nodes or ()
+    }
     risks = {
-        node.id: NodeRisk(
-            tuple(replica_damage.list_tables_that_need_node(sound_nodes, node.id)),
-            tuple(replica_damage.choose_nodes_to_drain(sound_nodes, node.id)),
-        )
-        for node in observed.nodes or ()
+        node: NodeRisk(tuple(replica_damage.list_tables_that_need_node(sound_nodes, node, others)), tuple(others))
+        for node, others in drained.items()
     }
     tables = sorted({item.table for item, nodes in sound_nodes.items() if not nodes})
     return replace(check, findings=tuple(findings), risks=risks, tables_without_sound_replica=tuple(tables))

@@ -41,7 +41,7 @@ class Coverage:
 class NodeRisk:
     """What the replacement of a node has to consider."""
 
-    needed_for: tuple[str, ...] = ()  # tables that could lose a sound replica, or would have none
+    needed_for: tuple[str, ...] = ()  # tables that could get a bad copy, or would have no sound replica
     drained: tuple[int, ...] = ()  # other nodes that must give up their leases, or they would send bad copies
 
 

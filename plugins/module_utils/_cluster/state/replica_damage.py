@@ -136,29 +136,34 @@ def find_sound_nodes(findings: t.Sequence[Finding], observed: Observed, layout: 
     return {item: set(item.nodes & members) - nodes for item, nodes in affected.items() if nodes}
 
 
-def list_tables_that_need_node(sound_nodes: t.Mapping[SeriesRange, set[int]], node: int) -> list[str]:
-    """Return the tables that could lose a sound replica, or would have none, if this node were replaced.
+def list_tables_that_need_node(
+    sound_nodes: t.Mapping[SeriesRange, set[int]], node: int, drained: t.Iterable[int]
+) -> list[str]:
+    """Return the tables that could get a bad copy, or would have no sound replica, if this node were replaced.
 
-    The copy that takes the place of its sound replica is sound only if no bad replica can hold the lease.
+    The copy that takes the place of its replica is sound only if no bad replica can hold the lease.
     """
-    without_lease = {node, *choose_nodes_to_drain(sound_nodes, node)}
+    without_lease = {node, *drained}
 
     def needs_node(item: SeriesRange, sound: set[int]) -> bool:
         bad_senders = item.nodes - sound - without_lease
-        return not sound - {node} or (node in sound and bool(bad_senders))
+        return not sound - {node} or bool(bad_senders)
 
     return sorted({item.table for item, sound in sound_nodes.items() if node in item.nodes and needs_node(item, sound)})
 
 
-def choose_nodes_to_drain(sound_nodes: t.Mapping[SeriesRange, set[int]], replaced: int) -> list[int]:
-    """Return the other nodes that could send a bad copy while this one is replaced.
+def choose_nodes_to_drain(
+    sound_nodes: t.Mapping[SeriesRange, set[int]], replaced: int, draining: t.AbstractSet[int]
+) -> list[int]:
+    """Return the other nodes that are drained while this one is replaced, so that they send no bad copy.
 
-    The holder of a range's lease sends the copies, and a drained node holds no lease. A node is left out if its leases
-    could then go only to bad replicas.
+    The holder of a range's lease sends the copies, and a drained node holds no lease. Only one node is drained, because
+    a range whose three nodes are all stopped or drained would not serve. A node is left out if its leases could then go
+    only to bad replicas.
     """
-    shared = {item: nodes for item, nodes in sound_nodes.items() if replaced in item.nodes}
-    without_lease = {replaced}
-    for node in sorted({node for item, nodes in shared.items() for node in item.nodes - nodes}):
-        if all(nodes - without_lease - {node} for nodes in shared.values()):
-            without_lease.add(node)
-    return sorted(without_lease - {replaced})
+    if draining - {replaced}:
+        return sorted(draining - {replaced})
+    shared = {item: sound for item, sound in sound_nodes.items() if replaced in item.nodes}
+    senders = sorted({node for item, sound in shared.items() for node in item.nodes - sound} - {replaced})
+    drainable = [node for node in senders if all(sound - {replaced, node} for sound in shared.values())]
+    return sorted(drainable, key=lambda node: len(list_tables_that_need_node(shared, replaced, [node])))[:1]

@@ -74,7 +74,8 @@ class Finding:
 def merge_findings(*groups: t.Iterable[Finding]) -> list[Finding]:
     """Return the oldest finding of each node, fault and span, the oldest first."""
     merged: dict[object, Finding] = {}
-    for finding in sorted((finding for group in groups for finding in group), key=lambda finding: finding.since):
+    findings = (finding for group in groups for finding in group)
+    for finding in sorted(findings, key=lambda finding: (finding.since, finding.node)):
         merged.setdefault(finding.key, finding)
     return list(merged.values())
 
