@@ -84,7 +84,8 @@ class ReplaceTask(Task):
             preflight.refuse_missing_rights,
             preflight.check_replicas_before_moves,
         )
-        return Draft(planning.plan_follow_up(ctx, plan), preflight=(*checks, self._warn_of_ambiguous_number))
+        warnings = (self._warn_of_ambiguous_number, storage_class.warn_of_free_volumes)
+        return Draft(planning.plan_follow_up(ctx, plan), preflight=(*checks, *warnings))
 
     def _warn_of_ambiguous_number(self, ctx: Context, plan: Plan) -> Plan:
         warnings = node_numbers.warn_of_ambiguous_number(ctx.observed, self.node, self.pod, accepts_id=False)

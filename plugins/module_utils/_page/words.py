@@ -123,8 +123,8 @@ WORDS: dict[str, tuple[str, str]] = {
     "durability_drift": ("The chosen durability is not in force", "所选的持久性模式没有生效"),
     "stream_stopped": ("Stream {name} does not work: {why}", "流计算 {name} 没有正常工作：{why}"),
     "upgrade_stuck": (
-        "The old pods crash in the middle of the upgrade to {image}. Complete it; that keeps all data.",
-        "升级到 {image} 的中途，旧 Pod 不断崩溃。请完成升级，数据不会丢失。",
+        "The old pods crash in the middle of the upgrade to {image}. Complete it; that keeps all stores.",
+        "升级到 {image} 的中途，旧 Pod 不断崩溃。请完成升级，各节点的数据目录都会保留。",
     ),
     "tables_silent": ("{tables} more tables receive nothing", "另有 {tables} 张表没有收到数据"),
     "disks_fill": ("the disks are full in {days:day}, on {day}", "磁盘将在 {days} 天后（{day}）写满"),

@@ -1,22 +1,23 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks that the storage class for new volumes exists, and whether it can expand volumes."""
+"""Checks the storage class of new volumes: whether it exists, has free volumes of others, and can expand volumes."""
 
 from __future__ import annotations
 
 from ..._common.errors import Reason, Refusal
-from ..._common.wording import user_option_name
+from ..._common.wording import join_first_few, user_option_name
 from ..._kube.client import Client
 from ..._kube.errors import fallback_if_forbidden
 from ..context.context import Context
 from ..plan.new_cluster import is_requested_storage_class
 from ..plan.plan import Plan
 from ..plan.step import OldStoreStep, Step
-from ..plan.step_kinds import Trait
+from ..plan.step_kinds import Kind, Trait
 from ..plan.volumes.migration import asks_for_other_class
 from ..plan.volumes.old_stores import find_reusable_claim
 from ..state.look import list_objects_if_allowed
 from ..state.observed import Observed
+from ..state.volumes import claim_template_of, storage_class_of
 
 
 def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
@@ -67,6 +68,26 @@ def _needs_new_volume(ctx: Context, plan: Plan, step: Step) -> bool:
     kept_claim = find_reusable_claim(ctx.observed, step.ordinal) or {}
     is_deleted = any(isinstance(item, OldStoreStep) and item.subject == step.pod for item in plan.steps)
     return is_deleted or not kept_claim.get("spec", {}).get("volumeName")
+
+
+def warn_of_free_volumes(ctx: Context, plan: Plan) -> Plan:
+    """Return the plan, with a warning if the new claim of a replaced pod could take somebody else's local volume."""
+    template = claim_template_of(ctx.observed.statefulset)
+    replaces_claim = any(step.kind == Kind.RELEASE_VOLUME for step in plan.steps)
+    if ctx.spec.storage != "local" or not replaces_claim or not template or template["spec"].get("selector"):
+        return plan
+    free = [
+        volume["metadata"]["name"]
+        for volume in list_objects_if_allowed(ctx.client, "PersistentVolume") or ()
+        if not volume["spec"].get("claimRef") and (storage_class_of(volume) or "") == (storage_class_of(template) or "")
+    ]
+    if not free:
+        return plan
+    warning = (
+        f"The new claim can take a free volume that does not belong to {ctx.spec.name}: {join_first_few(free, 5)}. "
+        "To prevent this, reserve each of them for its claim (spec.claimRef), or delete it."
+    )
+    return plan.with_early_warnings([warning])
 
 
 def find_expansion_obstacle(client: Client, observed: Observed) -> str:

@@ -81,6 +81,6 @@ def explain_stuck_upgrade(observed: Observed) -> str:
     crashing = list_pods_crashing_beside_new_release(observed)
     return (
         f"{', '.join(crashing)} crash with {images_by_pod(observed)[crashing[0]]} in the middle of the upgrade to "
-        f"{observed.image}: the two releases do not work together. Complete the upgrade, which keeps all data: "
+        f"{observed.image}: the two releases do not work together. Complete the upgrade, which keeps all stores: "
         f"{format_playbook_command('upgrade', image=observed.image)}"
     )

@@ -29,7 +29,7 @@ class Database:
         if nodes := re.findall(r"get_range_count\(9, (\d)\)", statement):
             self.clock.now += self.latency
             times = int(re.search(r"generate_series\(1, (\d)\)", statement)[1])
-            return [{f"n{node}": self._count_slowly(int(node)) for node in nodes} for _ in range(times)]
+            return [{f"n{node}": self._count_slowly(int(node)) for node in nodes} for _time in range(times)]
         if "TS_RANGE" in statement:
             start, end = self.bounds
             return [

@@ -11,6 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.plan.s
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run import storage_class
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
 from tests.support.cluster.factories import REQUIRED, claim, kube_node, live, observed, spec
 from tests.support.cluster.fakes import Client, Clock
@@ -106,3 +107,27 @@ def test_new_statefulset_needs_its_storage_class_only_if_a_claim_is_missing(step
     ctx = context(Client(Clock()), observed(*map(claim, range(claims))), spec(storage="dynamic", storage_class="fast"))
     with refused("storage_class_missing") if is_refused else nullcontext():
         storage_class.refuse_missing_storage_class(ctx, Plan("x", (Step(*parse_step_id(step), title="x"),)))
+
+
+@pytest.mark.parametrize(
+    ("has_selector", "fields", "warns"),
+    [
+        (False, {}, True),
+        (True, {}, False),
+        (False, {"storageClassName": "other"}, False),
+        (False, {"claimRef": {"namespace": "shop", "name": "cache"}}, False),
+    ],
+)
+def test_replacement_warns_of_a_free_volume_that_its_claim_could_take(world, has_selector, fields, warns):
+    template = world["StatefulSet/kw"]["spec"]["volumeClaimTemplates"][0]["spec"]
+    if not has_selector:
+        del template["selector"]
+    body = {"storageClassName": template["storageClassName"], **fields}
+    world.objects["PersistentVolume", "spare"] = {
+        "kind": "PersistentVolume",
+        "metadata": {"name": "spare"},
+        "spec": body,
+    }
+    world.disk_dies(1)
+    result = run_once(world, ReplaceTask, check=True, node="kw-1", kubernetes_node="", lost=False)
+    assert any("does not belong to kw: spare." in warning for warning in result["warnings"]) == warns

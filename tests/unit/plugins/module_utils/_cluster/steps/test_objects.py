@@ -85,6 +85,14 @@ def test_new_statefulset_replaces_pods_of_an_old_image_at_once_only_before_initi
     assert ctx.observed.pods["kw-0"]["metadata"]["uid"] == ("pod-0" if partition else "new")
 
 
+def test_uninitialised_statefulset_of_an_earlier_release_keeps_its_claim_template(clock):
+    cluster = live(journal=Journal(), nodes=[], pods=[])
+    del cluster.statefulset["spec"]["volumeClaimTemplates"][0]["spec"]["selector"]
+    _ctx, server = create_statefulset(clock, cluster, image=NEW)
+    assert "apply StatefulSet/kw" in server.writes
+    assert "selector" not in server.objects["StatefulSet", "kw"]["spec"]["volumeClaimTemplates"][0]["spec"]
+
+
 def test_run_that_sets_or_ends_option_paused_says_so_in_its_progress(world):
     for is_paused, words in ((True, "paused:"), (False, "no longer")):
         assert any(words in line for line in run_once(world, options={"paused": is_paused})["progress"])
