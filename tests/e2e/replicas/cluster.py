@@ -12,7 +12,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.client import Client
 
 from tests.e2e.replicas.readings import COLUMNS, TABLE, Readings
-from tests.support.kind.kindlab import Process, on_node, until, workers
+from tests.support.kind.kindlab import Process, is_ready, on_node, until, workers
 
 NAME = "plant"
 DISK_SIZE = "3G"
@@ -33,6 +33,7 @@ class Site:
             "confirm": NAME,
             "databases": [{"name": NAME, "engine": "time_series"}],
         }
+        self.excused_claims = set()  # by uid
         self.client = Client({"kubeconfig": str(place.kubeconfig)})
         self.must_play("deploy")
         self.readings = Readings(place.addresses(f"{NAME}-public"), seed)
@@ -55,6 +56,8 @@ class Site:
             print(f"$ {shlex.join(command[3:])}\n{process.output}", flush=True)
             if process.running:
                 process.kill()
+        for pod in re.findall(r"(\S+) is damaged too: it sends no copies", process.output):
+            self.excuse(pod)
         return bool(re.search(r"failed=0\b", process.output)), process.output
 
     def must_play(self, playbook, **options):
@@ -71,13 +74,22 @@ class Site:
         cluster = {"name": NAME, "namespace": self.place.namespace}
         return read_cluster_info(self.client, cluster, ModuleCall(), checks_replicas=True)["replica_check"] or {}
 
+    def excuse(self, pod):
+        """Do not wait for a pod that is drained or has lost its disk, until it is replaced."""
+        self.excused_claims.add(self._read_claim_uid(pod))
+
+    def _read_claim_uid(self, pod):
+        claim = self.place.get("persistentvolumeclaim", f"datadir-{pod}")
+        return claim and claim["metadata"]["uid"]
+
     def await_calm(self):
-        """Wait until all pods are ready, and each range of a time series has at least three replicas."""
+        """Wait until all pods are ready or excused, and each range of a time series has at least three replicas."""
 
         def is_calm():
             ranges = self.readings.read_placement().values()
             is_whole = all(len(nodes) >= 3 and not learners for nodes, learners in ranges)
-            return is_whole and self.place.ready_count(NAME) == len(self.place.pods(NAME))
+            unready = (name for name, pod in self.place.pods(NAME).items() if not is_ready(pod))
+            return is_whole and all(self._read_claim_uid(pod) in self.excused_claims for pod in unready)
 
         until("all pods are ready and all ranges whole", is_calm, 900, 2)
 

@@ -135,6 +135,7 @@ def test_no_run_succeeds_over_a_damaged_replica_and_no_value_is_lost(place, seed
                     operator.let_ranges_spread(fault)
                 ordinal = chance.randrange(1, 5)
                 place.lose_disk(NAME, ordinal)
+                site.excuse(f"{NAME}-{ordinal}")
                 operator.achieve("replace_node", faults[3:4], node=f"{NAME}-{ordinal}")
                 operator.achieve("scale", faults[4:6], replicas=4, volumes="wipe")
                 operator.achieve("scale", faults[6:8], replicas=3, volumes="wipe")
