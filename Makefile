@@ -10,7 +10,7 @@
 #   make faults                     the parts with kills, misoperations and faults under a workload; ends with their figures
 #   make crowd                      the part that walks make demo beside a webhook that changes pods, a quota, limits and a policy, through a proxy
 #   make devices                    the part in which 3,000 simulated devices write through Telegraf during an upgrade and the loss of a node
-#   make pair FROM=IMAGE TO=IMAGE   upgrades and ways back between two releases while devices write; prints the rows for docs/en/upgrade.md (35 to 50 minutes)
+#   make pair FROM=IMAGE TO=IMAGE   upgrades and ways back between two releases while devices write; prints the rows for docs/en/upgrade.md (35 to 60 minutes)
 #   make random-faults              60 random faults in the source, one at a time: how many do the unit tests notice? SEED=1 repeats a run (20 minutes)
 #   make molecule SCENARIO=scale    one scenario; without SCENARIO all of them
 #   make bench                      times and costs as ratios of one run beside their targets; ROWS="settled fleet" chooses (tests/bench/README.md)
