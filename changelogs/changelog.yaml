@@ -939,8 +939,8 @@ releases:
       - Two hosts of a run that are the same cluster overwrote each other's changes
         in silence. The playbooks now warn of them.
       - When a node was replaced, its new claim could take any free volume of the
-        same class. The claims of new clusters select the cluster's own local volumes,
-        and for older clusters the run warns.
+        same class. The claims of new clusters select the cluster's own local volumes.
+        For older clusters, the run refuses if that would happen.
       - When all nodes were down, no critical alert fired. The new alert ``KaiwuDBDown``
         now fires instead of ``KaiwuDBNodeDown``, also if the pods are gone. It needs
         kube-state-metrics to tell a stopped cluster from an outage.

@@ -27,7 +27,8 @@ bugfixes:
   - A scale in could succeed and wipe the leaving node although a replica of a time series had arrived empty.
   - A backup could take an empty replica for deleted rows, and then delete the backups that had them.
   - The gate ``space`` counts the temporary copy of a range, and watches the receivers during the move.
-  - When a node was replaced, its new claim could take any free volume of the same class. The claims of new clusters select the cluster's own local volumes, and for older clusters the run warns.
+  - When a node was replaced, its new claim could take any free volume of the same class. The claims of new clusters select the cluster's own local volumes.
+    For older clusters, the run refuses if that would happen.
   - A full disk and a store that is still in use are recognised in the messages of a database with RocksDB.
   - The example writer for devices retries an INSERT that fails with ``failed to send RPC``.
   - After a scale in or a crash, a restart no longer waits until Kubernetes kills each pod at the end of its grace period.

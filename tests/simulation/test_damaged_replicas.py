@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
@@ -324,6 +325,24 @@ def test_repair_is_refused_if_a_damaged_node_that_cannot_be_drained_would_send_c
     assert len(world.empty) == 3
 
 
+def test_repair_drains_a_damaged_node_that_shares_no_range_with_the_replaced_one(clock):
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    world.empty |= {(2, 2), (3, 5)}
+    assert 2 not in world.ranges[3]
+    failure(repair, world, "kw-1")
+    assert world.drained == {5}
+    with refused("nodes_settled", "kw-4 is drained, because its replicas are damaged or suspect"):
+        run_once(world, options={"cache": "300MiB", "waive": [GATE]})
+
+
+def test_repair_is_refused_if_its_new_node_could_displace_the_last_sound_replica_of_another_range(clock):
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    world.empty |= {(1, 1), (3, 4), (3, 5)}
+    assert world.ranges[3] == {3, 4, 5}
+    with refused(GATE, "kw-3 comes first"):
+        repair(world, "kw-0")
+
+
 def test_repair_leaves_every_range_a_node_for_its_lease(clock):
     world = SeriesWorld(clock, replicas=5, workers=5)
     world.empty |= {(1, 1), (6, 2), (4, 5)}
@@ -400,6 +419,18 @@ def test_user_can_accept_wrong_values_of_the_past(clock, accepted, answer):
     read_status(world)
     world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = accepted
     assert read_status(world)["replica_check"]["answer"] == answer
+
+
+def test_accepted_values_do_not_hide_a_later_fault_of_the_same_node(clock):
+    world = SeriesWorld(clock)
+    world.series_logs[1].starts(tables_with_deleted_devices=[78])
+    read_status(world)
+    clock.now += 10
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(clock.time())
+    assert read_status(world)["replica_check"]["answer"] == "equal"
+    clock.now += 10
+    world.series_logs[1].starts(tables_with_deleted_devices=[78])
+    assert read_status(world)["replica_check"]["answer"] == "suspect"
 
 
 def test_empty_replica_cannot_be_accepted(clock):

@@ -77,15 +77,18 @@ class ReplaceTask(Task):
             drained_pods=repair.list_pods_to_drain(ctx, self.pod),
         )
         self._save_loss_for_result(ctx, plan, loss)
-        obstacles = (preflight.refuse_foreign_objects, storage_class.refuse_missing_storage_class)
+        obstacles = (
+            preflight.refuse_foreign_objects,
+            storage_class.refuse_missing_storage_class,
+            storage_class.refuse_free_volumes_of_others,
+        )
         checks = (
             *preflight.PAUSE_AND_GATES,
             *obstacles,
             preflight.refuse_missing_rights,
             preflight.check_replicas_before_moves,
         )
-        warnings = (self._warn_of_ambiguous_number, storage_class.warn_of_free_volumes)
-        return Draft(planning.plan_follow_up(ctx, plan), preflight=(*checks, *warnings))
+        return Draft(planning.plan_follow_up(ctx, plan), preflight=(*checks, self._warn_of_ambiguous_number))
 
     def _warn_of_ambiguous_number(self, ctx: Context, plan: Plan) -> Plan:
         warnings = node_numbers.warn_of_ambiguous_number(ctx.observed, self.node, self.pod, accepts_id=False)

@@ -145,7 +145,9 @@ def _find_faults_in_logs(
         replica_damage.find_faults_in_log(node, log, layout, may_mix_devices=series_log.may_mix_devices(releases[node]))
         for node, log in logs.items()
     )
-    findings = replica_findings.omit_accepted_findings(ctx.observed, replica_findings.merge_findings(stored, *logged))
+    # Accepted findings go before the merge, in which they would hide newer ones.
+    groups = (replica_findings.omit_accepted_findings(ctx.observed, group) for group in (stored, *logged))
+    findings = replica_findings.merge_findings(*groups)
     spreading = [item for item in findings if item.fault is Fault.FAILED_WRITE or item.span.table_id in layout.tables]
     if not spreading:
         return findings

@@ -17,6 +17,7 @@ from ..state.lost_majority import check_majority, explain_lost_majority, list_re
 from ..state.not_serving import explain_pod_outage, find_pod_that_lost_its_data, format_node_with_pod
 from ..state.observed import Observed
 from ..state.pods import is_being_deleted, may_database_be_running
+from ..state.replica_findings import explain_drained_pod
 from ..state.scheduling import CORDONED, NOT_READY, Tainted
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.transfers import calculate_long_wait_seconds
@@ -83,6 +84,8 @@ def _check_nodes_settled(observed: Observed, members: t.Sequence[NodeRow], exemp
             is_intended = observed.journal.was_decommissioned(pod) or pod in observed.journal.leaving_pods
             remedies = tuple(list_remedies_for_leaving_node(observed, node))
             return replace(gate, sentence=explanation, hopeless=is_intended, remedies=remedies)
+        if drained := explain_drained_pod(observed, observed.pod_of_database_node(node) or ""):
+            return replace(gate, sentence=f"{drained}.")
     return gate
 
 

@@ -13,11 +13,12 @@ from ..plan.new_cluster import is_requested_storage_class
 from ..plan.plan import Plan
 from ..plan.step import OldStoreStep, Step
 from ..plan.step_kinds import Kind, Trait
+from ..plan.volumes.free import list_free_volumes_for_pod
 from ..plan.volumes.migration import asks_for_other_class
 from ..plan.volumes.old_stores import find_reusable_claim
 from ..state.look import list_objects_if_allowed
 from ..state.observed import Observed
-from ..state.volumes import claim_template_of, storage_class_of
+from ..state.volumes import claim_template_of
 
 
 def refuse_missing_storage_class(ctx: Context, plan: Plan) -> None:
@@ -70,24 +71,22 @@ def _needs_new_volume(ctx: Context, plan: Plan, step: Step) -> bool:
     return is_deleted or not kept_claim.get("spec", {}).get("volumeName")
 
 
-def warn_of_free_volumes(ctx: Context, plan: Plan) -> Plan:
-    """Return the plan, with a warning if the new claim of a replaced pod could take somebody else's local volume."""
+def refuse_free_volumes_of_others(ctx: Context, plan: Plan) -> None:
+    """Raise Refusal if the new claim of a replaced pod would take a free volume instead of its own local one."""
     template = claim_template_of(ctx.observed.statefulset)
-    replaces_claim = any(step.kind == Kind.RELEASE_VOLUME for step in plan.steps)
-    if ctx.spec.storage != "local" or not replaces_claim or not template or template["spec"].get("selector"):
-        return plan
-    free = [
-        volume["metadata"]["name"]
-        for volume in list_objects_if_allowed(ctx.client, "PersistentVolume") or ()
-        if not volume["spec"].get("claimRef") and (storage_class_of(volume) or "") == (storage_class_of(template) or "")
-    ]
-    if not free:
-        return plan
-    warning = (
-        f"The new claim can take a free volume that does not belong to {ctx.spec.name}: {join_first_few(free, 5)}. "
-        "To prevent this, reserve each of them for its claim (spec.claimRef), or delete it."
-    )
-    return plan.with_early_warnings([warning])
+    step = next((step for step in plan.steps if step.kind == Kind.RELEASE_VOLUME), None)
+    if ctx.spec.storage != "local" or not step or not template or template["spec"].get("selector"):
+        return
+    volumes = list_objects_if_allowed(ctx.client, "PersistentVolume") or ()
+    kube_nodes = list_objects_if_allowed(ctx.client, "Node")
+    if names := list_free_volumes_for_pod(ctx.observed, step.pod, volumes, kube_nodes):
+        raise Refusal(
+            f"the new claim of {step.pod} would take a free volume that does not belong to {ctx.spec.name}: "
+            f"{join_first_few(names, 5)}",
+            Reason.FOREIGN_OBJECT,
+            "Reserve each such PersistentVolume for its claim (spec.claimRef), or delete it, and run again.",
+            resumable=False,
+        )
 
 
 def find_expansion_obstacle(client: Client, observed: Observed) -> str:

@@ -157,7 +157,10 @@ def format_restore_names(tables: t.Sequence[str]) -> str:
 def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, Remedy]:
     """Return a sentence and the remedy for tables that have no sound replica."""
     since = min(finding.since for finding in check.findings)
+    is_too_risky = len(check.nodes) > 1 and not set(tables) <= set(check.tables_without_sound_replica)
+    cause = "During a repair, other nodes with findings could copy their replicas over the sound ones. "
     sentence = (
+        f"{cause if is_too_risky else ''}"
         f"No sound replica is certain to remain of {join_first_few(tables, _MOST_NAMED)}. Unless the devices can "
         "send their rows again (docs/en/damaged-replicas.md), restore a backup from before "
         f"{format_utc(since)} under other names (kaiwudb_restore_backup chooses it), copy the newer rows that are "

@@ -141,15 +141,18 @@ def list_tables_that_need_node(
 ) -> list[str]:
     """Return the tables that could get a bad copy, or would have no sound replica, if this node were replaced.
 
-    The copy that takes the place of its replica is sound only if no bad replica can hold the lease.
+    The copy that takes the place of its replica is sound only if no bad replica can hold the lease. The new, empty node
+    also attracts a copy of other ranges, which can take the place of their last sound replica.
     """
     without_lease = {node, *drained}
 
     def needs_node(item: SeriesRange, sound: set[int]) -> bool:
-        bad_senders = item.nodes - sound - without_lease
-        return not sound - {node} or bool(bad_senders)
+        has_bad_sender = bool(item.nodes - sound - without_lease)
+        if node in item.nodes:
+            return has_bad_sender or not sound - {node}
+        return has_bad_sender and len(sound) == 1
 
-    return sorted({item.table for item, sound in sound_nodes.items() if node in item.nodes and needs_node(item, sound)})
+    return sorted({item.table for item, sound in sound_nodes.items() if needs_node(item, sound)})
 
 
 def choose_nodes_to_drain(
@@ -163,7 +166,6 @@ def choose_nodes_to_drain(
     """
     if draining - {replaced}:
         return sorted(draining - {replaced})
-    shared = {item: sound for item, sound in sound_nodes.items() if replaced in item.nodes}
-    senders = sorted({node for item, sound in shared.items() for node in item.nodes - sound} - {replaced})
-    drainable = [node for node in senders if all(sound - {replaced, node} for sound in shared.values())]
-    return sorted(drainable, key=lambda node: len(list_tables_that_need_node(shared, replaced, [node])))[:1]
+    senders = sorted({node for item, sound in sound_nodes.items() for node in item.nodes - sound} - {replaced})
+    drainable = [node for node in senders if all(sound - {replaced} != {node} for sound in sound_nodes.values())]
+    return sorted(drainable, key=lambda node: len(list_tables_that_need_node(sound_nodes, replaced, [node])))[:1]

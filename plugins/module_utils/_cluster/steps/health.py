@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
@@ -16,6 +17,7 @@ from ..plan.step_kinds import Kind
 from ..state.lost_majority import check_majority
 from ..state.not_serving import explain_pod_outage
 from ..state.pods import check_database_container_running, check_pod_ready, is_crashing
+from ..state.replica_findings import explain_drained_pod
 from ..state.verdict import DONE, Verdict, check_each_pod
 from ..state.way_back import list_remedies_for_down_pod
 from .part import Part
@@ -47,7 +49,10 @@ def check_pods_serve(ctx: Context, ignored: t.Collection[str] = ()) -> Verdict:
     if ctx.observed.emptied:  # they may only have been starting
         ctx.refresh_database_state()
     majority = check_majority(ctx.observed)
-    return majority if majority.never else readiness
+    if majority.never:
+        return majority
+    drained = explain_drained_pod(ctx.observed, readiness.pod or "")
+    return replace(readiness, why=drained) if drained else readiness
 
 
 def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:

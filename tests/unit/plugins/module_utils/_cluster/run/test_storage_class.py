@@ -109,25 +109,29 @@ def test_new_statefulset_needs_its_storage_class_only_if_a_claim_is_missing(step
         storage_class.refuse_missing_storage_class(ctx, Plan("x", (Step(*parse_step_id(step), title="x"),)))
 
 
+def pinned_to(node):
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}
+    return {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}}
+
+
 @pytest.mark.parametrize(
-    ("has_selector", "fields", "warns"),
+    ("has_selector", "fields", "is_refused"),
     [
         (False, {}, True),
+        (False, pinned_to("w2"), True),
         (True, {}, False),
+        (False, pinned_to("w1"), False),  # kw-0 runs there
         (False, {"storageClassName": "other"}, False),
+        (False, {"capacity": {"storage": "1Mi"}}, False),
         (False, {"claimRef": {"namespace": "shop", "name": "cache"}}, False),
     ],
 )
-def test_replacement_warns_of_a_free_volume_that_its_claim_could_take(world, has_selector, fields, warns):
+def test_replacement_is_refused_if_its_claim_would_take_a_free_volume(world, has_selector, fields, is_refused):
     template = world["StatefulSet/kw"]["spec"]["volumeClaimTemplates"][0]["spec"]
     if not has_selector:
         del template["selector"]
-    body = {"storageClassName": template["storageClassName"], **fields}
-    world.objects["PersistentVolume", "spare"] = {
-        "kind": "PersistentVolume",
-        "metadata": {"name": "spare"},
-        "spec": body,
-    }
+    body = {"storageClassName": template["storageClassName"], "capacity": {"storage": "1Ti"}, **fields}
+    world.put({"kind": "PersistentVolume", "metadata": {"name": "spare"}, "spec": body})
     world.disk_dies(1)
-    result = run_once(world, ReplaceTask, check=True, node="kw-1", kubernetes_node="", lost=False)
-    assert any("does not belong to kw: spare." in warning for warning in result["warnings"]) == warns
+    with refused("foreign_object", "does not belong to kw: spare") if is_refused else nullcontext():
+        assert run_once(world, ReplaceTask, check=True, node="kw-1", kubernetes_node="", lost=False)["changed"]
