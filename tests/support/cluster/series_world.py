@@ -35,6 +35,7 @@ class SeriesWorld(LivingWorld):
         self.uncovered = set()  # nodes that a range has left since their last checkpoint
         self.checkpoint_due = clock.now + 60
         self.free_bytes = defaultdict(lambda: 90)
+        self.has_leases = False  # idle ranges have none after a crash
         self.count_error = ""
         self.counted = 0  # statements that have counted rows
         self.after_move = lambda _range_id, _old, _new: None
@@ -107,6 +108,7 @@ class SeriesWorld(LivingWorld):
 
     def exec(self, namespace, pod, container, argv, *, timeout):
         if list(argv[5:7]) == ["node", "drain"]:
+            assert self.has_leases, "the drain would never end"
             self._begin_request("execs", f"drain {pod}")
             self.drained.add(self.node_id_on(ordinal_in_name(pod)))
             self._finish_request()
@@ -126,6 +128,9 @@ class SeriesWorld(LivingWorld):
         if setting := re.match(f"SET CLUSTER SETTING {INTERVAL} = '?([^']*)", statement):
             self.settings[INTERVAL] = setting[1].replace("DEFAULT", "1m0s")
             return "SET CLUSTER SETTING\n"
+        if "count(lease_holder)" in statement:
+            self.has_leases = True
+            return csv_of("count", [(len(self.ranges),)])
         if calls := re.findall(r"get_range_count\((\d+), (\d+)\)", statement):
             self.counted += 1
             times = int(re.search(r"generate_series\(1, (\d)\)", statement)[1])

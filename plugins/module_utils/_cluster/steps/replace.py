@@ -16,6 +16,7 @@ from ..._kube.errors import fallback_if_forbidden, suppress_http_status
 from ..context.context import Context
 from ..context.deletion import delete_object
 from ..context.replica_check import forget_last_check
+from ..context.stalled_drain import renew_leases
 from ..context.waiting import wait_until_done
 from ..gates import scale
 from ..gates.gate import Gate
@@ -72,6 +73,7 @@ def _gates_before_repair(ctx: Context, step: ReplaceStep) -> list[Gate]:
 
 def _drain_other_damaged_nodes(ctx: Context, step: ReplaceStep) -> None:
     for pod in step.drained_pods:
+        renew_leases(ctx)
         ctx.engine.drain(pod, ctx.spec.wait_timeout)
         ctx.report_progress(f"{pod} is damaged too: it sends no copies and serves no clients until it is replaced")
 
