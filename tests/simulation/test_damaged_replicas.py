@@ -331,7 +331,7 @@ def test_repair_drains_a_damaged_node_that_shares_no_range_with_the_replaced_one
     assert 2 not in world.ranges[3]
     failure(repair, world, "kw-1")
     assert world.drained == {5}
-    with refused("nodes_settled", "kw-4 is drained, because its replicas are damaged or suspect"):
+    with refused("nodes_settled", "kw-4 is drained until its damaged or suspect replicas are repaired"):
         run_once(world, options={"cache": "300MiB", "waive": [GATE]})
 
 

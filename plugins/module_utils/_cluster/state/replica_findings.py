@@ -117,7 +117,7 @@ def explain_drained_pod(observed: Observed, pod: str) -> str:
     node = observed.database_node_of(pod)
     if not (node and node.is_live and node.is_draining and has_stored_findings(observed, node.id)):
         return ""
-    return f"{pod} is drained, because its replicas are damaged or suspect. Playbook status prints the repair"
+    return f"{pod} is drained until its damaged or suspect replicas are repaired (playbook status says how)"
 
 
 def build_changed_entries(observed: Observed, findings: t.Sequence[Finding]) -> dict[str, str | None]:
