@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy import Remedy
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
@@ -49,6 +50,10 @@ def with_empty_replica(clock, node=2, **arguments):
     world = SeriesWorld(clock, **arguments)
     world.empty.add((1, node))
     return world
+
+
+def list_sound_replicas(world, range_id):
+    return [node for node in world.ranges[range_id] if (range_id, node) not in world.empty | world.wrong]
 
 
 def test_scale_in_ends_with_what_was_compared(clock):
@@ -331,16 +336,65 @@ def test_repair_drains_a_damaged_node_that_shares_no_range_with_the_replaced_one
     assert 2 not in world.ranges[3]
     failure(repair, world, "kw-1")
     assert world.drained == {5}
-    with refused("nodes_settled", "kw-4 is drained until its damaged or suspect replicas are repaired"):
-        run_once(world, options={"cache": "300MiB", "waive": [GATE]})
+
+
+def with_drained_pod(clock):
+    """Return a world in which the repair of kw-0 has drained the suspect kw-3."""
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    for node in (1, 4):
+        world.series_logs[node].starts(tables_with_deleted_devices=[78])
+    failure(repair, world, "kw-0")
+    assert world.drained == {4}
+    return world
+
+
+@pytest.mark.parametrize(
+    "task", [{}, START, {"options": {"cache": "300MiB", "waive": [GATE]}}], ids=["deploy", "start", "restart"]
+)
+def test_run_beside_a_drained_pod_ends_soon_with_its_repair(clock, task):
+    world = with_drained_pod(clock)
+    began = clock.now
+    error = failure(run_once, world, **task)
+    assert clock.now - began < 30
+    assert "kw-3 is drained, and serves no clients until its damaged or suspect replicas are repaired" in error.msg
+    assert error.remedies == (Remedy("replace_node", {"node": "kw-3"}),)
+    repair(world, "kw-3")
+    run_once(world, **task)
+
+
+def test_pod_that_is_still_drained_after_an_acceptance_is_named_with_its_restart(clock):
+    world = with_drained_pod(clock)
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(clock.time())
+    with refused("pod_drained", "kw-3 is drained, and serves no clients until you delete the pod"):
+        run_once(world)
+    assert "draining; serves no clients until you delete the pod" in "\n".join(read_status(world)["status"])
+
+
+def test_run_continues_if_a_drained_pod_is_deleted_meanwhile(clock):
+    world = with_drained_pod(clock)
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(clock.time())
+    settle, deleted_at = world.settle, clock.now + 10
+
+    def delete_pod_later():
+        if clock.now >= deleted_at and world.drained:
+            del world.objects["Pod", "kw-3"]
+            world.drained.clear()
+        settle()
+
+    world.settle = delete_pod_later
+    run_once(world)
+    assert not world.drained
 
 
 def test_repair_is_refused_if_its_new_node_could_displace_the_last_sound_replica_of_another_range(clock):
-    world = SeriesWorld(clock, replicas=5, workers=5)
+    world = SeriesWorld(clock, replicas=5, workers=5, rebalances=True)
     world.empty |= {(1, 1), (3, 4), (3, 5)}
     assert world.ranges[3] == {3, 4, 5}
     with refused(GATE, "kw-3 comes first"):
         repair(world, "kw-0")
+    with suppress(TaskError):
+        repair(world, "kw-0", waive=[GATE])
+    assert not list_sound_replicas(world, 3)
 
 
 def test_repair_leaves_every_range_a_node_for_its_lease(clock):
@@ -354,26 +408,46 @@ def test_repair_leaves_every_range_a_node_for_its_lease(clock):
     assert world.is_sound()
 
 
-@pytest.mark.parametrize("seed", [*range(12), 138, 166])  # the last ones can copy a bad replica in a circle
-@pytest.mark.exhaustive
-def test_printed_repairs_never_add_a_damaged_replica_to_a_range(clock, seed):
+def with_random_empty_replicas(clock, seed, **arguments):
     chance = random.Random(seed)
     nodes = chance.choice((3, 4, 5, 6))
-    world = SeriesWorld(clock, replicas=nodes, workers=nodes)
+    world = SeriesWorld(clock, replicas=nodes, workers=nodes, **arguments)
     replicas = sorted((number, node) for number, holders in world.ranges.items() for node in holders)
     world.empty |= set(chance.sample(replicas, chance.choice((2, 3, 4, 5))))
     for number, holders in world.ranges.items():
         if world.empty >= {(number, node) for node in holders}:  # their counts would be equal
             world.empty.remove((number, min(holders)))
-    for _repair in range(2 * nodes):
-        before = Counter(number for number, _node in world.empty)
+    return world
+
+
+def make_printed_repairs(world):
+    """Make the repairs that status prints, and yield after each. They must end."""
+    for _repair in range(3 * world.replicas):
         if not (pod := read_status(world)["replica_check"]["replace"]):
             break
         with suppress(TaskError):  # it names the next node
             repair(world, pod)
-        assert not Counter(number for number, _node in world.empty) - before
-    check = read_status(world)["replica_check"]
-    assert world.is_sound() or check["restore"]
+        yield
+    assert world.is_sound() or read_status(world)["replica_check"]["restore"]
+
+
+@pytest.mark.parametrize("seed", [*range(12), 138, 166])  # the last ones can copy a bad replica in a circle
+@pytest.mark.exhaustive
+def test_printed_repairs_never_add_a_damaged_replica_to_a_range(clock, seed):
+    world = with_random_empty_replicas(clock, seed)
+    before = Counter(number for number, _node in world.empty)
+    for _repair in make_printed_repairs(world):
+        after = Counter(number for number, _node in world.empty)
+        assert not after - before
+        before = after
+
+
+@pytest.mark.parametrize("seed", range(16))
+@pytest.mark.exhaustive
+def test_printed_repairs_leave_every_range_a_sound_replica_although_new_nodes_attract_copies(clock, seed):
+    world = with_random_empty_replicas(clock, seed, rebalances=True)
+    for _repair in make_printed_repairs(world):
+        assert all(list_sound_replicas(world, number) for number in world.ranges)
 
 
 def test_scale_in_stops_when_a_receiver_runs_out_of_room(clock):

@@ -110,6 +110,7 @@ class Reason(StrEnum):
     PATH_NOT_EMPTY = "path_not_empty"
     PAUSED = "paused"
     POD_DOWN = "pod_down"
+    POD_DRAINED = "pod_drained"
     POD_STAYS = "pod_stays"
     READ_ONLY = "read_only"
     REBUILDING = "rebuilding"

@@ -25,12 +25,15 @@ class SeriesWorld(LivingWorld):
     """A world with the table plant.meters, in which one replica moves every `move_seconds`.
 
     A copy comes from the worst replica that could hold the lease. `empty` and `wrong` have the replicas, as range and
-    node, that lack their rows or have wrong values. Nodes in `full` cannot write what they receive.
+    node, that lack their rows or have wrong values. Nodes in `full` cannot write what they receive. With
+    `rebalances`, a new node attracts a copy of every range, which takes the place of a sound replica if there is one.
     """
 
-    def __init__(self, clock, *, release="3.2.2", move_seconds=4.0, **arguments):
+    def __init__(self, clock, *, release="3.2.2", move_seconds=4.0, rebalances=False, **arguments):
         self.release, self.move_seconds, self.moved_at = release, move_seconds, clock.now
         self.empty, self.wrong, self.full = set(), set(), set()
+        self.rebalances = False
+        self.drained_processes = {}  # node -> the uid of its pod
         self.series_logs = defaultdict(lambda: SeriesLog(clock.time).starts(release))
         self.uncovered = set()  # nodes that a range has left since their last checkpoint
         self.checkpoint_due = clock.now + 60
@@ -41,6 +44,8 @@ class SeriesWorld(LivingWorld):
         self.after_move = lambda _range_id, _old, _new: None
         super().__init__(clock, **arguments)
         self.series = ["meters"]
+        self.rebalances = rebalances
+        self.attracted = {(number, node) for number in self.ranges for node in self.engine}
         self.settings[INTERVAL] = "1m0s"
 
     def kill(self, node):
@@ -80,9 +85,25 @@ class SeriesWorld(LivingWorld):
         if after != before and self.clock.now >= self.moved_at + self.move_seconds:
             self.moved_at = self.clock.now
             self.move(range_id, *(before - after), *(after - before))
+        elif self.rebalances and before <= self._healthy_nodes():
+            self._rebalance(range_id)
+
+    def _rebalance(self, range_id):
+        for new in sorted(self._healthy_nodes() - self.drained):
+            holders = self.ranges[range_id]
+            if (range_id, new) not in self.attracted and new not in holders:
+                old = min(holders, key=lambda node: ((range_id, node) in self.empty | self.wrong, node))
+                self.move(range_id, old, new)
+            self.attracted.add((range_id, new))
 
     def _update_engine(self):
         super()._update_engine()
+        for node in sorted(self.drained):
+            pod = self._pod(self.engine[node]["ordinal"])
+            if pod and pod["metadata"]["uid"] == self.drained_processes[node]:
+                pod["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+            else:
+                self.drained.remove(node)
         if self.clock.now >= self.checkpoint_due:
             self.checkpoint_due = self.clock.now + (5 if self.settings.get(INTERVAL) == "5s" else 60)
             for node in (node for node, row in self.engine.items() if row["live"]):
@@ -110,7 +131,9 @@ class SeriesWorld(LivingWorld):
         if list(argv[5:7]) == ["node", "drain"]:
             assert self.has_leases, "the drain would never end"
             self._begin_request("execs", f"drain {pod}")
-            self.drained.add(self.node_id_on(ordinal_in_name(pod)))
+            node = self.node_id_on(ordinal_in_name(pod))
+            self.drained.add(node)
+            self.drained_processes[node] = self.uids()[pod]
             self._finish_request()
             return ExecResult(0, "ok\n", "")
         if self.count_error and any("get_range_count" in word for word in argv):

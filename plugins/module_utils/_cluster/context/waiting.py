@@ -281,6 +281,7 @@ def _describe_remedy_for_reason(reason_code: str) -> str:
         "majority_lost": describe_majority_loss_remedy(),
         "not_issued": "Correct the cause, or choose another issuer, and run again. The certificates are then requested "
         "again.",
+        "pod_drained": "Afterwards, run again.",
         "resize_failed": "The pod keeps running with the old size. Correct the cause (a quota, or the largest volume "
         "of the storage driver) and run again.",
         "snapshot": "Look at the events of the VolumeSnapshot, and at the log of the storage driver.",
@@ -306,7 +307,7 @@ def _advise_less_cpu_or_memory(ctx: Context) -> str:
 
 def _read_events_and_log(ctx: Context, verdict: Verdict) -> dict[str, list[str]]:
     """Return the pod's last events and the end of its log, as far as they may be read."""
-    if not verdict.pod:
+    if not verdict.pod or verdict.never == Reason.POD_DRAINED:
         return {"events": [], "log": []}
     events, log = list[str](), list[str]()
     # The reason why a pod cannot be created is in the events of its StatefulSet.

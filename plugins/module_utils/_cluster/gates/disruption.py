@@ -12,12 +12,12 @@ from ..._common.wording import user_option_name
 from ..._engine.parse import NodeRow
 from ..spec.names import ordinal_in_name
 from ..state import ranges
+from ..state.drained_pods import awaits_repair, check_pod_not_drained
 from ..state.engine_health import EngineHealth
 from ..state.lost_majority import check_majority, explain_lost_majority, list_remedies_for_lost_majority
 from ..state.not_serving import explain_pod_outage, find_pod_that_lost_its_data, format_node_with_pod
 from ..state.observed import Observed
 from ..state.pods import is_being_deleted, may_database_be_running
-from ..state.replica_findings import explain_drained_pod
 from ..state.scheduling import CORDONED, NOT_READY, Tainted
 from ..state.stuck_ranges import find_stuck_ranges
 from ..state.transfers import calculate_long_wait_seconds
@@ -84,8 +84,10 @@ def _check_nodes_settled(observed: Observed, members: t.Sequence[NodeRow], exemp
             is_intended = observed.journal.was_decommissioned(pod) or pod in observed.journal.leaving_pods
             remedies = tuple(list_remedies_for_leaving_node(observed, node))
             return replace(gate, sentence=explanation, hopeless=is_intended, remedies=remedies)
-        if drained := explain_drained_pod(observed, observed.pod_of_database_node(node) or ""):
-            return replace(gate, sentence=f"{drained}.")
+        drained = check_pod_not_drained(observed, observed.pod_of_database_node(node) or "")
+        if not drained.done:
+            is_lasting = awaits_repair(observed, node.id)
+            return replace(gate, sentence=f"{drained.why}.", hopeless=is_lasting, remedies=drained.remedies)
     return gate
 
 

@@ -9,6 +9,7 @@ from ..._common.wording import pluralize, user_option_name
 from ..._engine.parse import NodeRow
 from ..spec.names import ordinal_in_name
 from . import pods
+from .drained_pods import check_pod_not_drained
 from .observed import Observed
 from .scheduling import GONE, NOT_READY, find_scheduling_obstacle, is_kube_node_ready
 
@@ -46,6 +47,8 @@ def explain_pod_outage(observed: Observed, pod: str) -> str:
     on_node = f" on Kubernetes node {kube_node}" if kube_node else ""
     if live_pod is None:
         return f"{pod} does not exist"
+    if drained := check_pod_not_drained(observed, pod).why:
+        return drained
     if pods.is_pod_ready(live_pod):
         return f"{pod} is ready{on_node}, but no other node reaches it"
     start_failure = pods.find_start_failure(live_pod)
@@ -70,6 +73,8 @@ def describe_start_failure_and_restarts(observed: Observed, pod: str, other_find
     live_pod, claim = observed.pods.get(pod), _describe_unbound_claim(observed, pod)
     if observed.stopped_since and not claim:
         return ""
+    if drained := check_pod_not_drained(observed, pod).predicate:
+        return drained
     start_failure = pods.find_start_failure(live_pod) if live_pod else None
     has_own_cause = start_failure is not None and start_failure.never != Reason.UNSCHEDULABLE
     cause = "" if live_pod else "does not exist"

@@ -112,14 +112,6 @@ def has_stored_findings(observed: Observed, node_id: int) -> bool:
     return f"{_KEY}{node_id}" in _read_entries(observed)
 
 
-def explain_drained_pod(observed: Observed, pod: str) -> str:
-    """Return why the pod serves no clients, if the repair of another node has drained it; otherwise ""."""
-    node = observed.database_node_of(pod)
-    if not (node and node.is_live and node.is_draining and has_stored_findings(observed, node.id)):
-        return ""
-    return f"{pod} is drained until its damaged or suspect replicas are repaired (playbook status says how)"
-
-
 def build_changed_entries(observed: Observed, findings: t.Sequence[Finding]) -> dict[str, str | None]:
     """Return the entries of the ConfigMap that have to change to store exactly these findings. None deletes one."""
     stored = _read_entries(observed)

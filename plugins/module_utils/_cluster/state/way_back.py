@@ -11,6 +11,7 @@ from ..._common.wording import user_option_name
 from ..._engine.parse import NodeRow
 from ..spec import names
 from ..spec.operation_names import OperationName
+from .drained_pods import check_pod_not_drained
 from .not_serving import explain_pod_outage, find_kube_node_and_problem
 from .observed import Observed
 from .pods import find_start_failure, is_crashing
@@ -110,6 +111,8 @@ def list_remedies_for_down_pod(observed: Observed, pod: str) -> list[Remedy]:
         return remedies
     if pod in observed.journal.replacing:
         return [Remedy("replace_node", {"node": pod})]
+    if ways_out_of_drain := check_pod_not_drained(observed, pod).remedies:
+        return list(ways_out_of_drain)
     if undoing := list_remedies_for_failed_change(observed, pod) or list_scale_back(observed, pod):
         return undoing
     are_most_down = len(observed.unready_pods) * 2 > observed.replicas

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
@@ -14,11 +13,11 @@ from ..context.context import CallTimeOver, Context
 from ..context.waiting import wait_until_done
 from ..plan.step import Step
 from ..plan.step_kinds import Kind
+from ..state.drained_pods import check_pod_not_drained
 from ..state.lost_majority import check_majority
 from ..state.not_serving import explain_pod_outage
 from ..state.pods import check_database_container_running, check_pod_ready, is_crashing
-from ..state.replica_findings import explain_drained_pod
-from ..state.verdict import DONE, Verdict, check_each_pod
+from ..state.verdict import DONE, Verdict, check_each_pod, worst_verdict
 from ..state.way_back import list_remedies_for_down_pod
 from .part import Part
 
@@ -51,8 +50,14 @@ def check_pods_serve(ctx: Context, ignored: t.Collection[str] = ()) -> Verdict:
     majority = check_majority(ctx.observed)
     if majority.never:
         return majority
-    drained = explain_drained_pod(ctx.observed, readiness.pod or "")
-    return replace(readiness, why=drained) if drained else readiness
+    drained = _check_none_drained(ctx, expected)
+    return readiness if readiness.never else worst_verdict([drained, readiness])
+
+
+def _check_none_drained(ctx: Context, pods: t.Sequence[str]) -> Verdict:
+    if not all(check_pod_not_drained(ctx.observed, pod).done for pod in pods):
+        ctx.refresh_database_nodes()  # it may have restarted since
+    return worst_verdict(check_pod_not_drained(ctx.observed, pod) for pod in pods)
 
 
 def check_nodes_live(ctx: Context, pods: t.Iterable[str]) -> Verdict:
