@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""On the real database: three of five nodes have wrong values, and most ranges have only one sound replica.
+
+The first victim has no replica of these ranges. If it were replaced first, its new node would attract copies from the
+two others, in the place of the sound ones.
+"""
+
+import time
+from contextlib import suppress
+from datetime import datetime, timezone
+
+import psycopg
+import pytest
+
+from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair, playbook_of
+from tests.e2e.replicas.readings import TABLE
+from tests.support.kind.kindlab import IMAGE, until
+from tests.support.kind.lostnodes import kill_container
+from tests.support.workload.client import Session
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("replacement", "series"),
+    pytest.mark.part("replicas-faults"),
+    pytest.mark.needs("docker", "real"),
+]
+VICTIMS = (0, 3, 4)  # ordinals, in the order of their deaths
+FIRST_RANGE, OTHER_RANGES = (0, 1, 2), (1, 3, 4)
+REBALANCING = "kv.allocator.ts_consider_rebalance.enabled"
+INTERVAL = "ts.wal.checkpoint_interval"
+MOST_REPAIRS = 6
+
+
+def place_replicas(site):
+    """Move each replica that is out of place once. Return whether none was."""
+    node_of = {pod: node for node, pod in site.list_pods_by_node().items()}
+    is_in_place = True
+    for index, (number, (nodes, _learners)) in enumerate(sorted(site.readings.read_placement().items())):
+        wanted = {node_of[f"{NAME}-{ordinal}"] for ordinal in (OTHER_RANGES if index else FIRST_RANGE)}
+        is_in_place &= nodes == wanted
+        for old, new in zip(nodes - wanted, wanted - nodes, strict=False):
+            with suppress(psycopg.Error):
+                Session(site.readings.addresses, 30.0).execute(f"SELECT relocate_range({number}, {old}, {new})")
+    return is_in_place
+
+
+def kill_and_await_restart(site, pod):
+    kill_container(site.place.get("pod", pod))
+    until("a new container", lambda: site.place.get("pod", pod)["status"]["containerStatuses"][0]["restartCount"])
+    site.await_calm()
+
+
+def mix_up_devices_on_victims(site):
+    readings = site.readings
+    readings.execute(f"SET CLUSTER SETTING {INTERVAL} = '10m'")
+    time.sleep(65)  # the running interval ends first, and the database tells that only in its log
+    for _write in range(10):
+        readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
+    for device in range(80, 100):
+        readings.execute(f"DELETE FROM {TABLE} WHERE device = {device}")
+        del readings.totals[device]
+    for ordinal in VICTIMS:
+        kill_and_await_restart(site, f"{NAME}-{ordinal}")
+    readings.execute(f"SET CLUSTER SETTING {INTERVAL} = DEFAULT")
+
+
+def test_printed_repairs_keep_the_last_sound_replicas(place):
+    site = Site(place, IMAGE, seed=1)
+    site.must_play("scale", replicas=5)
+    site.readings.execute(f"SET CLUSTER SETTING {REBALANCING} = false")
+    site.readings.write_history(10_000)
+    until("the replicas are in place", lambda: place_replicas(site), 300, 2)
+    mix_up_devices_on_victims(site)
+    if not (wrong := site.readings.find_wrong_devices()):
+        pytest.skip("this release does not mix up devices")
+    print(f"{len(wrong)} devices have wrong values")
+    site.readings.execute(f"SET CLUSTER SETTING {REBALANCING} = DEFAULT")
+    for _repair in range(MOST_REPAIRS):
+        print(site.readings.read_placement(), flush=True)
+        command = find_printed_repair(site.run(site.build_command("status"))[1])
+        if not command or playbook_of(command) != "replace_node":
+            break
+        site.run(command)
+        site.await_calm()
+    assert (site.readings.find_wrong_devices(), command) == ([], None)
