@@ -12,7 +12,7 @@ from dataclasses import replace
 from ..._common.errors import Reason
 from ..._common.remedy import Remedy
 from .observed import Observed
-from .pods import check_database_container_running, is_being_deleted
+from .pods import check_database_container_running, is_being_deleted, is_pod_ready
 from .replica_findings import read_stored_findings
 from .verdict import DONE, Verdict
 
@@ -28,7 +28,7 @@ def check_pod_not_drained(observed: Observed, name: str) -> Verdict:
     node, pod = observed.database_node_of(name), observed.pods.get(name)
     if not (pod and node and node.is_live and node.is_draining) or node.is_decommissioning:
         return DONE
-    if is_being_deleted(pod) or not check_database_container_running(pod, name).done:
+    if is_pod_ready(pod) or is_being_deleted(pod) or not check_database_container_running(pod, name).done:
         return DONE
     if awaits_repair(observed, node.id):
         until, remedy = "its damaged or suspect replicas are repaired", Remedy("replace_node", {"node": name})
