@@ -356,7 +356,7 @@ def test_run_beside_a_drained_pod_ends_soon_with_its_repair(clock, task):
     began = clock.now
     error = failure(run_once, world, **task)
     assert clock.now - began < 30
-    assert "kw-3 is drained, and serves no clients until its damaged or suspect replicas are repaired" in error.msg
+    assert "pod kw-3 must be repaired to serve clients again, because it is drained" in error.msg
     assert error.remedies == (Remedy("replace_node", {"node": "kw-3"}),)
     repair(world, "kw-3")
     run_once(world, **task)
@@ -365,9 +365,11 @@ def test_run_beside_a_drained_pod_ends_soon_with_its_repair(clock, task):
 def test_pod_that_is_still_drained_after_an_acceptance_is_named_with_its_restart(clock):
     world = with_drained_pod(clock)
     world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(clock.time())
-    with refused("pod_drained", "kw-3 is drained, and serves no clients until you delete the pod"):
+    with refused("pod_drained", "pod kw-3 must be deleted to serve clients again"):
         run_once(world)
-    assert "draining; serves no clients until you delete the pod" in "\n".join(read_status(world)["status"])
+    with refused("pod_drained", "needs no replacement"):
+        repair(world, "kw-3")
+    assert "draining; must be deleted to serve clients again" in "\n".join(read_status(world)["status"])
 
 
 def test_run_continues_if_a_drained_pod_is_deleted_meanwhile(clock):

@@ -281,7 +281,7 @@ def _describe_remedy_for_reason(reason_code: str) -> str:
         "majority_lost": describe_majority_loss_remedy(),
         "not_issued": "Correct the cause, or choose another issuer, and run again. The certificates are then requested "
         "again.",
-        "pod_drained": "Afterwards, run again.",
+        "pod_drained": "Do that, and run again.",
         "resize_failed": "The pod keeps running with the old size. Correct the cause (a quota, or the largest volume "
         "of the storage driver) and run again.",
         "snapshot": "Look at the events of the VolumeSnapshot, and at the log of the storage driver.",

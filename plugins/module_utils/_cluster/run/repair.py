@@ -6,9 +6,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ..._common.errors import Reason, Refusal
 from ..context.context import Context
 from ..context.replica_check import check_replicas_once
 from ..state import lost_node
+from ..state.drained_pods import check_pod_not_drained
 from ..state.lost_node import Loss, PodDiagnosis
 from ..state.replica_check import ReplicaCheck, describe_node
 from ..state.replica_findings import find_pod_of_node, has_stored_findings
@@ -44,10 +46,17 @@ def keep_old_store(ctx: Context, pod: str) -> Context:
 
 
 def add_damage_to_diagnosis(ctx: Context, pod: str, diagnosis: PodDiagnosis) -> PodDiagnosis:
-    """Return the diagnosis `damaged` if the pod's node has findings, and its Kubernetes node can stop it."""
+    """Return the diagnosis `damaged` if the pod's node has findings, and its Kubernetes node can stop it.
+
+    Raise Refusal if it has none, and is only drained.
+    """
     damage = _describe_damage(ctx, pod)
     if damage and diagnosis.kind in (Loss.NONE, Loss.LEFT, Loss.STORE):
         return replace(diagnosis, kind=Loss.DAMAGED, explanation=damage)
+    drained = check_pod_not_drained(ctx.observed, pod)
+    if diagnosis.kind is Loss.STORE and not drained.done:
+        remedy = "Its node has no finding, and needs no replacement."
+        raise Refusal(drained.why, Reason.POD_DRAINED, remedy, remedies=drained.remedies, node=pod)
     return diagnosis
 
 
