@@ -27,6 +27,7 @@ from .._common.errors import Reason, TaskError
 from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
+from .._engine.findings import parse_findings
 from .._kube.client import Client
 from .._sql.direct import Address
 from .._sql.login import open_logged_in_session
@@ -49,6 +50,7 @@ SETTINGS, CA_FILE = Path("/settings/settings.json"), Path("/settings/s3-ca.crt")
 VARIABLES_FILE = "variables.json"  # in the program's archive: the name of the Ansible variable for each option
 CERTIFICATES = Path("/certificates")
 IDENTITY = Path(identity_secrets.MOUNT_PATH)
+JOURNAL = Path("/journal")
 CLAIM = Path("/backups")
 TERMINATION_LOG = Path("/dev/termination-log")
 _SLOW_SECONDS = 900  # for a longer backup, the compiled psycopg is worth an image
@@ -96,8 +98,10 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     began = time.monotonic()
     options, destination = _open_location(settings)
     secrets = _read_mounted_secrets() if options.key else {}
+    findings = parse_findings(_read_mounted_files(JOURNAL), time.time())
+    open_session = build_session_opener(settings)
     result = run.make_current_backup(
-        lambda: run.make_backup(destination, build_session_opener(settings), options, say, secrets=secrets), say
+        lambda: run.make_backup(destination, open_session, options, say, secrets=secrets, findings=findings), say
     )
     backup = result.backup
     for line in (*backup.catalogue.left_out_warnings, *result.warnings):
@@ -156,10 +160,11 @@ def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[BackupOptions, Dest
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:
-    return {
-        ending: {file.name: decode_text(file.read_bytes()) for file in (IDENTITY / ending).glob("[!.]*")}
-        for ending in identity_secrets.ENDINGS
-    }
+    return {ending: _read_mounted_files(IDENTITY / ending) for ending in identity_secrets.ENDINGS}
+
+
+def _read_mounted_files(directory: Path) -> dict[str, str]:
+    return {file.name: decode_text(file.read_bytes()) for file in directory.glob("[!.]*")}
 
 
 def end_meshes(meshes: t.Iterable[tuple[int, str]] = MESHES) -> None:

@@ -32,6 +32,7 @@ from .._common.paths import refuse_path_in_installed_collection
 from .._common.quantities import format_bytes
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
+from .._engine.findings import parse_findings
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError, fallback_if_forbidden
@@ -96,11 +97,19 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
         _refuse_during_rollback(journal, names)
     open_session = task.connect(names)
     secrets = read_identity_secrets(client, names) if options.key else {}
+    findings = parse_findings((configmap or {}).get("data") or {}, time.time())
 
     def make_backup() -> run.BackupResult:
         workers = prepare_saving(task)
         return run.make_backup(
-            location, open_session, options, call.show, secrets=secrets, check_mode=call.check, workers=workers
+            location,
+            open_session,
+            options,
+            call.show,
+            secrets=secrets,
+            findings=findings,
+            check_mode=call.check,
+            workers=workers,
         )
 
     saved = run.make_current_backup(make_backup, call.show)

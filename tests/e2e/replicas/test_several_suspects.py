@@ -3,7 +3,7 @@
 """On the real database: three of five nodes have wrong values, and most ranges have only one sound replica.
 
 The first victim has no replica of these ranges. If it were replaced first, its new node would attract copies from the
-two others, in the place of the sound ones.
+two others, in the place of the sound ones. A backup fails meanwhile, and has the right values afterwards.
 """
 
 import time
@@ -21,7 +21,7 @@ from tests.support.workload.client import Session
 
 pytestmark = [
     pytest.mark.thorough,
-    pytest.mark.subjects("replacement", "series"),
+    pytest.mark.subjects("replacement", "series", "backups"),
     pytest.mark.part("replicas-faults"),
     pytest.mark.needs("docker", "real"),
 ]
@@ -70,11 +70,16 @@ def test_printed_repairs_keep_the_last_sound_replicas(place):
     site.must_play("scale", replicas=5)
     site.readings.execute(f"SET CLUSTER SETTING {REBALANCING} = false")
     site.readings.write_history(10_000)
+    backups = {"backup_location": place.home / "backups", "backup_keep": 1}
+    site.must_play("backup", **backups)
     until("the replicas are in place", lambda: place_replicas(site), 300, 2)
     mix_up_devices_on_victims(site)
     if not (wrong := site.readings.find_wrong_devices()):
         pytest.skip("this release does not mix up devices")
     print(f"{len(wrong)} devices have wrong values")
+    site.must_play("status")
+    has_succeeded, output = site.run(site.build_command("backup", **backups))
+    assert (has_succeeded, "is suspect" in output, "deleted backup" in output) == (False, True, False)
     site.readings.execute(f"SET CLUSTER SETTING {REBALANCING} = DEFAULT")
     for _repair in range(MOST_REPAIRS):
         print(site.readings.read_placement(), flush=True)
@@ -84,3 +89,7 @@ def test_printed_repairs_keep_the_last_sound_replicas(place):
         site.run(command)
         site.await_calm()
     assert (site.readings.find_wrong_devices(), command) == ([], None)
+    site.must_play("backup", **backups)
+    site.must_play("restore", backup_location=backups["backup_location"], restore_tables=f"{TABLE}={TABLE}_restored")
+    totals = site.readings.execute(f"SELECT device, count(reading), sum(reading) FROM {TABLE}_restored GROUP BY device")
+    assert {device: (count, total) for device, count, total in totals} == site.readings.totals

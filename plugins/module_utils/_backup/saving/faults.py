@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds and reports what a backup could not read: whole tables, or the rows that a damaged replica lacks.
+"""Finds and reports what a backup could not read: whole tables, or rows that a damaged replica lacks or falsifies.
 
 Such a backup is finished and can be restored. But its run fails, and it takes the place of no older backup.
 """
@@ -13,6 +13,7 @@ from contextlib import contextmanager
 
 from ..._common.errors import Reason, TaskError
 from ..._common.wording import join_first_few
+from ..._engine.findings import Finding
 from ..._engine.replica_counts import SeriesRange, compare_replicas, read_layout
 from ..format.backup_files import Backup
 from ..format.summary import SHORT_REPLICA, UNREADABLE, Summary
@@ -50,15 +51,30 @@ def reading_table(table: Item) -> t.Iterator[None]:
         raise UnreadableTableError(table, error) from error
 
 
+def name_doubtful_rows(table: Item) -> str:
+    """Return the key in `left_out` for a table that has a damaged or suspect replica."""
+    return f"some rows of {table.display_name}"
+
+
+def describe_suspect_tables(backup: Backup, findings: t.Iterable[Finding]) -> dict[str, str]:
+    """Return entries for `left_out` about the time series that may have wrong values, which no count shows."""
+    by_table = {finding.span.table_id: finding for finding in findings if finding.may_have_wrong_values}
+    return {
+        name_doubtful_rows(table): f"{SHORT_REPLICA}; node {finding.node} is suspect, because {finding.evidence}"
+        for table in backup.catalogue.tables
+        if table.series and (finding := by_table.get(table.id))
+    }
+
+
 def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, str]:
     """Compare the replicas of the time series that a backup has just read. Return entries for its `left_out`.
 
     To a query, an empty replica looks like deleted rows. So the tables that have shrunk most are counted first.
     """
+    tables = {table.id: table for table in backup.catalogue.tables if table.series}
     growth = {
         table.id: backup.count_rows_of(table.id) / max(1, sum(part.rows for part in backup.before.get(table.id, ())))
-        for table in backup.catalogue.tables
-        if table.series
+        for table in tables.values()
     }
     if not growth:
         return {}
@@ -73,8 +89,8 @@ def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, 
         random.shuffle(ranges)  # so that no range is left out by every backup
         comparison = compare_replicas(session.run_sql, sorted(ranges, key=rank), layout.live_nodes, _COUNTING_SECONDS)
         return {
-            f"some rows of {replica.range.table}": f"{SHORT_REPLICA}; node {replica.node} has {replica.rows:,} of "
-            f"{replica.expected_rows:,} rows of range {replica.range.id}"
+            name_doubtful_rows(tables[replica.range.span.table_id]): f"{SHORT_REPLICA}; node {replica.node} has "
+            f"{replica.rows:,} of {replica.expected_rows:,} rows of range {replica.range.id}"
             for replica in comparison.short
         }
     return {}

@@ -25,6 +25,7 @@ from ..schema.functions_and_triggers import read_unsaved_pipes_and_publications
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import gaps
+from .faults import name_doubtful_rows
 from .rollbacks import may_have_rolled_back_since, omit_files_of_other_tables
 
 _DAY = 86400
@@ -149,7 +150,7 @@ def _plan_new_backup(
         backup = replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue)
         backup = _add_reusable_parts(backup, previous)
         if previous and previous.summary.faults:
-            backup = _add_parts_of_unread_series(destination, backup, finished_backups)
+            backup = _add_parts_of_unread_series(destination, backup, previous.summary, finished_backups)
         return backup, previous_catalogue
 
     try:
@@ -206,13 +207,15 @@ def _add_reusable_parts(backup: Backup, previous_backup: Backup | None) -> Backu
 
 
 def _add_parts_of_unread_series(
-    destination: Destination, backup: Backup, finished_backups: t.Sequence[Summary]
+    destination: Destination, backup: Backup, previous: Summary, finished_backups: t.Sequence[Summary]
 ) -> Backup:
-    """Let time series that the previous backup lacks go on from the last complete one, to spare their history."""
+    """Let time series that the previous backup lacks or doubts go on from the last complete one."""
+    doubted = {table.id for table in backup.catalogue.tables if name_doubtful_rows(table) in previous.faults}
+    trusted = {table_id: parts for table_id, parts in backup.before.items() if table_id not in doubted}
     complete = _find_backup_to_reuse(destination, backup, [each for each in finished_backups if not each.faults])
     older = _add_reusable_parts(backup, complete).before
     of_series = {table.id: older[table.id] for table in backup.catalogue.tables if table.series and table.id in older}
-    return replace(backup, before=of_series | backup.before)
+    return replace(backup, before=of_series | trusted)
 
 
 def _do_saved_rows_fit(saved: Item, table: Item) -> bool:

@@ -13,6 +13,7 @@ from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
 from ..._common.wording import user_option_name
+from ..._engine.findings import Finding
 from ..format import backup_files, identity, retention
 from ..format.backup_files import Backup, mark_as_begun
 from ..format.predecessors import describe_cluster_of, find_hidden_backup
@@ -84,15 +85,26 @@ def make_backup(
     check_mode: bool = False,
     workers: Workers = NO_WORKERS,
     keeps_older: bool = False,
+    findings: t.Sequence[Finding] = (),
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
     The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
     that one too. If the database refuses to read a table, which may have changed meanwhile, begin again once; then
-    leave it out. With `keeps_older`, remove not even unfinished backups.
+    leave it out. With `keeps_older`, remove not even unfinished backups. `findings` are those about replicas that the
+    journal has stored.
     """
     attempt = partial(
-        _make_one_backup, destination, open_session, options, say, secrets or {}, check_mode, keeps_older, workers
+        _make_one_backup,
+        destination,
+        open_session,
+        options,
+        say,
+        secrets or {},
+        findings,
+        check_mode,
+        keeps_older,
+        workers,
     )
 
     def attempt_twice() -> BackupResult:
@@ -146,6 +158,7 @@ def _make_one_backup(
     options: BackupOptions,
     say: t.Callable[[str], None],
     secrets: Secrets,
+    findings: t.Sequence[Finding],
     check_mode: bool,
     keeps_older: bool,
     workers: Workers,
@@ -155,6 +168,7 @@ def _make_one_backup(
     warnings = list(limits.warnings)
     backup, is_begun = _plan_backup(destination, open_session, options, workers)
     _refuse_half_rebuilt_databases(backup)
+    backup.catalogue.left_out.update(faults.describe_suspect_tables(backup, findings))
 
     def remove_older(new: Backup) -> BackupResult:
         removed = retention.remove_old_backups(
@@ -189,7 +203,16 @@ def _make_one_backup(
         saved = backup_files.read_backup(destination, whole.folder) if whole else None
         if saved is None:  # they may have come some steps further
             return _make_one_backup(
-                destination, open_session, options, say, secrets, check_mode, keeps_older, NO_WORKERS, skips_unreadable
+                destination,
+                open_session,
+                options,
+                say,
+                secrets,
+                findings,
+                check_mode,
+                keeps_older,
+                NO_WORKERS,
+                skips_unreadable,
             )
         if saved.folder != backup.folder:
             save_identity(saved.folder)

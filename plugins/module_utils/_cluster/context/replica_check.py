@@ -22,6 +22,7 @@ from ..._common.types import Object
 from ..._common.wording import join_first_few, pluralize
 from ..._engine import series_log
 from ..._engine.errors import EngineError
+from ..._engine.findings import Fault, Finding, merge_findings
 from ..._engine.release_pairs import parse_build
 from ..._engine.replica_counts import Comparison, Layout, SeriesRange, compare_replicas, read_layout
 from ..._engine.series_log import NodeLog
@@ -31,7 +32,6 @@ from ..state.engine_health import EngineHealth
 from ..state.observed import Observed
 from ..state.pods import container_start_time, is_pod_ready, may_database_be_running, restart_count_of
 from ..state.replica_check import Coverage, NodeRisk, ReplicaCheck, add_stored_findings
-from ..state.replica_findings import Fault, Finding
 from .context import Context
 from .pod_scripts import run_in_each_pod
 
@@ -147,7 +147,7 @@ def _find_faults_in_logs(
     )
     # Accepted findings go before the merge, in which they would hide newer ones.
     groups = (replica_findings.omit_accepted_findings(ctx.observed, group) for group in (stored, *logged))
-    findings = replica_findings.merge_findings(*groups)
+    findings = merge_findings(*groups)
     spreading = [item for item in findings if item.fault is Fault.FAILED_WRITE or item.span.table_id in layout.tables]
     if not spreading:
         return findings

@@ -213,6 +213,9 @@ def build_program_pod_template(spec: Spec, owner_name: str, container_name: str)
 def _build_backup_pod_template(spec: Spec) -> Manifest:
     names = spec.names
     template = build_program_pod_template(spec, names.scheduled_backups, CONTAINER)
+    # For the findings about replicas.
+    template["spec"]["volumes"].append({"name": "journal", "configMap": {"name": names.journal, "optional": True}})
+    template["spec"]["containers"][0]["volumeMounts"].append({"name": "journal", "mountPath": "/journal"})
     # This topology key makes all Linux nodes one place. So two backups never run at the same time, even if the user has
     # started one.
     affinity_term = {"labelSelector": {"matchLabels": names.backup_selector}, "topologyKey": "kubernetes.io/os"}

@@ -11,8 +11,9 @@ from ..._common.remedy import Remedy
 from ..._common.times import format_utc
 from ..._common.types import StrEnum
 from ..._common.wording import join_first_few, pluralize
+from ..._engine.findings import Fault, Finding, merge_findings
 from .observed import Observed
-from .replica_findings import Fault, Finding, find_pod_of_node, merge_findings, read_stored_findings
+from .replica_findings import find_pod_of_node, read_stored_findings
 
 _MOST_NAMED = 3
 

@@ -8,10 +8,10 @@ import typing as t
 from collections import defaultdict
 
 from ..._common.times import format_utc
+from ..._engine.findings import Fault, Finding, merge_findings
 from ..._engine.replica_counts import Comparison, Layout, SeriesRange
 from ..._engine.series_log import NodeLog, Span, Transfer
 from .observed import Observed
-from .replica_findings import Fault, Finding, merge_findings
 
 _CLOCK_OFFSET = 1.0  # seconds; a node ends itself if its clock is off by half of that
 

@@ -10,6 +10,8 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import Fault, Finding
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Span
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
 from tests.support.backup.factories import TABLE, build_unfinished_backup, read_all_backups
@@ -27,7 +29,9 @@ def database(directory, monkeypatch):
         backup = build_unfinished_backup(directory, next(hours), METERS, TABLE)
         finished = [each for each in backup_files.list_backups(directory).backups if each.finished]
         backup = planning._add_reusable_parts(backup, planning._find_backup_to_reuse(directory, backup, finished))
-        return planning._add_parts_of_unread_series(directory, backup, finished), False
+        if finished and finished[0].faults:
+            backup = planning._add_parts_of_unread_series(directory, backup, finished[0], finished)
+        return backup, False
 
     monkeypatch.setattr(planning, "plan_backup", plan_backup)
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
@@ -38,10 +42,10 @@ def database(directory, monkeypatch):
     return database
 
 
-def back_up(directory, database, keep=1):
+def back_up(directory, database, keep=1, findings=()):
     database.statements = []
     options = BackupOptions(name="orders", namespace="shop", keep=keep, parallel=1)
-    return run.make_backup(directory, database.open_session, options, print).backup
+    return run.make_backup(directory, database.open_session, options, print, findings=findings).backup
 
 
 def test_empty_replica_fails_the_backup_and_the_older_one_stays(directory, database):
@@ -56,6 +60,30 @@ def test_empty_replica_fails_the_backup_and_the_older_one_stays(directory, datab
         choice.read_chosen_backup(directory, "orders", "latest", print, good.cluster["id"])
     short = read_all_backups(directory)[0]
     assert choice.read_chosen_backup(directory, "orders", short.name, print, good.cluster["id"]) == short
+
+
+def build_finding(table_id, fault=Fault.RISKY_START):
+    return Finding(2, fault, "plant.meters", Span(table_id), 0.0, "it was killed")
+
+
+def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(directory, database):
+    rows = dict(database.rows)
+    good = back_up(directory, database)
+    database.rows[24_000, 1] = 1
+    with fails_with("sql", "node 2 is suspect, because it was killed"):
+        back_up(directory, database, findings=[build_finding(METERS.id)])
+    assert read_saved_rows(directory, good) == rows
+    with fails_with("damaged", f"backup={good.name}"):
+        choice.read_chosen_backup(directory, "orders", "latest", print, good.cluster["id"])
+    suspect = read_all_backups(directory)[0]
+    repaired = back_up(directory, database)
+    assert read_saved_rows(directory, repaired) == database.rows
+    assert not [part for part in repaired.parts[METERS.id] if suspect.name in repaired.path_of_data_file(part)]
+
+
+@pytest.mark.parametrize("finding", [build_finding(METERS.id + 100), build_finding(METERS.id, Fault.SHORT)])
+def test_finding_about_another_table_or_about_rows_that_are_back_fails_no_backup(directory, database, finding):
+    assert back_up(directory, database, findings=[finding]).summary.faults == {}
 
 
 def test_rows_that_all_replicas_lack_are_deleted_rows(directory, database):
