@@ -346,9 +346,15 @@ def test_backup_pods_mount_only_what_their_options_need(requested, image, paths)
     pod = backup_pod(**requested)["spec"]
     (container,) = pod["containers"]
     mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
-    assert container["image"] == image and [*mounts.values()] == ["/settings", "/tmp", "/program/program", *paths]
+    assert container["image"] == image and [*mounts.values()] == [
+        "/settings",
+        "/tmp",
+        "/program/program",
+        *paths,
+        "/journal",
+    ]
     assert [volume["name"] for volume in pod["volumes"]] == [*mounts]
-    assert pod["volumes"][-1].get("persistentVolumeClaim", {}).get("claimName") == requested.get("backup_claim")
+    assert pod["volumes"][-2].get("persistentVolumeClaim", {}).get("claimName") == requested.get("backup_claim")
 
 
 def test_backup_pods_inherit_metadata_and_scheduling_of_database_pods():

@@ -17,6 +17,7 @@ from ..._common.stored_format import parse_json_dict
 from ..._common.types import Object
 from ..._engine.durability import SYNC_FILES, WAL_LEVEL
 from ..spec import diff
+from ..spec.backup_schedule import JOURNAL_VOLUME
 from ..spec.images import is_same_image
 from ..spec.names import IDENTITY, KEPT_BY_ARGO, MANAGER, PROGRAM, annotations_of
 from ..spec.spec import Spec
@@ -94,6 +95,13 @@ def _is_cronjob_update(
     if not field.startswith("spec.jobTemplate."):
         return False
     pod = cronjob["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    parent, _dot, key = field.rpartition(".")
+    if key in ("volumes", "volumeMounts") and live and desired:  # before 1.6.0, the journal was not mounted
+        earlier = [item for item in desired if item["name"] != JOURNAL_VOLUME]
+        others = diff.find_differences({key: earlier}, {key: live})
+        return key not in others and all(
+            _is_cronjob_update(spec, observed, cronjob, f"{parent}.{path}", pair) for path, pair in others.items()
+        )
     if field.endswith(".image"):  # before 1.4.0, the default had no registry
         return not spec.backup_image and is_same_image(live, desired)
     if field.endswith(".command[2]"):  # the script that starts the program

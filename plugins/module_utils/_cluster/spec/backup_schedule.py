@@ -55,6 +55,7 @@ sys.exit(code)
 _MAX_RESOURCES = {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"cpu": "2", "memory": "1Gi"}}
 # The most seconds for a backup, unless the next one is due later than that. The next backup continues an interrupted
 # one. Without a limit, a sidecar container that never ends would block all later backups.
+JOURNAL_VOLUME = "journal"  # from which a scheduled backup reads the findings about replicas
 _MIN_DEADLINE = 6 * 3600
 
 
@@ -213,9 +214,8 @@ def build_program_pod_template(spec: Spec, owner_name: str, container_name: str)
 def _build_backup_pod_template(spec: Spec) -> Manifest:
     names = spec.names
     template = build_program_pod_template(spec, names.scheduled_backups, CONTAINER)
-    # For the findings about replicas.
-    template["spec"]["volumes"].append({"name": "journal", "configMap": {"name": names.journal, "optional": True}})
-    template["spec"]["containers"][0]["volumeMounts"].append({"name": "journal", "mountPath": "/journal"})
+    template["spec"]["volumes"].append({"name": JOURNAL_VOLUME, "configMap": {"name": names.journal, "optional": True}})
+    template["spec"]["containers"][0]["volumeMounts"].append({"name": JOURNAL_VOLUME, "mountPath": "/journal"})
     # This topology key makes all Linux nodes one place. So two backups never run at the same time, even if the user has
     # started one.
     affinity_term = {"labelSelector": {"matchLabels": names.backup_selector}, "topologyKey": "kubernetes.io/os"}
