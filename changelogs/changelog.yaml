@@ -847,6 +847,8 @@ releases:
       - A ``stop`` or ``start`` that takes minutes no longer raises ``KaiwuDBRangesUnavailable``.
       - A backup could take an empty replica for deleted rows, and then delete the
         backups that had them.
+      - A backup of a time series with a suspect replica now fails, and deletes no
+        older backup. The pods of scheduled backups mount the journal for that.
       - A backup waits only seconds for the estimate of its size.
       - A cluster whose first ``deploy`` asked for more nodes than Kubernetes can
         place can be scaled in before it is initialised.
@@ -907,6 +909,8 @@ releases:
         and ``migrate`` warn.
       - Incremental backups notice numbers that were corrected to or from NULL, and
         corrections beside an infinite value.
+      - Just after a node had died, ``replace_node`` could refuse because another,
+        healthy node counted as dead. It now waits for that node.
       - Nodes that are still opening their stores are no longer reported as running
         without their data.
       - Options that an ext4 has as its own defaults (``tune2fs -o``) count for durability

@@ -30,6 +30,7 @@ bugfixes:
   - The gate ``space`` counts the temporary copy of a range, and watches the receivers during the move.
   - When a node was replaced, its new claim could take any free volume of the same class. The claims of new clusters select the cluster's own local volumes.
     For older clusters, the run refuses if that would happen.
+  - Just after a node had died, ``replace_node`` could refuse because another, healthy node counted as dead. It now waits for that node.
   - A full disk and a store that is still in use are recognised in the messages of a database with RocksDB.
   - The example writer for devices retries an INSERT that fails with ``failed to send RPC``.
   - After a scale in or a crash, a restart no longer waits until Kubernetes kills each pod at the end of its grace period.

@@ -350,6 +350,21 @@ def test_interrupted_replacement_does_not_wipe_the_old_volume_if_another_node_di
     check_replaced(world)
 
 
+@pytest.mark.parametrize("seconds", [40, 4000])
+def test_replacement_waits_while_a_ready_pod_counts_as_dead(world, clock, seconds):
+    world.disk_dies(2)
+    answer, heard_at = world._answer_node_status, clock.now + seconds
+    world._answer_node_status = lambda: answer().replace("true,true", "false,false", clock.now < heard_at)
+    if seconds == 40:
+        replace_node(world)
+        check_replaced(world)
+        assert clock.now > heard_at
+    else:
+        with refused("ranges_unavailable", "kw-0 is ready, but the database does not report its node as live"):
+            replace_node(world)
+        assert world.has("PersistentVolume/db.kw-2")
+
+
 def test_replacement_run_is_refused_for_unavailable_ranges_even_if_the_claim_was_deleted(world):
     """The second copy of each range is on the disk of a pod that only crashes."""
     world.node_dies("w2")

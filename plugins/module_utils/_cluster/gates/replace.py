@@ -35,7 +35,7 @@ def check_before_replacement(
     )
     confirmation = Remedy("", {"lost": True}, is_decision=True)
     return [
-        *gates,
+        *(_doubt_lost_majority(gate, observed, replacement.pod) for gate in gates),
         _check_lost_node_dead(observed, health, replacement, diagnosis),
         Gate(
             "process_ended",
@@ -48,6 +48,18 @@ def check_before_replacement(
         check_replicas_can_move(observed, health, replacement.before),
         _check_majority_steady(health),
     ]
+
+
+def _doubt_lost_majority(gate: Gate, observed: Observed, lost_pod: str) -> Gate:
+    """Let the run wait for `ranges_unavailable` while a ready pod counts as dead.
+
+    The database learns who is live by gossip, which may have gone through the lost node.
+    """
+    unheard = [pod for pod in observed.ready_pods if pod != lost_pod and not observed.is_serving(pod)]
+    if gate.name != "ranges_unavailable" or gate.holds or not unheard:
+        return gate
+    doubt = f"{unheard[0]} is ready, but the database does not report its node as live."
+    return replace(gate, value=UNKNOWN, sentence=f"{doubt} {gate.sentence}")
 
 
 def check_before_stopping_damaged_node(

@@ -24,6 +24,7 @@ from .spec import Spec
 
 CONTAINER, IMAGE = "backup", "docker.io/library/python:3.13"
 SETTINGS, CA_FILE = "settings.json", "s3-ca.crt"
+JOURNAL_VOLUME = "journal"  # from which a scheduled backup reads the findings about replicas
 # The options of M(kaiwudb.kubernetes.kaiwudb_backup) for scheduled backups, and the kind of each value. The options for
 # a bucket are not listed. They are texts.
 OPTIONS = {
@@ -55,7 +56,6 @@ sys.exit(code)
 _MAX_RESOURCES = {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"cpu": "2", "memory": "1Gi"}}
 # The most seconds for a backup, unless the next one is due later than that. The next backup continues an interrupted
 # one. Without a limit, a sidecar container that never ends would block all later backups.
-JOURNAL_VOLUME = "journal"  # from which a scheduled backup reads the findings about replicas
 _MIN_DEADLINE = 6 * 3600
 
 

@@ -47,6 +47,7 @@ GATE_RULES = (
         "scale in, upgrade, replace, drain, stop, finalise",
         "every range has a majority of live replicas",
         "data could be lost",
+        figures=True,  # after the death of a node, others may seem dead for a while
     ),
     GateRule(
         "ranges_underreplicated",
