@@ -65,7 +65,7 @@ def test_waiting_for_a_gate_is_reported_once_although_its_seconds_keep_changing(
 def test_run_waits_only_for_gates_that_can_recover(clock, rule, value):
     ctx, _client = context(clock)
     gate = replace(_gate(rule.name), value=value)
-    recovers_if_unknown = rule.name in ("engine_answers", "space", "node_dead", "place_kept")
+    recovers_if_unknown = rule.name in ("engine_answers", "space", "node_dead", "place_kept", "ranges_unavailable")
     if rule.mends or (value == "unknown" and recovers_if_unknown):
         wait_for_gates(ctx, in_turn([gate], [_gate(rule.name, True)]), STEP)
         assert clock.now > 1000.0

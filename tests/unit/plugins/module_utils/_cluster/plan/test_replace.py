@@ -426,7 +426,7 @@ EMPTY = engine_health(ranges((1, 2, 4)), kept_for=15.0, apart=15.0)
         (state_with_dead_node(), SHORT, "node_gone", "ranges_unavailable", "1 (bank.log)", False),
         (state_with_dead_node(), engine_health(kept_for=3.0, apart=15.0), "node_gone", "majority_steady", "", True),
         (TWO_DEAD, None, "node_gone", "", "", False),  # every range keeps its majority
-        (TWO_DEAD, engine_health(ranges((1, 3, 5)), apart=15.0), "node_gone", "ranges_unavailable", "", False),
+        (TWO_DEAD, engine_health(ranges((1, 3, 5)), apart=15.0), "node_gone", "ranges_unavailable", "is ready", True),
         (LIVES, None, "none", "node_dead", "(playbook decommission)", False),
         (LIVES, None, "store", "node_dead", "", True),  # the engine notices some seconds later
         (LEAVES, None, "left", "node_dead", "kaiwudb_node=id=3, kaiwudb_node_state=active", False),
