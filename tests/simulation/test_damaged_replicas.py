@@ -22,7 +22,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health im
 
 from tests.support.cluster import stories
 from tests.support.cluster.runs import KW, failure, killed, list_printed_options, refused, run_in_calls, run_once
-from tests.support.cluster.series_world import INTERVAL, SeriesWorld
+from tests.support.cluster.series_world import INTERVAL, REBALANCING, SeriesWorld
 
 GATE = "replicas_equal"
 SCALE_IN = {"replicas": 3, "volumes": "wipe"}
@@ -336,6 +336,28 @@ def test_repair_drains_a_damaged_node_that_shares_no_range_with_the_replaced_one
     assert 2 not in world.ranges[3]
     failure(repair, world, "kw-1")
     assert world.drained == {5}
+
+
+@pytest.mark.parametrize(("empty", "during_moves"), [({(2, 2)}, "true"), ({(2, 2), (3, 5)}, "false")])
+def test_rebalancing_pauses_during_a_repair_beside_other_findings(clock, empty, during_moves):
+    world, seen = SeriesWorld(clock, replicas=5, workers=5), set()
+    world.empty |= empty
+    world.after_move = lambda *_move: seen.add(world.settings[REBALANCING])
+    with suppress(TaskError):  # it names the next node
+        repair(world, "kw-1")
+    assert (seen, world.settings[REBALANCING], world.journal.hardened) == ({during_moves}, "true", {})
+
+
+@pytest.mark.parametrize("resume", [run_once, lambda world: repair(world, "kw-1")], ids=["deploy", "replace_node"])
+def test_rebalancing_returns_after_a_killed_repair(clock, resume):
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    world.empty |= {(2, 2), (3, 5)}
+    with killed(world, after=f"SET CLUSTER SETTING {REBALANCING}"):
+        repair(world, "kw-1")
+    assert world.settings[REBALANCING] == "false"
+    with suppress(TaskError):
+        resume(world)
+    assert (world.settings[REBALANCING], world.journal.hardened) == ("true", {})
 
 
 def with_drained_pod(clock):

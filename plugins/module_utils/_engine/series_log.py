@@ -24,6 +24,7 @@ from .profiles import Version
 CHECKPOINT_INTERVAL = "ts.wal.checkpoint_interval"
 DEFAULT_INTERVAL = "1m0s"
 SHORT_INTERVAL_SECONDS = 5
+REBALANCING = "kv.allocator.ts_consider_rebalance.enabled"
 # KWDB's commit 383034dd2 has removed the handling of devices that are gone from TsVGroup::redoPut.
 _LAST_RELEASE_THAT_KEEPS_DEVICES_APART = (3, 2, 1)
 # The log names no release. These lines of ts_engine.cpp begin the recovery in 3.0.0, 3.0.1, 3.1.0, 3.2.0 and 3.2.1.

@@ -13,6 +13,7 @@ from tests.support.cluster.series_logs import SeriesLog
 from tests.support.cluster.world import csv_of
 
 INTERVAL = "ts.wal.checkpoint_interval"
+REBALANCING = "kv.allocator.ts_consider_rebalance.enabled"
 ROWS = 1000  # in each range
 _HASHES = 400  # in each range
 
@@ -27,6 +28,7 @@ class SeriesWorld(LivingWorld):
     A copy comes from the worst replica that could hold the lease. `empty` and `wrong` have the replicas, as range and
     node, that lack their rows or have wrong values. Nodes in `full` cannot write what they receive. With
     `rebalances`, a new node attracts a copy of every range, which takes the place of a sound replica if there is one.
+    It does so whatever the setting says, as the rebalancing by load may.
     """
 
     def __init__(self, clock, *, release="3.2.2", move_seconds=4.0, rebalances=False, **arguments):
@@ -46,7 +48,7 @@ class SeriesWorld(LivingWorld):
         self.series = ["meters"]
         self.rebalances = rebalances
         self.attracted = {(number, node) for number in self.ranges for node in self.engine}
-        self.settings[INTERVAL] = "1m0s"
+        self.settings |= {INTERVAL: "1m0s", REBALANCING: "true"}
 
     def kill(self, node):
         """Kill a node, which starts again at once."""
@@ -150,6 +152,9 @@ class SeriesWorld(LivingWorld):
         live = [node for node, row in self.engine.items() if row["live"]]
         if setting := re.match(f"SET CLUSTER SETTING {INTERVAL} = '?([^']*)", statement):
             self.settings[INTERVAL] = setting[1].replace("DEFAULT", "1m0s")
+            return "SET CLUSTER SETTING\n"
+        if statement.startswith(f"SET CLUSTER SETTING {REBALANCING}"):
+            self.settings[REBALANCING] = statement.rpartition(" ")[2]
             return "SET CLUSTER SETTING\n"
         if "count(lease_holder)" in statement:
             self.has_leases = True

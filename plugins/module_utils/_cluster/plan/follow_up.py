@@ -8,7 +8,7 @@ import typing as t
 from dataclasses import replace
 
 from ..._common.wording import pluralize
-from ..._engine.series_log import CHECKPOINT_INTERVAL
+from ..._engine.series_log import CHECKPOINT_INTERVAL, REBALANCING
 from ..spec.operation_names import OperationName
 from ..state.observed import Observed
 from ..state.snapshot import Stage
@@ -43,8 +43,9 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
         )
     steps: list[Step] = []
     hardened = dict(observed.journal.hardened)
-    if any(step.has(Trait.MOVES_DATA) for step in plan.steps):  # such a run restores it at its end
+    if any(step.has(Trait.MOVES_DATA) for step in plan.steps):  # such a run restores them at its end
         hardened.pop(CHECKPOINT_INTERVAL, None)
+        hardened.pop(REBALANCING, None)
     if hardened and observed.nodes is not None and not observed.journal.switching:
         steps.append(Step(Kind.RELAX, title=", ".join(f"{name} is {old} again" for name, old in hardened.items())))
     names = ", ".join(sorted({*observed.journal.streams, *(stream.name for stream in streams or ())}))

@@ -27,7 +27,7 @@ from ..state.records import Rollback
 from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
 from ..state.run_progress import RunProgress
-from ..steps import actions, checkpoints, durability, moves
+from ..steps import actions, checkpoints, durability, moves, rebalancing
 from ..steps.health import raise_if_pods_are_down
 from ..steps.rollout import rollback
 from ..steps.volumes import last_release
@@ -68,7 +68,7 @@ def run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
                 if task.effect is Effect.CHANGES_CLUSTER and isinstance(error, Refusal):
                     journal_entries.remove_unstarted_operation_from_journal(ctx)
                 task.on_failure(ctx, step, error)
-                _restore_checkpoint_interval(ctx, plan)
+                _restore_settings_of_moves(ctx, plan)
                 _add_advice(ctx, plan, step, error)
                 raise
             ctx.turn_back_to(earlier_spec)
@@ -89,11 +89,12 @@ def run_planned_steps(task: Task, ctx: Context, plan: Plan) -> Result:
     return _end_operation_and_build_result(task, ctx, plan, rollback_cause)
 
 
-def _restore_checkpoint_interval(ctx: Context, plan: Plan) -> None:
-    """Restore the interval of checkpoints if the database answers. Otherwise the journal keeps it for a later run."""
+def _restore_settings_of_moves(ctx: Context, plan: Plan) -> None:
+    """Restore checkpoints and rebalancing if the database answers. Otherwise the journal keeps them for a later run."""
     if plan.has_writing_steps:  # other runs do not have the lock
         with suppress(EngineError, KubeError, TaskError):
             checkpoints.restore_interval(ctx)
+            rebalancing.resume(ctx)
 
 
 def _add_advice(ctx: Context, plan: Plan, step: Step, error: TaskError) -> None:
@@ -214,7 +215,7 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
         journal_entries.write_operation_end(ctx, plan, operation, rollback_cause)
     range_state = None
     if not task.is_removal:
-        _restore_checkpoint_interval(ctx, plan)
+        _restore_settings_of_moves(ctx, plan)
         # If the last step has just read the cluster, only the journal was written since.
         if not (plan.steps and plan.steps[-1].has(Trait.REFRESHES_STATE)):
             ctx.refresh_observed_state()

@@ -19,7 +19,7 @@ from ..context.waiting import wait_until_done
 from ..plan.step_kinds import Kind
 from ..state.releases import running_releases, should_database_answer
 from ..state.verdict import DONE, Verdict
-from . import checkpoints
+from . import checkpoints, rebalancing
 from .part import Part
 
 # For each setting, the values with which a killed node keeps its rows. The first one is set if it has another.
@@ -73,6 +73,7 @@ def _check_each_node_is_durable(ctx: Context) -> Verdict:
 def restore_settings(ctx: Context) -> None:
     """Give the settings that a run has changed for a while their earlier values."""
     checkpoints.restore_interval(ctx)
+    rebalancing.resume(ctx)
     hardened = ctx.observed.journal.hardened
     for name in _DURABLE_VALUES:
         if name in hardened:

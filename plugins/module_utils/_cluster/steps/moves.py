@@ -18,7 +18,7 @@ from ..plan.step_kinds import Kind, Trait, parse_step_id
 from ..state import lost_node
 from ..state.lost_node import Loss
 from ..state.replica_check import describe_coverage, describe_repair
-from . import checkpoints
+from . import checkpoints, rebalancing
 from .part import Part
 
 _WATCH_SECONDS = 10.0
@@ -59,7 +59,7 @@ def require_equal_replicas(ctx: Context, step: Step) -> None:
 
 
 def prepare_move(ctx: Context, step: Step) -> None:
-    """Let the nodes write checkpoints often, and check the replicas."""
+    """Let the nodes write checkpoints often, and check the replicas. A repair beside other findings pauses rebalancing."""
     if not needs_check_before(ctx, step):
         return
     node = ctx.observed.database_node_of(step.pod)
@@ -71,6 +71,8 @@ def prepare_move(ctx: Context, step: Step) -> None:
     if is_emptied and node and node.is_live:
         checkpoints.wait_until_frequent(ctx, [step.pod])
     require_equal_replicas(ctx, step)
+    if isinstance(step, ReplaceStep) and set(replica_check.check_replicas_once(ctx).nodes) - set(step.lost_node.ids):
+        rebalancing.pause(ctx)
 
 
 def find_failed_gates_during_move(ctx: Context, step: Step, leaving_id: int) -> list[Gate]:
