@@ -397,7 +397,8 @@ def test_pod_that_is_still_drained_after_an_acceptance_is_named_with_its_restart
 def test_run_continues_if_a_drained_pod_is_deleted_meanwhile(clock):
     world = with_drained_pod(clock)
     world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(clock.time())
-    settle, deleted_at = world.settle, clock.now + 10
+    settle = world.settle
+    deleted_at = clock.now + 10
 
     def delete_pod_later():
         if clock.now >= deleted_at and world.drained:

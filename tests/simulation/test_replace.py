@@ -353,7 +353,8 @@ def test_interrupted_replacement_does_not_wipe_the_old_volume_if_another_node_di
 @pytest.mark.parametrize("seconds", [40, 4000])
 def test_replacement_waits_while_a_ready_pod_counts_as_dead(world, clock, seconds):
     world.disk_dies(2)
-    answer, heard_at = world._answer_node_status, clock.now + seconds
+    answer = world._answer_node_status
+    heard_at = clock.now + seconds
     world._answer_node_status = lambda: answer().replace("true,true", "false,false", clock.now < heard_at)
     if seconds == 40:
         replace_node(world)

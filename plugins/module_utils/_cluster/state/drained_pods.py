@@ -31,10 +31,12 @@ def check_pod_not_drained(observed: Observed, name: str) -> Verdict:
     if is_pod_ready(pod) or is_being_deleted(pod) or not check_database_container_running(pod, name).done:
         return DONE
     if awaits_repair(observed, node.id):
-        cure, remedy = "repaired", Remedy("replace_node", {"node": name})
+        cure = "repaired"
+        remedy = Remedy("replace_node", {"node": name})
         patience = _PATIENCE
     else:  # its values were accepted, or its container is being stopped
-        cure, remedy = "deleted", Remedy(first=f"Delete pod {name}, so that it starts again.")
+        cure = "deleted"
+        remedy = Remedy(first=f"Delete pod {name}, so that it starts again.")
         patience = _PATIENCE + pod["spec"].get("terminationGracePeriodSeconds", 0)
     predicate = f"must be {cure} to serve clients again"
     why = f"pod {name} {predicate}, because it is drained"
