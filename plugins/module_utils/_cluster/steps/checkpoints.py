@@ -1,14 +1,10 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Keeps the time short in which a killed node would mix up its devices: from their leaving to the next checkpoint.
-
-The journal has the interval of checkpoints from before, so that any later run restores it.
-"""
+"""Keeps the time short in which a killed node would mix up its devices: from their leaving to the next checkpoint."""
 
 from __future__ import annotations
 
 import typing as t
-from dataclasses import replace
 
 from ..._common.log import suppress
 from ..._common.times import parse_duration
@@ -16,7 +12,6 @@ from ..._engine import series_log
 from ..._engine.errors import EngineError
 from ..._engine.profiles import Version
 from ..._engine.series_log import CHECKPOINT_INTERVAL, DEFAULT_INTERVAL, SHORT_INTERVAL_SECONDS
-from ..._sql.objects.change import quote_literal
 from ..context.context import Context
 from ..context.pod_scripts import run_in_each_pod
 from ..context.replica_check import read_logs
@@ -24,6 +19,7 @@ from ..context.waiting import wait_until_done
 from ..plan.step import Step
 from ..state.releases import find_release_of_image, running_releases
 from ..state.verdict import DONE, Verdict
+from . import temporary_settings
 from .rollout.release_gates import find_time_series
 
 _LONGEST_WAIT = 75.0  # seconds; the running interval ends first, which by default is a minute
@@ -52,28 +48,14 @@ def make_frequent(ctx: Context, duration: str) -> None:
     interval = ctx.engine.read_settings([CHECKPOINT_INTERVAL]).get(CHECKPOINT_INTERVAL)
     if interval is None or (parse_duration(interval) or 0) <= SHORT_INTERVAL_SECONDS or not find_time_series(ctx):
         return
-    journal = ctx.observed.journal
-    ctx.write_journal(replace(journal, hardened={**journal.hardened, CHECKPOINT_INTERVAL: interval}))
-    try:
-        _set_interval(ctx, f"'{SHORT_INTERVAL_SECONDS}s'")
-    except EngineError as error:
-        if error.reason != "sql":
-            raise
-        ctx.write_journal(journal)  # a read-only cluster refuses settings, but can move ranges
-        ctx.report_progress(f"{CHECKPOINT_INTERVAL} stays {interval}: {error.text}")
-        return
-    ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {SHORT_INTERVAL_SECONDS}s {duration}")
+    temporary_settings.change(
+        ctx, CHECKPOINT_INTERVAL, old=interval, new=f"{SHORT_INTERVAL_SECONDS}s", duration=duration
+    )
 
 
 def restore_interval(ctx: Context) -> None:
-    hardened = dict(ctx.observed.journal.hardened)
-    interval = hardened.pop(CHECKPOINT_INTERVAL, None)
-    if interval is None:
-        return
-    _set_interval(ctx, "DEFAULT" if interval == DEFAULT_INTERVAL else quote_literal(interval))
-    ctx.write_journal(replace(ctx.observed.journal, hardened=hardened))
+    temporary_settings.restore(ctx, CHECKPOINT_INTERVAL, default=DEFAULT_INTERVAL)
     ctx.handover.notes.pop("first_checkpoints", None)
-    ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {interval} again")
 
 
 def reset_interval_after_removal(ctx: Context, _step: Step) -> None:
@@ -83,12 +65,8 @@ def reset_interval_after_removal(ctx: Context, _step: Step) -> None:
     with suppress(EngineError):  # a read-only cluster refuses settings
         interval = ctx.engine.read_settings([CHECKPOINT_INTERVAL]).get(CHECKPOINT_INTERVAL)
         if interval and parse_duration(interval) == SHORT_INTERVAL_SECONDS:
-            _set_interval(ctx, "DEFAULT")
+            temporary_settings.set_value(ctx, CHECKPOINT_INTERVAL, None)
             ctx.report_progress(f"{CHECKPOINT_INTERVAL} is {DEFAULT_INTERVAL} again")
-
-
-def _set_interval(ctx: Context, value: str) -> None:
-    ctx.engine.run_sql_in_pod(f"SET CLUSTER SETTING {CHECKPOINT_INTERVAL} = {value}", repeatable=True)
 
 
 def wait_until_frequent(ctx: Context, pods: t.Collection[str]) -> None:
