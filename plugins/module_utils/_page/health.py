@@ -61,7 +61,7 @@ def find_unexpected_concerns(cluster: ClusterData) -> list[Concern]:
         concerns.append(build_concern(State.BAD, sentence, "status"))
     if work and work["stopped"]:
         remedy = next((item["remedy"] for item in report.get("operations", ()) if not item["until"]), "")
-        sentence = build_sentence("interrupted", work=work["name"], change=work["change"])
+        sentence = build_sentence("interrupted", work=work["name"], change=f" {work['change']}".rstrip())
         concerns.append(build_concern(State.WARNING, sentence, remedy))
     return concerns + [
         item for item in report.get("attention", ()) if not _is_caused_by_current_step(item, item["about"], cluster)

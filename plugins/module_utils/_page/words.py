@@ -154,8 +154,8 @@ WORDS: dict[str, tuple[str, str]] = {
     "certificates_ended": ("certificates ended {days:day} ago", "证书已过期 {days} 天"),
     "drift": ("differs from the inventory: {steps}", "与清单不一致：{steps}"),
     "interrupted": (
-        "{work:work} {change} was interrupted. Run the same playbook again to continue.",
-        "{work:work} {change} 已中断，目前没有人在执行；再执行同一个 playbook 即可继续",
+        "{work:work}{change} was interrupted. Run the same playbook again to continue.",
+        "{work:work}{change} 已中断，目前没有人在执行；再执行同一个 playbook 即可继续",
     ),
     "unreachable": ("cannot be read: {why}", "无法查看：{why}"),
     "unreachable_since": ("last answered {since:ago}: {why}", "{since:ago}起没有响应：{why}"),
