@@ -848,7 +848,8 @@ releases:
       - A backup could take an empty replica for deleted rows, and then delete the
         backups that had them.
       - A backup of a time series with a suspect replica now fails, and deletes no
-        older backup. The pods of scheduled backups mount the journal for that.
+        older backup. The module reads the nodes' logs for that, and the pods of scheduled
+        backups mount the journal.
       - A backup waits only seconds for the estimate of its size.
       - A cluster whose first ``deploy`` asked for more nodes than Kubernetes can
         place can be scaled in before it is initialised.
@@ -1053,4 +1054,4 @@ releases:
     - 1.6.0-values.yml
     - 1.6.0-variables.yml
     - 1.6.0.yml
-    release_date: '2027-01-04'
+    release_date: '2027-01-05'

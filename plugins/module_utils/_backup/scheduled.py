@@ -27,7 +27,7 @@ from .._common.errors import Reason, TaskError
 from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
-from .._engine.findings import parse_findings
+from .._engine.findings import Finding, parse_findings
 from .._kube.client import Client
 from .._sql.direct import Address
 from .._sql.login import open_logged_in_session
@@ -98,11 +98,12 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     began = time.monotonic()
     options, destination = _open_location(settings)
     secrets = _read_mounted_secrets() if options.key else {}
-    findings = parse_findings(_read_mounted_files(JOURNAL), time.time())
     open_session = build_session_opener(settings)
-    result = run.make_current_backup(
-        lambda: run.make_backup(destination, open_session, options, say, secrets=secrets, findings=findings), say
-    )
+
+    def make_backup() -> run.BackupResult:
+        return run.make_backup(destination, open_session, options, say, secrets=secrets, read_findings=_read_findings)
+
+    result = run.make_current_backup(make_backup, say)
     backup = result.backup
     for line in (*backup.catalogue.left_out_warnings, *result.warnings):
         say(line)
@@ -157,6 +158,11 @@ def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[BackupOptions, Dest
     if endpoint := os.environ.get("AWS_ENDPOINT_URL_S3"):
         options = replace(options, s3={**options.s3, "s3_endpoint": endpoint})
     return options, options.open_location()
+
+
+def _read_findings() -> list[Finding]:
+    """Return what checks of replicas have stored. This pod cannot read the nodes' logs."""
+    return parse_findings(_read_mounted_files(JOURNAL), time.time())
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:

@@ -32,11 +32,11 @@ from .._common.paths import refuse_path_in_installed_collection
 from .._common.quantities import format_bytes
 from .._common.times import format_duration
 from .._common.wording import pluralize, user_option_name
-from .._engine.findings import parse_findings
 from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
+from .._recovery.suspect_replicas import read_findings
 from .._recovery.task import BackupTask
 from .._recovery.workers import prepare_saving
 from .backups import CLUSTER, KEY, LOCATION, SOURCE, build_backup_task, refuse_invalid_session_count
@@ -97,7 +97,6 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
         _refuse_during_rollback(journal, names)
     open_session = task.connect(names)
     secrets = read_identity_secrets(client, names) if options.key else {}
-    findings = parse_findings((configmap or {}).get("data") or {}, time.time())
 
     def make_backup() -> run.BackupResult:
         workers = prepare_saving(task)
@@ -107,7 +106,7 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
             options,
             call.show,
             secrets=secrets,
-            findings=findings,
+            read_findings=lambda: read_findings(client, names, call, task.warn),
             check_mode=call.check,
             workers=workers,
         )

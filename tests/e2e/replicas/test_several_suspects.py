@@ -3,7 +3,8 @@
 """On the real database: three of five nodes have wrong values, and most ranges have only one sound replica.
 
 The first victim has no replica of these ranges. If it were replaced first, its new node would attract copies from the
-two others, in the place of the sound ones. A backup fails meanwhile, and has the right values afterwards.
+two others, in the place of the sound ones. A backup is the first to notice them, and fails. The one after the
+repairs has the right values.
 """
 
 import time
@@ -71,13 +72,12 @@ def test_printed_repairs_keep_the_last_sound_replicas(place):
     site.readings.execute(f"SET CLUSTER SETTING {REBALANCING} = false")
     site.readings.write_history(10_000)
     backups = {"backup_location": place.home / "backups", "backup_keep": 1}
-    site.must_play("backup", **backups)
+    assert "could not read the log" not in site.must_play("backup", **backups)
     until("the replicas are in place", lambda: place_replicas(site), 300, 2)
     mix_up_devices_on_victims(site)
     if not (wrong := site.readings.find_wrong_devices()):
         pytest.skip("this release does not mix up devices")
     print(f"{len(wrong)} devices have wrong values")
-    site.must_play("status")
     has_succeeded, output = site.run(site.build_command("backup", **backups))
     assert (has_succeeded, "is suspect" in output, "deleted backup" in output) == (False, True, False)
     site.readings.execute(f"SET CLUSTER SETTING {REBALANCING} = DEFAULT")

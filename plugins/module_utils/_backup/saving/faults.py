@@ -21,6 +21,7 @@ from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
 from ..refusals import ignore_failures
 from ..schema.items import Item
 
+ReadFindings = t.Callable[[], t.Iterable[Finding]]
 _COUNTING_SECONDS = 60.0
 REASONS_OF_ONE_TABLE = (*REFUSAL_REASONS, Reason.FORBIDDEN, Reason.RESOURCES, Reason.STATEMENT_TIMEOUT)
 _REMEDIES = {
@@ -56,13 +57,15 @@ def name_doubtful_rows(table: Item) -> str:
     return f"some rows of {table.display_name}"
 
 
-def describe_suspect_tables(backup: Backup, findings: t.Iterable[Finding]) -> dict[str, str]:
+def find_suspect_tables(backup: Backup, read_findings: ReadFindings) -> dict[str, str]:
     """Return entries for `left_out` about the time series that may have wrong values, which no count shows."""
+    tables = [table for table in backup.catalogue.tables if table.series]
+    findings = read_findings() if tables else ()
     by_table = {finding.span.table_id: finding for finding in findings if finding.may_have_wrong_values}
     return {
         name_doubtful_rows(table): f"{SHORT_REPLICA}; node {finding.node} is suspect, because {finding.evidence}"
-        for table in backup.catalogue.tables
-        if table.series and (finding := by_table.get(table.id))
+        for table in tables
+        if (finding := by_table.get(table.id))
     }
 
 

@@ -13,7 +13,6 @@ from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
 from ..._common.wording import user_option_name
-from ..._engine.findings import Finding
 from ..format import backup_files, identity, retention
 from ..format.backup_files import Backup, mark_as_begun
 from ..format.predecessors import describe_cluster_of, find_hidden_backup
@@ -85,14 +84,14 @@ def make_backup(
     check_mode: bool = False,
     workers: Workers = NO_WORKERS,
     keeps_older: bool = False,
-    findings: t.Sequence[Finding] = (),
+    read_findings: faults.ReadFindings = tuple,
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
     The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
     that one too. If the database refuses to read a table, which may have changed meanwhile, begin again once; then
-    leave it out. With `keeps_older`, remove not even unfinished backups. `findings` are those about replicas that the
-    journal has stored.
+    leave it out. With `keeps_older`, remove not even unfinished backups. `read_findings` is called before and after
+    the rows of time series are read, because a node can be repaired or killed meanwhile.
     """
     attempt = partial(
         _make_one_backup,
@@ -101,7 +100,7 @@ def make_backup(
         options,
         say,
         secrets or {},
-        findings,
+        read_findings,
         check_mode,
         keeps_older,
         workers,
@@ -158,7 +157,7 @@ def _make_one_backup(
     options: BackupOptions,
     say: t.Callable[[str], None],
     secrets: Secrets,
-    findings: t.Sequence[Finding],
+    read_findings: faults.ReadFindings,
     check_mode: bool,
     keeps_older: bool,
     workers: Workers,
@@ -168,7 +167,7 @@ def _make_one_backup(
     warnings = list(limits.warnings)
     backup, is_begun = _plan_backup(destination, open_session, options, workers)
     _refuse_half_rebuilt_databases(backup)
-    backup.catalogue.left_out.update(faults.describe_suspect_tables(backup, findings))
+    backup.catalogue.left_out.update(faults.find_suspect_tables(backup, read_findings))
 
     def remove_older(new: Backup) -> BackupResult:
         removed = retention.remove_old_backups(
@@ -208,7 +207,7 @@ def _make_one_backup(
                 options,
                 say,
                 secrets,
-                findings,
+                read_findings,
                 check_mode,
                 keeps_older,
                 NO_WORKERS,
@@ -217,6 +216,8 @@ def _make_one_backup(
         if saved.folder != backup.folder:
             save_identity(saved.folder)
         backup = saved
+        # The workers have written the manifest, so this only fails the run and keeps the older backups.
+        backup.catalogue.left_out.update(faults.find_suspect_tables(backup, read_findings))
     else:
         with wait_for_settled_ranges(open_session, backup, say, warnings.append):
             backup = take.save_planned_backup(
@@ -227,6 +228,7 @@ def _make_one_backup(
                 say,
                 warnings.append,
                 skips_unreadable=skips_unreadable,
+                read_findings=read_findings,
             )
     return remove_older(backup)
 

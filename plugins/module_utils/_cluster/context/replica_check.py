@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the replicas of time series, for gates, the status and the live page.
+"""Checks the replicas of time series, for gates, backups, the status and the live page.
 
 1. Read where the ranges are, and what earlier checks have found.
 2. Read each node's log for failed writes and risky starts. If there are findings, follow the copies made since.
@@ -43,8 +43,10 @@ _RECOVERY_SECONDS = 60.0  # after the start of a container
 _LONGEST_TRANSFER = 6 * 3600  # seconds by which a copy may have begun before the first finding
 
 
-def check_replicas(ctx: Context, seconds: float, *, stores_findings: bool = True) -> ReplicaCheck:
-    """Check the replicas, and count them for up to `seconds`. With 0, look only at what the logs have lately."""
+def check_replicas(
+    ctx: Context, seconds: float, *, stores_findings: bool = True, is_repeated: bool = False
+) -> ReplicaCheck:
+    """Check the replicas, and count them for up to `seconds`. A repeated check reads only what the logs have lately."""
     observed = ctx.observed
     if not ctx.profile.has_time_series or not observed.initialized:
         return ReplicaCheck()
@@ -55,9 +57,9 @@ def check_replicas(ctx: Context, seconds: float, *, stores_findings: bool = True
         return add_stored_findings(unknown, observed)
     if not layout.ranges and not stored:
         return ReplicaCheck()
-    files = _LOG_FILES if seconds else _NEWEST_LOG_FILES
+    files = _NEWEST_LOG_FILES if is_repeated else _LOG_FILES
     logs = read_logs(ctx, files)
-    while seconds and _is_recovery_still_to_come(observed, logs):
+    while not is_repeated and _is_recovery_still_to_come(observed, logs):
         time.sleep(1)
         logs = read_logs(ctx, files)
     findings = _find_faults_in_logs(ctx, logs, stored, layout, files)

@@ -88,7 +88,7 @@ def find_failed_gates_during_move(ctx: Context, step: Step, leaving_id: int) -> 
     notes["move_watched_at"] = time.time()
     if not any(node.id == leaving_id and node.is_live for node in ctx.refresh_database_nodes().nodes or ()):
         return []
-    check = replica_check.check_replicas(ctx, 0)
+    check = replica_check.check_replicas(ctx, 0, is_repeated=True)
     health = ctx.read_health() if check.coverage.ranges else None
     gates = [replicas.check_replicas_are_equal(check, ctx.observed)] if check.findings else []
     gates += [scale.check_receivers_have_room(ctx.observed, health, {leaving_id}, copies=1)] if health else []

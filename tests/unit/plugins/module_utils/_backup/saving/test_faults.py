@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, table_csv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import Fault, Finding
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Span
@@ -42,10 +42,11 @@ def database(directory, monkeypatch):
     return database
 
 
-def back_up(directory, database, keep=1, findings=()):
+def back_up(directory, database, keep=1, findings=(), **arguments):
     database.statements = []
     options = BackupOptions(name="orders", namespace="shop", keep=keep, parallel=1)
-    return run.make_backup(directory, database.open_session, options, print, findings=findings).backup
+    arguments.setdefault("read_findings", lambda: findings)
+    return run.make_backup(directory, database.open_session, options, print, **arguments).backup
 
 
 def test_empty_replica_fails_the_backup_and_the_older_one_stays(directory, database):
@@ -79,6 +80,36 @@ def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(dire
     repaired = back_up(directory, database)
     assert read_saved_rows(directory, repaired) == database.rows
     assert not [part for part in repaired.parts[METERS.id] if suspect.name in repaired.path_of_data_file(part)]
+
+
+@pytest.mark.parametrize("is_suspect_at_end", [True, False], ids=["killed meanwhile", "repaired meanwhile"])
+def test_node_that_is_suspect_during_a_part_of_the_backup_fails_it(directory, database, is_suspect_at_end):
+    def read_findings():
+        has_read_rows = database.count_statements(READ_ROWS) > 0
+        return [build_finding(METERS.id)] if has_read_rows == is_suspect_at_end else []
+
+    back_up(directory, database)
+    database.rows[24_000, 1] = 1
+    with fails_with("sql", "node 2 is suspect"):
+        back_up(directory, database, read_findings=read_findings)
+    assert [bool(each.summary.faults) for each in read_all_backups(directory)] == [True, False]
+
+
+def test_node_that_is_killed_while_workers_save_fails_the_run_and_the_older_backup_stays(
+    directory, database, monkeypatch
+):
+    findings = []
+
+    def save(backup):
+        take.save_planned_backup(database.open_session, directory, backup, 1, print, print)
+        findings.append(build_finding(METERS.id))
+        return True
+
+    back_up(directory, database)
+    monkeypatch.setattr(backup_files.Backup, "share_count", 1)
+    with fails_with("sql", "node 2 is suspect"):
+        back_up(directory, database, findings=findings, workers=run.Workers(save=save))
+    assert len(read_all_backups(directory)) == 2
 
 
 @pytest.mark.parametrize("finding", [build_finding(METERS.id + 100), build_finding(METERS.id, Fault.SHORT)])
