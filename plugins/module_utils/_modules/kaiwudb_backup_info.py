@@ -83,7 +83,7 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     ]
     if exceeded_ages:
         cluster = params["cluster"] or "all clusters"
-        explanation = f"backups of {cluster} in {location.url} are too old or missing: {', '.join(exceeded_ages)}"
+        explanation = f"backups of {cluster} in {location.url} are too old: {', '.join(exceeded_ages)}"
         if namesakes:
             explanation += f". Backups of other clusters with the same name do not count: {', '.join(namesakes)}"
         raise TaskError(explanation, Reason.BACKUP_TOO_OLD, "Check the backup schedule and its last job.", **result)
